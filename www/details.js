@@ -6,6 +6,7 @@ import { wireFiles } from './controls/files.js';
 import { createGallery } from './controls/gallery.js';
 import { wireScriptActions } from './controls/script-actions.js';
 import { createShareSheet } from './controls/share.js';
+import { isOwnApplication } from './engine/embedded.js';
 import { isLive } from './engine/live.js';
 import { Branches } from './view/branches.js';
 import { Clients } from './view/clients.js';
@@ -18,6 +19,7 @@ import { Inspector } from './view/inspector.js';
 import { fillLegend } from './view/legend.js';
 import { Logs } from './view/logs.js';
 import { Numbers } from './view/numbers.js';
+import { ReportPanel } from './view/report.js';
 import { SequenceDiagram } from './view/sequence.js';
 
 /** @import { Address } from './controls/address.js' */
@@ -49,6 +51,7 @@ export function createDetails(store, session, address) {
     new SequenceDiagram(session),
     new Clients(session),
     new Compare(store, session),
+    new ReportPanel(store, session),
     new Branches(session),
   );
   wireEmbedding(store, address);
@@ -56,7 +59,7 @@ export function createDetails(store, session, address) {
   const dialogs = {
     gallery: createGallery(store, session),
     share: createShareSheet(store, address),
-    files: wireFiles(store, session, wireAssertions(session)),
+    files: wireFiles(store, session, isOwnApplication() ? null : wireAssertions(session)),
   };
   return { parts, dialogs };
 }

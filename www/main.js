@@ -15,7 +15,7 @@ import { wireTheme } from './controls/theme.js';
 import { Tools } from './controls/tools.js';
 import { byId } from './dom.js';
 import { EngineClient } from './engine/client.js';
-import { engineSource } from './engine/embedded.js';
+import { engineSource, hasFilm, isOwnApplication, ownSeed } from './engine/embedded.js';
 import { COMMANDS, isLive, LiveClient } from './engine/live.js';
 import { SPEEDS } from './engine/pacing.js';
 import { sentenceOf } from './format.js';
@@ -23,7 +23,7 @@ import { Loop } from './loop.js';
 import { selectionFor } from './selection.js';
 import { Session } from './session.js';
 import { Store } from './state.js';
-import { attach } from './view/attached.js';
+import { attach, attachToApplication } from './view/attached.js';
 import { Notices } from './view/notices.js';
 import { Placement } from './view/placement.js';
 import { Scene } from './view/scene.js';
@@ -117,6 +117,11 @@ async function orShowProblem(store, work) {
   }
 }
 
+/** The seed of a page whose address has none. */
+function firstSeed() {
+  return ownSeed() || SEED;
+}
+
 /**
  * Starts the run that the address asks for, or else the default one.
  * @param {Store} store
@@ -128,15 +133,17 @@ async function startRun(store, session, addressBar, reload) {
   if (await orShowProblem(store, () => reload?.restore())) return;
   await orShowProblem(store, () => addressBar.open(new URL(location.href)));
   if (!store.state.view)
-    await orShowProblem(store, () => session.start(address.get('seed') ?? SEED, askedShards()));
-  if (!store.state.view) await session.start(SEED);
+    await orShowProblem(store, () =>
+      session.start(address.get('seed') ?? firstSeed(), askedShards()),
+    );
+  if (!store.state.view) await session.start(firstSeed());
 }
 
 /**
  * Loads the engine, and starts the run.
  * @param {Store} store
  * @param {Session} session
- * @param {EngineClient} client
+ * @param {import('./engine/client.js').Caller} client
  * @param {Address} addressBar
  * @param {Dialogs} dialogs
  * @param {Reload | null} reload
@@ -150,6 +157,20 @@ async function load(store, session, client, addressBar, dialogs, reload) {
   await orShowProblem(store, () => startRun(store, session, addressBar, reload));
   const notice = describeUnknownParameters();
   if (notice) store.set({ notice });
+}
+
+/**
+ * What answers the page: the engine in a worker, a film, or real processes.
+ * @param {Store} store
+ * @param {boolean} isLive
+ */
+async function createClient(store, isLive) {
+  if (isLive) return new LiveClient();
+  if (hasFilm()) return new (await import('./engine/film-client.js')).FilmClient();
+  return new EngineClient(
+    (panic) => store.set({ panic, playing: false }),
+    (seekingNs) => store.set({ seekingNs }),
+  );
 }
 
 async function main() {
@@ -173,18 +194,16 @@ async function main() {
     store.set({ chosenSpeed: 1, commands: COMMANDS });
   }
 
-  const client = live
-    ? new LiveClient()
-    : new EngineClient(
-        (panic) => store.set({ panic, playing: false }),
-        (seekingNs) => store.set({ seekingNs }),
-      );
+  const client = await createClient(store, live);
+  if (isOwnApplication()) attachToApplication();
   const session = new Session(store, client);
   const addressBar = new Address(store, session);
   // An embedded page begins where the page around it wants.
-  const reload = live || embedded || still ? null : new Reload(store, session);
+  const reload = live || embedded || still || hasFilm() ? null : new Reload(store, session);
   const captions = new CaptionSteps(store, session);
-  const dock = wireDock(store, embedded);
+  // People who test their application want to see its log.
+  const startsOpen = isOwnApplication() && matchMedia('(min-width: 1000px)').matches;
+  const dock = wireDock(store, embedded, startsOpen);
   const root = byId('scene');
   const scene = new Scene(root, store, (node) => tools.toggleCrash(node));
   const tools = new Tools(store, session, scene);
@@ -193,7 +212,9 @@ async function main() {
   const drawn = [captions, new Story(captions), found, scene, wireRoving(root), tools, notices];
   /** @type {Part[]} */
   const read = [new Placement(store), dock, new Transport(), new Timeline(store, session)];
-  if (!live) read.push(addressBar, wireScript(session));
+  if (!live && !hasFilm()) read.push(wireScript(session));
+  // An application has no address that others could open.
+  if (!live && !isOwnApplication()) read.push(addressBar);
   if (reload) read.push(reload);
   const lecture = embedded ? null : wireLecture(store);
   if (lecture) drawn.unshift(lecture);
@@ -216,9 +237,8 @@ async function main() {
   }
   Object.assign(globalThis, { shardscopeFrameStats: () => loop.statistics() });
 
-  if (client instanceof EngineClient)
-    await load(store, session, client, addressBar, dialogs, reload);
-  else await orShowProblem(store, () => session.start(''));
+  if (client instanceof LiveClient) await orShowProblem(store, () => session.start(''));
+  else await load(store, session, client, addressBar, dialogs, reload);
   performance.mark('ready');
   await dialogs.load();
   // A hidden tab draws no frames, but what is ready must be readable.

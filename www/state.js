@@ -225,7 +225,7 @@ export class Store {
   #markViolation({ id, name, event }) {
     const { state } = this;
     const isViolation = (/** @type {{ name: string }} */ event) => event.name === 'violation';
-    const text = `✗ ${id} ${name} does not hold: ${event.text}`;
+    const text = id ? `✗ ${id} ${name} does not hold: ${event.text}` : '✗ the test fails here';
     const violation = { ...event, name: 'violation', text, major: true };
     if (!state.events.some(isViolation)) state.events = insert(state.events, violation);
     if (!state.marks.some(isViolation)) state.marks = insert(state.marks, toMark(violation));

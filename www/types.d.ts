@@ -148,6 +148,7 @@ export type Tab =
   | 'clients'
   | 'futures'
   | 'compare'
+  | 'report'
   | 'script';
 
 /** What the page keeps about a run. The store resets all of it when another run is shown. */

@@ -10,6 +10,7 @@
 #[macro_use(print, println, eprintln)]
 extern crate shardscope_cli;
 
+pub mod incident;
 pub mod page;
 pub mod replay;
 pub mod replay_study;

@@ -23,6 +23,11 @@ pub fn is_included() -> bool {
     !FILES.is_empty()
 }
 
+/// All files, with their paths.
+pub fn all() -> impl Iterator<Item = (&'static str, PageFile)> {
+    FILES.iter().map(|(name, gzipped)| (*name, PageFile { gzipped, media_type: media_type(name) }))
+}
+
 /// The file at the path of an address.
 #[must_use]
 pub fn find(path: &str) -> Option<PageFile> {

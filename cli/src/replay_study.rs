@@ -4,15 +4,21 @@
 //! `shardscope_sim` defines the questions and derives the answers. This module runs the replays and formats
 //! the answers.
 
+use std::ops::Range;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{OnceLock, mpsc};
 use std::thread;
 use std::time::Duration;
 
 use shardscope_sim::{
-    ConfidenceInterval, DecisionSearch, DistinguishingEvent, Question, Recording, ReplayOutcome,
-    ReplayPlan, ReplaySummary, Run, SeekTarget, StopConditions, Time,
+    CauseSearch, ChangedReplays, ConfidenceInterval, DecisionSearch, DistinguishingEvent,
+    MeasuredReplay, Prevention, Question, Recording, RemovedCommand, ReplayCount, ReplayFindings,
+    ReplayOutcome, ReplayPlan, ReplaySummary, Report, Run, SeekTarget, StopConditions, Symptom,
+    Time,
 };
+
+/// Where `shardscope` and `cargo xtask serve` show the page.
+pub const LOCAL_PAGE: &str = "http://127.0.0.1:8080/";
 
 /// A recorded run, and replays of its commands with other seeds.
 pub struct ReplayStudy {
@@ -57,43 +63,30 @@ impl ReplayStudy {
         plan: &ReplayPlan,
         replays: &[Replay],
     ) -> Result<Vec<ReplayOutcome>, String> {
-        let (next, (sender, finished)) = (AtomicUsize::new(0), mpsc::channel());
-        let jobs = thread::available_parallelism().map_or(1, usize::from);
-        let work = |sender: mpsc::Sender<(usize, Result<ReplayOutcome, String>)>| {
-            while let Some((index, replay)) = take_next(replays, &next) {
-                if sender.send((index, self.replay(plan, replay))).is_err() {
-                    return;
-                }
-            }
-        };
-        let work = &work;
-        let mut outcomes = thread::scope(|scope| {
-            let start = |sender: mpsc::Sender<_>| {
-                // Panics in threads with this name are not printed. They are reported below.
-                let thread = thread::Builder::new().name("run".into());
-                thread.spawn_scoped(scope, move || work(sender)).map_err(|e| e.to_string())
-            };
-            let workers =
-                (0..jobs).map(|_| start(sender.clone())).collect::<Result<Vec<_>, _>>()?;
-            drop(sender);
-            let outcomes: Vec<(usize, Result<ReplayOutcome, String>)> =
-                finished.into_iter().collect();
-            let panicked = workers.into_iter().any(|worker| worker.join().is_err());
-            if panicked { Err("a replay panicked".to_owned()) } else { Ok(outcomes) }
-        })?;
-        outcomes.sort_by_key(|(index, _)| *index);
-        outcomes.into_iter().map(|(_, outcome)| outcome).collect()
+        in_parallel(replays, |replay| self.replay(plan, replay))
     }
 
-    fn replay_from_start(&self, plan: &ReplayPlan) -> Result<Vec<ReplayOutcome>, String> {
-        let replays: Vec<Replay> = (0..self.times).map(|number| (None, number)).collect();
+    /// Replays with a change from the start, and measures what clients felt.
+    fn measure(&self, change: &str, numbers: Range<u32>) -> Result<Vec<MeasuredReplay>, String> {
+        let plan = self.plan.with_change(change).map_err(|e| e.to_string())?;
+        let seeds: Vec<u64> =
+            numbers.map(|n| self.recording.options.seed.wrapping_add(n.into())).collect();
+        in_parallel(&seeds, |seed| plan.measure(seed).map_err(|e| e.to_string()))
+    }
+
+    fn replay_from_start(
+        &self,
+        plan: &ReplayPlan,
+        numbers: Range<u32>,
+    ) -> Result<Vec<ReplayOutcome>, String> {
+        let replays: Vec<Replay> = numbers.map(|number| (None, number)).collect();
         self.replay_all(plan, &replays)
     }
 
     /// The outcomes without any change.
     fn outcomes(&self) -> Result<&[ReplayOutcome], String> {
         if self.outcomes.get().is_none() {
-            let outcomes = self.replay_from_start(&self.plan)?;
+            let outcomes = self.replay_from_start(&self.plan, 0..self.times)?;
             return Ok(self.outcomes.get_or_init(|| outcomes));
         }
         Ok(self.outcomes.get().map_or(&[], Vec::as_slice))
@@ -166,13 +159,96 @@ impl ReplayStudy {
         Ok(text)
     }
 
+    /// Searches for the commands that caused the failure of the run.
+    ///
+    /// # Errors
+    /// If a replay fails.
+    pub fn search_causes(&self) -> Result<Option<CauseSearch>, String> {
+        // The run may have been stopped before an outage ended. A replay goes on until then.
+        let search = CauseSearch::new(&self.measure("", 0..1)?[0], self.plan.removals());
+        let Some(mut search) = search else { return Ok(None) };
+        loop {
+            let requests = search.next_requests();
+            if requests.is_empty() {
+                return Ok(Some(search));
+            }
+            for ChangedReplays { change, first_seed_offset, count } in requests {
+                let numbers = first_seed_offset..first_seed_offset + count;
+                for outcome in self.measure(&change, numbers)? {
+                    search.record(&change, &outcome);
+                }
+            }
+        }
+    }
+
+    /// The commands that caused the failure of the run, and those that made no difference.
+    ///
+    /// # Errors
+    /// If a replay fails.
+    pub fn causes(&self) -> Result<String, String> {
+        let Some(search) = self.search_causes()? else {
+            return Ok(
+                "nothing went wrong in this run, or no command could have caused it\n".into()
+            );
+        };
+        let ReplayCount { counted, matching, .. } = search.unchanged();
+        let question = match search.symptom() {
+            Symptom::Failure(question) => describe(question),
+            Symptom::SlowOperation { least_ns } => {
+                format!("a client waits for {:?} or longer", Duration::from_nanos(least_ns))
+            }
+        };
+        let mut text = format!("{question}: {matching} of {counted} seeds\n");
+        if search.is_too_rare() {
+            return Ok(text + "so leaving out commands cannot show which of them matter\n");
+        }
+        let (causes, enough) = (search.causes(), search.enough());
+        for RemovedCommand { removal, replays } in search.removals() {
+            let is_cause = causes.iter().any(|cause| cause.removal == *removal);
+            text += &format!(
+                "{} without \"{}\" at {}: {} of {}\n",
+                if is_cause { "*" } else { " " },
+                removal.text,
+                Time::from_nanos(removal.time_ns),
+                replays.matching,
+                replays.counted
+            );
+        }
+        let names: Vec<&str> = enough.iter().map(|removal| removal.text.as_str()).collect();
+        if !names.is_empty() {
+            text += &format!("these alone lead to it: {}\n", names.join(", "));
+        }
+        Ok(text)
+    }
+
+    /// The report of the run, with its causes and what would have helped.
+    ///
+    /// # Errors
+    /// If a replay fails.
+    pub fn report(&self) -> Result<Report, String> {
+        let run = Run::replay(&self.recording).map_err(|e| e.to_string())?;
+        Ok(Report::of(run.simulation(), &self.findings()?, Some(LOCAL_PAGE)))
+    }
+
+    fn findings(&self) -> Result<ReplayFindings, String> {
+        let Some(search) = self.search_causes()? else { return Ok(ReplayFindings::default()) };
+        let before = self.measure("", 0..self.times)?;
+        let mut preventions = Vec::new();
+        for measure in self.plan.countermeasures() {
+            let after = self.measure(&measure.change, 0..self.times)?;
+            preventions.push(Prevention { measure, before: before.clone(), after });
+        }
+        Ok(ReplayFindings { causes: search.to_text(), preventions })
+    }
+
     /// Compares the outcomes with and without a change, for the same seeds.
     ///
     /// # Errors
     /// If the change is invalid, or a replay fails.
     pub fn what_if(&self, change: &str) -> Result<String, String> {
         let changed_plan = self.plan.with_change(change).map_err(|e| e.to_string())?;
-        let (unchanged, changed) = (self.outcomes()?, self.replay_from_start(&changed_plan)?);
+        let (unchanged, changed) =
+            (self.outcomes()?, self.replay_from_start(&changed_plan, 0..self.times)?);
         let both = unchanged.iter().zip(&changed).filter(|(a, b)| !a.is_refused && !b.is_refused);
         let (before, after): (Vec<&ReplayOutcome>, Vec<&ReplayOutcome>) = both.unzip();
         let slower = |a: &[&ReplayOutcome], b: &[&ReplayOutcome]| {
@@ -193,7 +269,38 @@ impl ReplayStudy {
     }
 }
 
-fn take_next(replays: &[Replay], next: &AtomicUsize) -> Option<(usize, Replay)> {
+/// Runs replays on all cores, and returns their results in order.
+fn in_parallel<R: Copy + Sync, T: Send>(
+    replays: &[R],
+    run: impl Fn(R) -> Result<T, String> + Sync,
+) -> Result<Vec<T>, String> {
+    let (next, (sender, finished)) = (AtomicUsize::new(0), mpsc::channel());
+    let jobs = thread::available_parallelism().map_or(1, usize::from);
+    let work = |sender: mpsc::Sender<(usize, Result<T, String>)>| {
+        while let Some((index, replay)) = take_next(replays, &next) {
+            if sender.send((index, run(replay))).is_err() {
+                return;
+            }
+        }
+    };
+    let work = &work;
+    let mut outcomes = thread::scope(|scope| {
+        let start = |sender: mpsc::Sender<_>| {
+            // Panics in threads with this name are not printed. They are reported below.
+            let thread = thread::Builder::new().name("run".into());
+            thread.spawn_scoped(scope, move || work(sender)).map_err(|e| e.to_string())
+        };
+        let workers = (0..jobs).map(|_| start(sender.clone())).collect::<Result<Vec<_>, _>>()?;
+        drop(sender);
+        let outcomes: Vec<(usize, Result<T, String>)> = finished.into_iter().collect();
+        let panicked = workers.into_iter().any(|worker| worker.join().is_err());
+        if panicked { Err("a replay panicked".to_owned()) } else { Ok(outcomes) }
+    })?;
+    outcomes.sort_by_key(|(index, _)| *index);
+    outcomes.into_iter().map(|(_, outcome)| outcome).collect()
+}
+
+fn take_next<R: Copy>(replays: &[R], next: &AtomicUsize) -> Option<(usize, R)> {
     let index = next.fetch_add(1, Ordering::Relaxed);
     replays.get(index).map(|replay| (index, *replay))
 }
@@ -225,8 +332,8 @@ fn summary(name: &str, outcomes: &[&ReplayOutcome]) -> String {
         ReplaySummary::of(outcomes.iter().copied());
     let time = |ns: Option<u64>| ns.map_or("none".into(), |ns| Time::from_nanos(ns).to_string());
     format!(
-        "{name}, {counted} seeds: median outage {}, longest {}; {unrecovered} not recovered after \
-         5 s; {violated} with a violation\n",
+        "{name}, {counted} seeds: median outage {}, longest {}; {unrecovered} not recovered; \
+         {violated} with a violation\n",
         time(median_ns),
         time(longest_ns)
     )

@@ -140,6 +140,7 @@ impl TestCluster {
             let raft = raft_config(&RaftOptions {
                 heartbeat_ms: 200,
                 election_timeout_ms: (600, 1_200),
+                pre_vote: true,
                 snapshot_every: 64,
                 log_kept: 16,
                 writes_max: 64,

@@ -84,6 +84,12 @@ async fn supervise(
                 "{process} has exited ({status}); its log is {}",
                 processes.log_file(process).display()
             );
+            if process != Endpoint::Placement {
+                let folder = processes.folder().display().to_string().replace('\'', r"'\''");
+                println!(
+                    "To see what that does to a shard: shardscope incident '{folder}'/n*/shard_a.flight"
+                );
+            }
             down.push((process, Instant::now()));
         }
         for (process, _) in down.extract_if(.., |(_, since)| since.elapsed() >= RESTART_DELAY) {

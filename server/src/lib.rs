@@ -30,6 +30,7 @@ pub mod client;
 pub mod cluster;
 pub mod command_line;
 pub mod create;
+mod flight;
 #[cfg(test)]
 mod formats;
 pub mod frame;

@@ -19,12 +19,12 @@ use tracing::{debug, error, info};
 
 use crate::addresses::Addresses;
 use crate::host::{Host, stop_signal};
-use crate::metrics;
 use crate::process::bind;
 pub use crate::process::{ProcessConfig, ServeError};
 use crate::store::{DiskFailure, OpenedDisk, Store};
 use crate::watch::ProcessStatus;
 use crate::wire::{Services, WatchSource};
+use crate::{flight, metrics};
 
 /// Maximum expected delay of a small message between two nodes, on a busy machine with a slow disk. The layer derives
 /// its timeouts from it.
@@ -41,6 +41,7 @@ const LOG_ENTRIES_SHOWN: usize = 32;
 const RAFT: RaftOptions = RaftOptions {
     heartbeat_ms: 200,
     election_timeout_ms: ELECTION_TIMEOUT_MS,
+    pre_vote: true,
     snapshot_every: 8_192,
     log_kept: 1_024,
     writes_max: 1_024,
@@ -105,6 +106,7 @@ pub async fn run(
              replaces it"
         );
     }
+    flight::record(&node, &host, &process.folder, RAFT);
     node.fence_off(damaged);
     host.handle.run_as(Owner::WORLD, || node.start(Origin::Restart, |_| false));
     let status = move || ProcessStatus::Node(node.report(LOG_ENTRIES_SHOWN));

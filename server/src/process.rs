@@ -27,7 +27,7 @@ pub enum ServeError {
     #[error("OpenRaft rejects its settings: {0}")]
     Raft(String),
     /// The folder has no data of a cluster.
-    #[error("{0} contains no cluster: create one with `shardscope-server create`")]
+    #[error("{0} contains no cluster: create one with `shardscope create`")]
     NoCluster(String),
 }
 

@@ -36,8 +36,10 @@ impl Processes {
     /// [`create`](crate::create::create) must have created `folder`.
     #[must_use]
     pub fn new(program: PathBuf, folder: PathBuf, addresses: Addresses) -> Self {
-        let (listen, running) = Default::default();
-        let (node_config, placement_config) = Default::default();
+        let listen = Default::default();
+        let running = Default::default();
+        let node_config = Default::default();
+        let placement_config = Default::default();
         Self { program, folder, addresses, listen, node_config, placement_config, running }
     }
 

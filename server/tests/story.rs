@@ -4,6 +4,7 @@
 
 mod cluster;
 mod counters;
+mod flight;
 mod upgrade;
 
 use std::collections::BTreeMap;

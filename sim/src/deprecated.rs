@@ -21,8 +21,10 @@ use crate::view::MessageHistoryView;
 use openraft_simulator_base::cluster::TimedCommand;
 use openraft_simulator_base::difference::{ComparedEvent, RunSummary};
 use serde::{Deserialize, Serialize};
+use shardscope_core::event::Event;
 use shardscope_core::id::{NodeId, ShardId};
-use shardscope_core::key::Key;
+use shardscope_core::key::{Key, KeyRange};
+use shardscope_core::runtime::Time;
 
 #[deprecated(note = "renamed to `LinearizabilityChecker`")]
 pub type Histories = crate::checker::LinearizabilityChecker;
@@ -230,5 +232,35 @@ impl Options {
     #[must_use]
     pub fn fit_the_phases(&self) -> bool {
         self.supports_phases()
+    }
+}
+
+impl crate::checker::LinearizabilityChecker {
+    #[deprecated(note = "renamed to `check`")]
+    pub fn note(&mut self, event: &Event) -> Result<(), String> {
+        self.check(event)
+    }
+}
+
+impl observer::ClusterHistory {
+    #[deprecated(note = "renamed to `update`")]
+    pub fn look(&mut self, now: Time, range: impl Fn(NodeId, ShardId) -> Option<KeyRange>) {
+        self.update(now, range);
+    }
+
+    #[deprecated(note = "renamed to `invalidate`")]
+    pub fn doubt(&mut self) {
+        self.invalidate();
+    }
+}
+
+impl observer::CheckerSummary {
+    #[must_use]
+    #[deprecated(note = "renamed to `new`")]
+    pub fn of(
+        compared: impl Iterator<Item = u64>,
+        violation: Option<&observer::Violation>,
+    ) -> Self {
+        Self::new(compared, violation)
     }
 }

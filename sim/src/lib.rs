@@ -46,7 +46,7 @@ mod tests;
 mod version;
 
 pub use openraft_simulator_base::view;
-use openraft_simulator_base::{command, error, moment, replay, run, script, session};
+use openraft_simulator_base::{command, error, moment, replay, report, run, script, session};
 
 pub use shardscope_core::event::{
     DropReason, EntryKind, Event, EventKind, OperationOutcome, Origin, PlacementStep, Refusal, Role,
@@ -79,9 +79,13 @@ pub use observer::{
 pub use options::Options;
 pub use phase::{CaptionTimes, ExpectedReplica, ObservedReplica, PhasePlan, PlacementMismatch};
 pub use replay::{
-    ConfidenceInterval, DecisionPoint, DecisionSearch, DistinguishingEvent, Experiment, Question,
-    ReplayComparison, ReplayEvent, ReplayOutcome, ReplayRequest, ReplaySummary,
+    CauseSearch, CauseSearchView, ChangedReplay, ChangedReplays, ConfidenceInterval,
+    Countermeasure, DecisionPoint, DecisionSearch, DecisionSearchView, DistinguishingEvent,
+    Experiment, MeasuredReplay, Question, Removal, RemovedCommand, ReplayComparison, ReplayCount,
+    ReplayEvent, ReplayFrom, ReplayOutcome, ReplayRequest, ReplayStatistics, ReplaySummary,
+    Setting, Symptom,
 };
+pub use report::{Prevention, ReplayFindings, Report, ReportSection, ReportView};
 pub use run::{
     BRANCHES_MAX, Branch, BranchTree, RecordedCommand, StartedScript, StopConditions, StopReason,
 };
@@ -89,6 +93,6 @@ pub use scenario::{SCENARIOS, Scenario};
 pub use script::{
     CommandReference, EventMatcher, MessageMatcher, NodeBinding, RoleSelector, Script, ScriptStep,
 };
-pub use session::{BranchView, SeekPlan, Timeline};
+pub use session::{BranchView, Position, SeekPlan, Timeline};
 pub use simulation::{Budget, Condition, NodeUsage, Progress, Simulation, Usage};
 pub use version::{OPENRAFT_VERSION, SOURCE_DIGEST, VERSION};

@@ -51,6 +51,9 @@ pub struct Options {
     pub heartbeat_ms: u64,
     /// Shortest and longest election timeout.
     pub election_timeout_ms: (u64, u64),
+    /// Whether a replica whose election timeout has passed asks if it could win, before it raises its term.
+    #[serde(skip_serializing_if = "Clone::clone")]
+    pub pre_vote: bool,
     /// How long a shard is idle before it sleeps; 0 means never.
     #[serde(skip_serializing_if = "is_default")]
     pub sleep_after_ms: u64,
@@ -132,6 +135,7 @@ impl Default for Options {
             flush_latency_ns: 200_000,
             heartbeat_ms: 200,
             election_timeout_ms: (600, 1_200),
+            pre_vote: true,
             sleep_after_ms: 0,
             snapshot_every: 64,
             log_kept: 16,
@@ -235,6 +239,7 @@ impl Options {
         RaftOptions {
             heartbeat_ms: self.heartbeat_ms,
             election_timeout_ms: self.election_timeout_ms,
+            pre_vote: self.pre_vote,
             snapshot_every: self.snapshot_every,
             log_kept: self.log_kept,
             // Each client has at most one write in progress.
@@ -333,7 +338,7 @@ impl Options {
             return bad("link_latency_ns must be (low, high) with 0 < low <= high".into());
         }
         let slowest_ns = self.heartbeat_ms.saturating_mul(1_000_000) / Self::HEARTBEAT_BYTES;
-        if self.link_ns_per_byte > slowest_ns {
+        if self.heartbeat_ms > 0 && self.link_ns_per_byte > slowest_ns {
             return bad(format!(
                 "link_ns_per_byte must be at most {slowest_ns}, so that a leader's messages arrive \
                  before the next heartbeat; or raise heartbeat_ms and election_timeout_ms"
@@ -342,7 +347,7 @@ impl Options {
         let (low, high) = self.election_timeout_ms;
         if self.heartbeat_ms == 0 || low <= self.heartbeat_ms * 2 || high <= low {
             return bad(
-                "election_timeout_ms must be (low, high) with 2 heartbeats < low < high".into()
+                "election_timeout_ms must be (low, high) with 0 < 2 heartbeats < low < high".into(),
             );
         }
         if self.sleep_after_ms > 0 && self.sleep_after_ms < high {

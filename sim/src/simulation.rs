@@ -14,14 +14,16 @@ use crate::cluster::Cluster;
 use crate::command::Command;
 use crate::error::{CommandError, Error};
 use crate::moment::{Moment, RunOutcome};
-use crate::observer::{Observer, Violation, shard_without_quorum};
+use crate::observer::{Narration, Observer, Violation, shard_without_quorum};
 use crate::options::Options;
-use crate::scenario::{Phases, add_own_captions};
+use crate::scenario::Phases;
 use crate::view::{
-    AvailabilityChange, CauseView, EventView, MessageHistoryView, Outage, OutcomeView, View,
+    AvailabilityChange, CauseView, EventView, MessageDiagram, MessageHistoryView, Outage,
+    OutcomeView, View,
 };
 use openraft_simulator_base::cluster::{EVENTS_MAX, Recording, RunLog, SimulatedCluster};
 use openraft_simulator_base::difference::RunSummary;
+use openraft_simulator_base::statements::add_own_captions;
 use shardscope_core::client::Client;
 use shardscope_core::event::{Event, EventKind};
 use shardscope_core::id::{NodeId, ShardId};
@@ -282,7 +284,8 @@ impl Simulation {
     #[must_use]
     pub fn view_with(&self, logs: bool) -> View {
         let mut narration = self.phases.view(&self.cluster, &self.observer);
-        add_own_captions(&mut narration, self.log.commands());
+        let Narration { phase, scenario, captions } = &mut narration;
+        add_own_captions(phase, scenario, captions, self.log.commands());
         self.observer.view(&self.cluster, narration, self.steps(), logs)
     }
 
@@ -388,6 +391,12 @@ impl Simulation {
     #[must_use]
     pub fn message_history(&self, span_ns: u64) -> MessageHistoryView {
         self.log.message_history(span_ns)
+    }
+
+    /// The messages between nodes in a period of any length, in nanoseconds, with its elections, splits and snapshots.
+    #[must_use]
+    pub fn message_diagram(&self, period: std::ops::RangeInclusive<u64>) -> MessageDiagram {
+        self.log.message_diagram(&period, &self.observer.history.outages.activities)
     }
 }
 

@@ -16,21 +16,32 @@ use crate::system::threads::Threads;
 /// How long a wait tries again at once, before it leaves the processor to others.
 const SPIN: Duration = Duration::from_micros(20);
 
+/// Within this time, a thread has usually completed a call.
+const THREAD_ANSWERS: Duration = Duration::from_micros(300);
+
 /// The calls of one node's stores.
 pub(crate) struct Calls {
     threads: &'static Threads,
     /// A file operation that is to fail.
     pub(crate) failure: FileFailure,
+    /// Whether a thread has completed the last call that had to wait.
+    use_threads: AtomicBool,
     /// Whether a store has panicked because of it. Its process has ended then.
     pub(crate) has_panicked: AtomicBool,
 }
 
 impl Calls {
     pub(crate) fn new(threads: &'static Threads) -> Self {
-        Self { threads, failure: FileFailure::default(), has_panicked: AtomicBool::default() }
+        Self {
+            threads,
+            failure: FileFailure::default(),
+            use_threads: AtomicBool::default(),
+            has_panicked: AtomicBool::default(),
+        }
     }
 
     fn poll<F: Future>(&self, call: Pin<&mut F>, context: &mut Context<'_>) -> Poll<F::Output> {
+        self.threads.have_work.store(true, Ordering::SeqCst);
         let poll = AssertUnwindSafe(|| self.failure.during(|| call.poll(context)));
         catch_unwind(poll).unwrap_or_else(|panic| self.panicked(panic))
     }
@@ -98,14 +109,19 @@ pub(crate) async fn complete<F: Future>(calls: &Arc<Calls>, call: F) -> F::Outpu
                 return poll;
             }
             let start = Instant::now();
+            // Asking the system about all threads takes longer than most calls.
+            let is_early =
+                || calls.use_threads.load(Ordering::Relaxed) && start.elapsed() < THREAD_ANSWERS;
             while !woken.by_thread.load(Ordering::SeqCst)
-                && !calls.threads.are_idle(start.elapsed())
+                && (is_early() || !calls.threads.are_idle(start.elapsed()))
             {
-                if start.elapsed() > SPIN {
+                if is_early() || start.elapsed() > SPIN {
                     thread::park_timeout(SPIN);
                 }
             }
-            if !woken.by_thread.swap(false, Ordering::SeqCst) {
+            let by_thread = woken.by_thread.swap(false, Ordering::SeqCst);
+            calls.use_threads.store(by_thread, Ordering::Relaxed);
+            if !by_thread {
                 let (run, task) = (woken.run.clone(), context.waker().clone());
                 let waker = Waker::from(Arc::new(RunWaker { run, task, threads: calls.threads }));
                 return calls.poll(call.as_mut(), &mut Context::from_waker(&waker));

@@ -30,6 +30,17 @@ impl Group {
         self.hash = (self.hash ^ value).wrapping_mul(PRIME);
     }
 
+    /// Adds eight bytes at a time, which is much faster than one by one.
+    fn add_text(&mut self, text: &[u8]) {
+        let (words, rest) = text.as_chunks();
+        for word in words {
+            self.add(u64::from_le_bytes(*word));
+            // A product's high bits never reach its low ones.
+            self.hash ^= self.hash >> 32;
+        }
+        rest.iter().for_each(|byte| self.add((*byte).into()));
+    }
+
     fn end_element(&mut self) {
         self.sum = self.sum.wrapping_add(self.hash ^ (self.hash >> 32));
         self.hash = START;
@@ -71,9 +82,13 @@ fn digest_of_text(text: &[u8]) -> u64 {
             }
             b'"' | b'\'' => {
                 length = quoted_length(&text[at..]);
-                text[at..at + length].iter().for_each(|byte| group.add((*byte).into()));
+                group.add_text(&text[at..at + length]);
             }
-            _ => group.add(byte.into()),
+            _ => {
+                let plain = text[at + 1..].iter().position(|byte| has_meaning(*byte));
+                length = plain.map_or(text.len() - at, |plain| plain + 1);
+                group.add_text(&text[at..at + length]);
+            }
         }
         at += length;
     }
@@ -81,6 +96,11 @@ fn digest_of_text(text: &[u8]) -> u64 {
         outer.add(inner);
         outer.finish()
     })
+}
+
+/// Whether this byte can begin or end an element.
+const fn has_meaning(byte: u8) -> bool {
+    matches!(byte, b'{' | b'[' | b'(' | b'}' | b']' | b')' | b',' | b'"' | b'\'')
 }
 
 /// The length of the text or character in quotes at the start. 1 if it is an apostrophe.

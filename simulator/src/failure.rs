@@ -2,15 +2,14 @@
 
 use std::fmt;
 use std::panic::Location;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::thread;
 
 use openraft_simulator_base::runtime::Time;
 use serde::{Deserialize, Serialize};
 
-use crate::fault::{FAULTS_END, TimedFault};
-use crate::record::Record;
-use crate::report;
+use crate::fault::{FAULTS_END, TimedFault, repeat_call};
+use crate::page::film_page;
 
 /// A run that found a problem: what is wrong, and how to repeat it.
 ///
@@ -34,22 +33,46 @@ pub struct Failure {
 }
 
 impl Failure {
+    /// The failure of a run without random faults.
+    pub(crate) fn new(seed: u64, (time, problem): (Time, String)) -> Self {
+        Self { seed, time, problem, faults: Vec::new(), file: None, page: None }
+    }
+
+    /// The same, with the page that shows it.
+    pub(crate) fn with_page(
+        seed: u64,
+        problem: (Time, String),
+        test: &TestName,
+        name: &str,
+        film: String,
+    ) -> Self {
+        let mut failure = Self::new(seed, problem);
+        failure.save_page(test, name, film);
+        failure
+    }
+
     /// Writes the file that repeats the run.
     pub(crate) fn save(&mut self, test: &TestName) {
         let text = serde_json::to_string_pretty(self).unwrap_or_default();
         self.file = test.write_file(&format!("seed-{}.json", self.seed), &text);
     }
 
-    /// Writes the page that shows the run.
-    pub(crate) fn save_page(
-        &mut self,
-        test: &TestName,
-        name: &str,
-        nodes: &[String],
-        record: &Record,
-    ) {
-        let page = report::page(self, nodes, record);
-        self.page = test.write_file(&format!("{name}-{}.html", self.seed), &page);
+    /// Reads a file that [`save`](Self::save) has written.
+    ///
+    /// # Panics
+    /// If it is not one.
+    pub(crate) fn read(file: &Path) -> Self {
+        let text = std::fs::read_to_string(file);
+        let text = text.unwrap_or_else(|e| panic!("cannot read {}: {e}", file.display()));
+        let failure = serde_json::from_str(&text);
+        failure.unwrap_or_else(|e| panic!("{} is no file of a failed test: {e}", file.display()))
+    }
+
+    /// Writes the page that shows the run. `film` is what it draws.
+    pub(crate) fn save_page(&mut self, test: &TestName, name: &str, film: String) {
+        let page = film_page(&format!("Seed {}", self.seed), &[film], self.time);
+        self.page =
+            page.and_then(|page| test.write_file(&format!("{name}-{}.html", self.seed), &page));
     }
 }
 
@@ -90,12 +113,14 @@ impl fmt::Display for Failure {
         if let Some(file) = &self.file {
             let thread = thread::current();
             let test = thread.name().filter(|name| *name != "main").unwrap_or_default();
-            let command = format!("SEED={} cargo test {test}", self.seed);
-            writeln!(f, "To run it alone: {}", command.trim_end())?;
-            writeln!(f, "To repeat just these faults: replay({:?})", file.display())?;
+            let command = |name: &str| format!("{name}={} cargo test {test}", self.seed);
+            writeln!(f, "To see it, and to change what happens: {}", command("SHOW").trim_end())?;
+            writeln!(f, "To run it alone: {}", command("SEED").trim_end())?;
+            writeln!(f, "To repeat just these faults: replay({:?}).unwrap()", file.display())?;
+            writeln!(f, "To keep them as a test: {}", repeat_call(self.seed, &self.faults))?;
         }
         if let Some(page) = &self.page {
-            writeln!(f, "To look at it in a browser: file://{}", page.display())?;
+            writeln!(f, "To send it to others, as a page of its own: file://{}", page.display())?;
         }
         Ok(())
     }

@@ -50,6 +50,32 @@ pub enum Fault {
     FreeDisk(u16),
 }
 
+impl Fault {
+    /// The nodes that it names.
+    pub(crate) fn nodes(&self) -> Vec<u16> {
+        match *self {
+            Self::Crash(node)
+            | Self::Restart(node)
+            | Self::Isolate(node)
+            | Self::SlowDisk(node, _)
+            | Self::Pause(node)
+            | Self::Resume(node)
+            | Self::MoveClock(node, _)
+            | Self::Demote(node)
+            | Self::Join(node)
+            | Self::FailFile(node)
+            | Self::FillDisk(node, _)
+            | Self::FreeDisk(node) => vec![node],
+            Self::Cut(from, to) => vec![from, to],
+            Self::LoseMessages(_)
+            | Self::HealLinks
+            | Self::IsolateLeader
+            | Self::CrashAtTruncation
+            | Self::FailSnapshot => Vec::new(),
+        }
+    }
+}
+
 impl fmt::Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -98,6 +124,13 @@ impl fmt::Display for TimedFault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "at {:>5} ms  {}", self.at_ms, self.fault)
     }
+}
+
+/// The call of [`Simulation::repeat`](crate::Simulation::repeat) for these faults, as Rust.
+pub(crate) fn repeat_call(seed: u64, faults: &[TimedFault]) -> String {
+    let pair = |TimedFault { at_ms, fault }: &TimedFault| format!("({at_ms}, Fault::{fault:?})");
+    let pairs: Vec<String> = faults.iter().map(pair).collect();
+    format!("repeat({seed}, &[{}]).unwrap()", pairs.join(", "))
 }
 
 /// During this part of a run, faults begin. All end soon after it.

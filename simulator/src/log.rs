@@ -114,6 +114,10 @@ impl<C: SimulatedConfig, L: RaftLogStorage<C>> RaftLogStorage<C> for SimulatedLo
             let call = records.log.borrow_mut().truncate(last_log_id.as_ref());
             complete(&records.calls, store.truncate_after(last_log_id.clone())).await?;
             records.truncated(call, last_log_id.as_ref());
+            // OpenRaft reads the end of the log only after a restart, which seldom comes before the next entries.
+            if let Ok(state) = complete(&records.calls, store.get_log_state()).await {
+                records.check_end(state.last_log_id.as_ref(), last_log_id.as_ref());
+            }
             Ok(())
         })
         .await

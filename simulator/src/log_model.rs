@@ -125,6 +125,18 @@ impl<C: SimulatedConfig> LogModel<C> {
         self.entries.keys().next_back().copied().unwrap_or_default()
     }
 
+    /// The index of the last entry, also if that was purged.
+    pub(crate) fn last(&self) -> u64 {
+        self.last_index().max(self.purged.as_ref().map_or(0, LogIdOf::<C>::index))
+    }
+
+    /// The last entries, at most `count`, each with the text of its content.
+    pub(crate) fn tail<T>(&self, count: usize, view: impl Fn(&LogIdOf<C>, &str) -> T) -> Vec<T> {
+        let skipped = self.entries.len().saturating_sub(count);
+        let tail = self.entries.values().skip(skipped);
+        tail.map(|entry| view(&entry.log_id, &entry.text)).collect()
+    }
+
     /// Whether the store has acknowledged everything up to this entry.
     pub(crate) fn is_durable(&self, index: u64) -> bool {
         self.entries.get(&index).is_none_or(|entry| entry.call <= self.durable_call)

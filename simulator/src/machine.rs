@@ -52,11 +52,12 @@ impl<C: SimulatedConfig, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
         &mut self,
         batch: Vec<Result<EntryResponder<C>, io::Error>>,
     ) -> Result<(), io::Error> {
+        let has_reader = self.records.observer.record.has_reader;
         let applied = batch.iter().flatten().map(|(entry, _)| AppliedEntry {
             log_id: entry.log_id(),
             digest: debug_digest(entry),
             membership: entry.get_membership(),
-            text: entry.to_string(),
+            text: if has_reader { entry.to_string() } else { String::new() },
         });
         let applied: Vec<AppliedEntry<C>> = applied.collect();
         let records = self.records.clone();
@@ -89,7 +90,7 @@ impl<C: SimulatedConfig, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
         }
         self.records.applied(last, state.as_ref());
         if self.records.knows_state(last.log_id.index()) {
-            self.check_invariants(format_args!("entry \"{}\"", last.text)).await;
+            self.check_invariants(format_args!("entry \"{last}\"")).await;
         }
         Ok(())
     }

@@ -5,9 +5,10 @@ use std::rc::Rc;
 
 use openraft::OptionalSend;
 use openraft::alias::{SnapshotOf, VoteOf};
+use openraft::entry::RaftEntry;
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
-    TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendEntriesResponse, ClientWriteResponse, SnapshotResponse,
+    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft_simulator_base::network::{HEADER_BYTES, Payload};
 use openraft_simulator_base::traffic::MessageKind;
@@ -25,6 +26,12 @@ pub(crate) enum Message<C: SimulatedConfig, SD: OptionalSend + 'static> {
     Voted(VoteResponse<C>),
     SnapshotTaken(SnapshotResponse<C>),
     Transferred(TransferLeaderResponse<C>),
+    /// A client's request.
+    Write(C::D),
+    /// The answer to it.
+    Written(Once<ClientWriteResponse<C>>),
+    /// A client has asked a node that cannot answer it.
+    Refused,
     /// A request of the application's own network layer or client.
     Request(OwnRequest),
     /// The body of the answer to it.
@@ -73,6 +80,9 @@ impl<C: SimulatedConfig, SD: OptionalSend + 'static> Clone for Message<C, SD> {
             Self::Voted(reply) => Self::Voted(reply.clone()),
             Self::SnapshotTaken(reply) => Self::SnapshotTaken(reply.clone()),
             Self::Transferred(reply) => Self::Transferred(reply.clone()),
+            Self::Write(request) => Self::Write(request.clone()),
+            Self::Written(reply) => Self::Written(reply.clone()),
+            Self::Refused => Self::Refused,
             Self::Request(request) => Self::Request(request.clone()),
             Self::Response(kind, body) => Self::Response(*kind, body.clone()),
             Self::Stopped => Self::Stopped,
@@ -89,6 +99,7 @@ impl<C: SimulatedConfig, SD: OptionalSend + 'static> Payload for Message<C, SD> 
             Self::PreVote(_) => MessageKind::PreVote,
             Self::Snapshot(..) | Self::SnapshotTaken(_) => MessageKind::Snapshot,
             Self::Transfer(_) | Self::Transferred(_) => MessageKind::Transfer,
+            Self::Write(_) | Self::Written(_) | Self::Refused => MessageKind::Write,
             Self::Request(OwnRequest { kind, .. }) | Self::Response(kind, _) => *kind,
         }
     }
@@ -97,6 +108,7 @@ impl<C: SimulatedConfig, SD: OptionalSend + 'static> Payload for Message<C, SD> 
         const ENTRY_BYTES: u64 = 64;
         let content = match self {
             Self::Append(request) => request.entries.len() as u64 * ENTRY_BYTES,
+            Self::Write(_) | Self::Written(_) => ENTRY_BYTES,
             Self::Request(request) => request.bytes,
             Self::Response(_, body) => body.len() as u64,
             _ => 0,
@@ -105,10 +117,20 @@ impl<C: SimulatedConfig, SD: OptionalSend + 'static> Payload for Message<C, SD> 
     }
 
     fn summary(&self) -> String {
-        self.kind().to_string()
+        match self {
+            Self::Append(AppendEntriesRequest { entries, .. }) if !entries.is_empty() => {
+                let index = |entry: Option<&C::Entry>| entry.map_or(0, RaftEntry::index);
+                match (index(entries.first()), index(entries.last())) {
+                    (first, last) if first == last => format!("entry {first}"),
+                    (first, last) => format!("entries {first}..{last}"),
+                }
+            }
+            Self::Write(request) => request.to_string(),
+            _ => self.kind().to_string(),
+        }
     }
 
     fn ok(&self) -> bool {
-        !matches!(self, Self::Stopped)
+        !matches!(self, Self::Stopped | Self::Refused)
     }
 }

@@ -25,6 +25,9 @@ pub(crate) trait Model<C: RaftTypeConfig> {
     /// A client got this answer to the entry at `index`. The error says why it is wrong.
     fn check(&mut self, index: u64, answer: &C::R) -> Result<(), String>;
 
+    /// An answer as text.
+    fn describe(&self, answer: &C::R) -> String;
+
     /// The application's own client is asked to send a request.
     fn sent(&mut self, request: &C::D);
 
@@ -113,6 +116,10 @@ where
             )),
             _ => Ok(()),
         }
+    }
+
+    fn describe(&self, answer: &C::R) -> String {
+        format!("{answer:?}")
     }
 
     fn sent(&mut self, request: &C::D) {

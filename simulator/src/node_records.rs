@@ -2,6 +2,7 @@
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
+use std::fmt;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,7 +22,6 @@ use crate::calls::Calls;
 use crate::debug_digest::debug_digest;
 use crate::log_model::{FoundLog, LogModel};
 use crate::observer::{Observer, SHARD};
-use crate::record::What;
 use crate::states::State;
 use crate::system::files::NodeFiles;
 use crate::undropped::Crashed;
@@ -41,6 +41,8 @@ pub(crate) struct NodeRecords<C: SimulatedConfig> {
     pub(crate) flush_latency: Cell<Duration>,
     /// When the disk has done all flushes so far.
     busy_until: Cell<Time>,
+    /// While the disk is held: the flushes that wait. Each goes on when its sender is dropped.
+    held: RefCell<Option<Vec<oneshot::Sender<()>>>>,
     pub(crate) log: RefCell<LogModel<C>>,
     /// What waits until an entry is durable.
     waiting: RefCell<Vec<(u64, oneshot::Sender<()>)>>,
@@ -74,6 +76,7 @@ impl<C: SimulatedConfig> NodeRecords<C> {
             calls,
             flush_latency: Cell::new(flush_latency),
             busy_until: Cell::default(),
+            held: RefCell::default(),
             log: RefCell::default(),
             waiting: RefCell::default(),
             unflushed: RefCell::default(),
@@ -111,17 +114,7 @@ impl<C: SimulatedConfig> NodeRecords<C> {
         log.vote().map_or(0, |vote| self.observer.terms.vote(vote).term)
     }
 
-    /// Records a change of this node, if somebody will read it.
-    pub(crate) fn note(&self, what: impl FnOnce() -> What) {
-        self.observer.record.add(self.observer.runtime.now(), self.node, what);
-    }
-
     fn record_written(&self, rows: Vec<RowFact>) -> Rc<Vec<RowFact>> {
-        for row in &rows {
-            if let RowFact::EntriesDeleted { from, to, .. } = *row {
-                self.note(|| What::Deleted { from, to });
-            }
-        }
         let rows = Rc::new(rows);
         let (node, by) = (self.node, self.owner());
         self.observer.probe.record(|| Fact::Written { node, by, rows: Rc::clone(&rows) });
@@ -157,6 +150,39 @@ impl<C: SimulatedConfig> NodeRecords<C> {
         self.observer.runtime.at(done, self.owner(), move || drop(sender));
         // The timer drops the sender.
         let _ = receiver.await;
+        let released = self.held.borrow_mut().as_mut().map(|waiting| {
+            let (sender, receiver) = oneshot::channel();
+            waiting.push(sender);
+            receiver
+        });
+        if let Some(released) = released {
+            let _ = released.await;
+        }
+    }
+
+    /// Stops all flushes, or lets them go on. Returns whether that is a change.
+    pub(crate) fn hold_disk(&self, is_held: bool) -> bool {
+        let (node, changes) = (self.node, self.is_disk_held() != is_held);
+        if changes {
+            self.held.replace(is_held.then(Vec::new));
+            let event = if is_held {
+                EventKind::DiskHeld { node }
+            } else {
+                EventKind::DiskReleased { node }
+            };
+            self.observer.trace.record(event);
+        }
+        changes
+    }
+
+    pub(crate) fn is_disk_held(&self) -> bool {
+        self.held.borrow().is_some()
+    }
+
+    /// How long the disk needs for the flushes that it has begun.
+    pub(crate) fn flush_backlog(&self) -> Duration {
+        let now = self.observer.runtime.now();
+        self.busy_until.get().max(now).since(now)
     }
 
     /// Flushes the disk.
@@ -186,13 +212,6 @@ impl<C: SimulatedConfig> NodeRecords<C> {
         let call = self.log.borrow_mut().append(entries, &digests, has_reader);
         let rows = entries.iter().zip(&digests).map(|(entry, digest)| self.row(entry, *digest));
         self.write(call, rows.collect());
-        for entry in entries {
-            self.note(|| What::Appended {
-                index: entry.index(),
-                term: entry.log_id().committed_leader_id().to_string(),
-                text: entry.to_string(),
-            });
-        }
         call
     }
 
@@ -247,6 +266,19 @@ impl<C: SimulatedConfig> NodeRecords<C> {
         self.wake_waiting();
     }
 
+    /// The log of the store ends at `last`, right after it had to remove all entries after `wanted`.
+    pub(crate) fn check_end(&self, last: Option<&LogIdOf<C>>, wanted: Option<&LogIdOf<C>>) {
+        let purged = next_index::<C>(self.log.borrow().purged.as_ref());
+        let (end, allowed) = (next_index::<C>(last), next_index::<C>(wanted).max(purged));
+        if end > allowed {
+            self.observer.report(format!(
+                "{}'s log store still has entry {} after it had to remove all entries from {allowed} on",
+                self.node,
+                end - 1
+            ));
+        }
+    }
+
     /// The log store has removed all entries up to this one.
     pub(crate) fn purged(&self, until: &LogIdOf<C>) {
         let at = self.observer.terms.log_id(until);
@@ -287,7 +319,6 @@ impl<C: SimulatedConfig> NodeRecords<C> {
     pub(crate) fn applied(&self, entry: &AppliedEntry<C>, state: Option<&State>) {
         let at = self.observer.terms.log_id(&entry.log_id);
         let LogPoint { term, index } = at;
-        self.note(|| What::Applied { index });
         if let Some(membership) = &entry.membership {
             *self.membership.borrow_mut() =
                 StoredMembershipOf::<C>::new(Some(entry.log_id.clone()), membership.clone());
@@ -304,8 +335,7 @@ impl<C: SimulatedConfig> NodeRecords<C> {
         self.observer.trace.record(event);
         if let Some(difference) = self.difference(index, state) {
             self.observer.report(format!(
-                "{node}'s state machine has another state than others after it has applied {}{difference}",
-                entry.text
+                "{node}'s state machine has another state than others after it has applied {entry}{difference}"
             ));
         }
     }
@@ -383,8 +413,6 @@ impl<C: SimulatedConfig> NodeRecords<C> {
     ) {
         let LogPoint { term, index } = self.has_snapshot(last, membership);
         let ReplicaAddress { node, shard, replica } = self.address();
-        self.note(|| What::SnapshotInstalled { index });
-        self.note(|| What::Applied { index });
         *self.membership.borrow_mut() = membership.clone();
         let (range, epoch, keys) = (RANGE, Epoch::default(), 0);
         let digest = state.map_or(0, |state| state.digest);
@@ -455,6 +483,12 @@ pub(crate) struct AppliedEntry<C: RaftTypeConfig> {
     pub(crate) log_id: LogIdOf<C>,
     pub(crate) digest: u64,
     pub(crate) membership: Option<Membership<C::NodeId, C::Node>>,
-    /// The entry in the user's words.
+    /// The entry in the user's words. Empty if nobody will read it.
     pub(crate) text: String,
+}
+
+impl<C: RaftTypeConfig> fmt::Display for AppliedEntry<C> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.text.is_empty() { self.log_id.fmt(f) } else { f.write_str(&self.text) }
+    }
 }

@@ -22,7 +22,7 @@ use crate::system::threads::Threads;
 use crate::terms::Terms;
 
 /// The checkers know shards. An application is a single one.
-pub(crate) const SHARD: ShardId = ShardId(1);
+pub(crate) const SHARD: ShardId = ShardId::GROUP;
 /// Number of events after which the checkers run.
 const BATCH: u64 = 500;
 
@@ -70,7 +70,7 @@ impl<C: SimulatedConfig> Observer<C> {
         record: Rc<Record>,
         threads: &'static Threads,
     ) -> Self {
-        let trace = Trace::observed();
+        let trace = if record.has_reader { Trace::observed() } else { Trace::only_observed() };
         record.trace.replace(trace.clone());
         Self {
             probe: Probe::attached_to(&trace),
@@ -94,7 +94,8 @@ impl<C: SimulatedConfig> Observer<C> {
 
     /// Reports what must not happen. Only the first problem counts: others may follow from it.
     pub(crate) fn report(&self, text: impl Into<String>) {
-        self.record.problem.borrow_mut().get_or_insert_with(|| (self.runtime.now(), text.into()));
+        let text: String = text.into();
+        self.record.report(self.runtime.now(), self.terms.in_words(&text));
     }
 
     /// Runs the checkers on what is new. Returns the first problem.
@@ -103,16 +104,27 @@ impl<C: SimulatedConfig> Observer<C> {
         let (checkers, facts) = &mut *checkers;
         let mut recorded = self.recorded.borrow_mut();
         checkers.run(&self.trace, &self.probe, facts, |event| {
-            self.record.add_event(event);
             if let Some(recorded) = &mut *recorded {
                 recorded.push(event.clone());
             }
         });
         if let Some(found) = checkers.violations().first() {
             let text = format!("{} is false: {}", found.name, found.text);
-            self.record.problem.borrow_mut().get_or_insert((found.event.time, text));
+            self.record.report(found.event.time, self.terms.in_words(&text));
         }
         self.record.problem.borrow().clone()
+    }
+
+    /// The number of properties, and of their comparisons so far.
+    pub(crate) fn check_counts(&self) -> (u32, u64) {
+        let checkers = self.checkers.borrow();
+        checkers.0.counts().fold((0, 0), |(count, sum), (_, _, more)| (count + 1, sum + more))
+    }
+
+    /// An answer as text, if the test has a model of the application.
+    pub(crate) fn describe(&self, answer: &C::R) -> Option<String> {
+        let is_read = self.record.has_reader;
+        self.model.borrow().as_ref().filter(|_| is_read).map(|model| model.describe(answer))
     }
 
     /// Runs the checkers if much has happened since they last did.
@@ -121,11 +133,6 @@ impl<C: SimulatedConfig> Observer<C> {
             self.checked_until.set(self.trace.seq());
             self.check();
         }
-    }
-
-    /// Whether a problem has been found so far.
-    pub(crate) fn has_problem(&self) -> bool {
-        self.record.problem.borrow().is_some()
     }
 
     /// A node begins to apply an entry.

@@ -118,6 +118,7 @@ impl<C: SimulatedConfig> Clone for Sender<C> {
 impl<C: SimulatedConfig> Sender<C> {
     /// Runs a part of the network layer for this purpose.
     fn during<T>(&self, purpose: Purpose, run: impl FnOnce() -> T) -> T {
+        self.observer.threads.have_work.store(true, Ordering::SeqCst);
         let before = self.purpose.replace(Some(purpose));
         let result = run();
         self.purpose.set(before);

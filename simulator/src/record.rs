@@ -1,115 +1,81 @@
-//! What happened in a run, for the report of a failure. It outlives a panic.
+//! What somebody can read of a run later: what was wrong, the requests of its clients, and a film. It outlives a panic.
 
 use std::cell::{Cell, RefCell};
-use std::collections::VecDeque;
+use std::time::Duration;
 
+use openraft_simulator_base::checker::Violation;
+use openraft_simulator_base::cluster::Film;
 use openraft_simulator_base::event::{Event, EventKind};
-use openraft_simulator_base::id::NodeId;
 use openraft_simulator_base::runtime::Time;
 use openraft_simulator_base::trace::Trace;
-use serde::Serialize;
 
-/// Maximum number of changes that are kept: those of a minute.
-const CHANGES_MAX: usize = 100_000;
-/// Maximum number of events about messages that are kept: those of half a minute.
-const MESSAGE_EVENTS_MAX: usize = 200_000;
+use crate::operations::Operations;
+
+/// For how long before a failure the film shows every step, and for how long after it.
+const DETAILS_NS: u64 = 200_000_000;
+const END: Duration = Duration::from_millis(1);
 
 /// Follows one run.
 #[derive(Default)]
 pub(crate) struct Record {
-    /// Changes are only recorded if somebody will read them.
+    /// Only the problem is recorded if nobody will read the rest.
     pub(crate) has_reader: bool,
     /// The first problem that was found.
     pub(crate) problem: RefCell<Option<(Time, String)>>,
+    /// The last event when it was found.
+    found_at: Cell<u64>,
     /// The time that the run has reached.
     pub(crate) reached: Cell<Time>,
-    /// The run's events, of which it keeps only the last seconds.
     pub(crate) trace: RefCell<Trace>,
-    /// The events about messages that the checkers have read.
-    messages: RefCell<VecDeque<Event>>,
-    /// The number of the last event that the checkers have read.
-    read_until: Cell<u64>,
-    pub(crate) changes: RefCell<VecDeque<Change>>,
-}
-
-/// A change of a node, or a fault.
-#[derive(Clone, Debug, Serialize)]
-pub(crate) struct Change {
-    pub(crate) at: Time,
-    pub(crate) node: NodeId,
-    #[serde(flatten)]
-    pub(crate) what: What,
-}
-
-#[derive(Clone, Debug, Serialize)]
-#[serde(tag = "what", rename_all = "snake_case")]
-pub(crate) enum What {
-    Fault { text: String },
-    Status { status: &'static str },
-    Role { role: &'static str, term: u64 },
-    Appended { index: u64, term: String, text: String },
-    Deleted { from: u64, to: u64 },
-    Applied { index: u64 },
-    SnapshotInstalled { index: u64 },
-}
-
-fn is_about_message(event: &Event) -> bool {
-    matches!(
-        event.kind,
-        EventKind::MessageSent { .. }
-            | EventKind::MessageDelivered { .. }
-            | EventKind::MessageDropped { .. }
-    )
+    pub(crate) operations: RefCell<Operations>,
+    /// What the page draws at each moment, if it needs the past as well.
+    pub(crate) film: Option<RefCell<Film>>,
 }
 
 impl Record {
-    /// A record that somebody will read.
+    /// A record that somebody will read when the run has ended.
     pub(crate) fn with_reader() -> Self {
         Self { has_reader: true, ..Self::default() }
+    }
+
+    /// A record with a film, which shows every step shortly before a failure at this time.
+    pub(crate) fn with_film(failed: Time) -> Self {
+        let before = failed.as_nanos().saturating_sub(DETAILS_NS);
+        let film = Film::with_details(Time::from_nanos(before)..failed + END);
+        Self { film: Some(RefCell::new(film)), ..Self::with_reader() }
+    }
+
+    /// What the film has got since the last call, as JSON text.
+    pub(crate) fn take_film(&self) -> String {
+        let operations = |span_ns| self.operations_view(self.reached.get(), span_ns);
+        self.film.as_ref().map_or_else(String::new, |film| film.borrow_mut().take(operations))
     }
 
     /// Forgets a run, before it is repeated.
     pub(crate) fn clear(&self) {
         self.problem.take();
         self.reached.take();
-        self.messages.take();
-        self.read_until.take();
-        self.changes.take();
-    }
-
-    pub(crate) fn add(&self, at: Time, node: NodeId, what: impl FnOnce() -> What) {
-        if !self.has_reader {
-            return;
-        }
-        let mut changes = self.changes.borrow_mut();
-        if changes.len() == CHANGES_MAX {
-            changes.pop_front();
-        }
-        changes.push_back(Change { at, node, what: what() });
-    }
-
-    /// The checkers have read this event.
-    pub(crate) fn add_event(&self, event: &Event) {
-        if !self.has_reader {
-            return;
-        }
-        self.read_until.set(event.seq);
-        if is_about_message(event) {
-            let mut messages = self.messages.borrow_mut();
-            if messages.len() == MESSAGE_EVENTS_MAX {
-                messages.pop_front();
-            }
-            messages.push_back(event.clone());
+        self.operations.take();
+        if let Some(film) = &self.film {
+            film.borrow_mut().clear();
         }
     }
 
-    /// All events about messages, also those after the last check. And the time from which on they are complete.
-    pub(crate) fn messages(&self) -> (Vec<Event>, Time) {
-        let mut messages: Vec<Event> = self.messages.borrow().iter().cloned().collect();
-        let is_complete = messages.len() < MESSAGE_EVENTS_MAX;
-        let kept_from = messages.first().filter(|_| !is_complete).map_or(Time::ZERO, |e| e.time);
-        let unread = self.trace.borrow().since(self.read_until.get(), usize::MAX);
-        messages.extend(unread.into_iter().filter(is_about_message));
-        (messages, kept_from)
+    /// Reports what must not happen. Only the first problem counts: others may follow from it.
+    pub(crate) fn report(&self, now: Time, text: impl Into<String>) {
+        let mut problem = self.problem.borrow_mut();
+        if problem.is_none() {
+            *problem = Some((now, text.into()));
+            self.found_at.set(self.trace.borrow().seq());
+        }
+    }
+
+    /// The first problem, as the engine knows them.
+    pub(crate) fn violation(&self) -> Option<Violation> {
+        let (time, text) = self.problem.borrow().clone()?;
+        let kind = EventKind::Noted { text: "found here".into() };
+        let event = Event { seq: self.found_at.get(), time, kind };
+        // Its text says all.
+        Some(Violation { id: "", name: "", text, event, operations: Vec::new() })
     }
 }

@@ -2,7 +2,6 @@
 
 use crate::quiet::catch_panic;
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeSet;
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::panic::Location;
@@ -12,46 +11,45 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use futures::future::join_all;
 use openraft::alias::{DefaultEntryOf, EntryPayloadOf};
 use openraft::network::{NetSnapshot, RaftNetworkFactory};
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
 use openraft::{Config, RaftTypeConfig};
+use openraft_simulator_base::cluster::SimulatedCluster as _;
 use openraft_simulator_base::event::Event;
 use openraft_simulator_base::network::{Dispatcher, Network};
 use openraft_simulator_base::runtime::{Owner, Rng, Runtime, Time, WakeOrder};
+use openraft_simulator_base::script::Script;
 use openraft_simulator_base::wire::{LinkOptions, Locations, SimulatedWire};
 
 use crate::SimulatedConfig;
 use crate::cluster::{Cluster, MakeDisk, Open, Parts};
 use crate::failure::{Failure, TestName};
-use crate::fault::{FAULTS_END, TimedFault, random_plan};
+use crate::fault::{FAULTS_END, Fault, TimedFault, random_plan};
 use crate::links::Links;
+use crate::load::{LOOK_AGAIN, Load, MakeRequest};
 use crate::machine::SimulatedRaft;
 use crate::model::{MakeModel, Model, Replay};
 use crate::observer::Observer;
+use crate::options::{Application, Options, set_application};
 use crate::own_client::{MakeClient, make_client};
 use crate::own_network::OwnNetwork;
+use crate::page;
 use crate::record::Record;
+use crate::run::{Run, Start, Tasks};
 use crate::state_checks::StateChecks;
 use crate::system::threads;
 use crate::terms::Terms;
 use crate::version;
-use crate::watchdog::Watchdog;
 
-/// Clients that write during a random run.
-const CLIENTS: u64 = 3;
-/// Longest virtual time that a cluster may need to recover from all faults.
-const RECOVERY_MAX: Duration = Duration::from_secs(30);
 /// Longest virtual time of a test's own run.
 const RUN_MAX: Duration = Duration::from_secs(3_600);
+/// How long a script waits for an event.
+const WAIT_MAX: Duration = Duration::from_secs(60);
 /// Most tries to run a seed without a thread that is late.
 const TRIES_MAX: usize = 5;
 /// Most runs to find out which faults a failure needs.
 const SHORTENING_RUNS_MAX: usize = 40;
-
-/// Makes a random request.
-type MakeRequest<D> = Arc<dyn Fn(&mut Rng) -> D + Send + Sync>;
 
 /// An application to test: its types `C`, what survives a crash of a node (`D`), its log store `L` and its state
 /// machine `S`.
@@ -68,7 +66,7 @@ pub struct Simulation<C: SimulatedConfig, D, L: 'static, S: RaftStateMachine<C>>
     network: Option<OwnNetwork<C, L, S>>,
     client: Option<MakeClient<C>>,
     /// Whether threads wake tasks that the stores have started. Each run waits for threads then before time goes on.
-    has_threads: AtomicBool,
+    has_threads: Arc<AtomicBool>,
 }
 
 impl<C, D, L, S> Simulation<C, D, L, S>
@@ -112,7 +110,7 @@ where
             model: None,
             network: None,
             client: None,
-            has_threads: AtomicBool::new(false),
+            has_threads: Arc::default(),
         }
     }
 
@@ -214,28 +212,91 @@ where
         seed: u64,
         test: impl AsyncFnOnce(Cluster<C, D, L, S>) -> T + 'static,
     ) -> Result<T, Failure> {
-        let record = Rc::new(Record::with_reader());
-        let run = Run::new(self, seed, false, Rc::clone(&record), true);
+        let record = Rc::new(Record::with_film(Time::ZERO));
         let result = Rc::new(RefCell::new(None));
-        let (slot, cluster) = (Rc::clone(&result), run.cluster.clone());
-        run.runtime.spawn(Owner::WORLD, async move {
-            let returned = test(cluster).await;
-            *slot.borrow_mut() = Some(returned);
+        let slot = Rc::clone(&result);
+        let parts = Parts::new(self, seed, false, Rc::clone(&record));
+        let options = Options::new(seed, Some(Vec::new()));
+        // A test's own run is not repeated, so it waits for threads from the start.
+        let (mut run, ()) = self.start(options, parts, false, true, |cluster| {
+            let test = test(cluster.clone());
+            cluster.runtime().spawn(Owner::WORLD, async move {
+                let returned = test.await;
+                *slot.borrow_mut() = Some(returned);
+            });
         });
-        let ended = run.advance(Time::ZERO + RUN_MAX, || result.borrow().is_some());
-        let problem = run.problem().or_else(|| {
+        let ended = run.advance(Time::ZERO + RUN_MAX, |run| {
+            // The test itself may use threads.
+            run.tasks.threads.have_work.store(true, Ordering::SeqCst);
+            result.borrow().is_some()
+        });
+        let problem = run.group.check().or_else(|| {
             let text = "the test did not end within an hour of virtual time";
-            (!ended).then(|| (run.runtime.now(), text.to_owned()))
+            (!ended).then(|| (run.log().time(), text.to_owned()))
         });
-        if let Some((time, problem)) = problem {
-            record.reached.set(run.runtime.now());
-            let mut failure =
-                Failure { seed, time, problem, faults: Vec::new(), file: None, page: None };
+        if let Some(problem) = problem {
             let test = TestName::current(Location::caller());
-            failure.save_page(&test, "run", &self.node_names(), &record);
-            return Err(failure);
+            return Err(Failure::with_page(seed, problem, &test, "run", run.take_film()));
         }
         Ok(result.take().expect("the test has ended"))
+    }
+
+    /// Runs the cluster under load while a script breaks it. Its commands are those of the page's tab "Script", such as
+    /// `at 2 s crash leader for 3 s`. After the last one, all faults end, and all nodes have to recover.
+    ///
+    /// # Errors
+    /// What was wrong.
+    ///
+    /// # Panics
+    /// If the script cannot be read, or if one of its commands is refused.
+    #[track_caller]
+    pub fn follow(&self, seed: u64, script: &str) -> Result<(), Failure> {
+        let script = Script::parse(script).unwrap_or_else(|error| panic!("{error}"));
+        set_application(self.shared(), None);
+        let Some((problem, _)) = self.run_script(seed, &script, Record::with_reader()) else {
+            return Ok(());
+        };
+        // A film takes longer than its run, so only a failure gets one.
+        let filmed = self.run_script(seed, &script, Record::with_film(problem.0));
+        let test = TestName::current(Location::caller());
+        Err(match filmed {
+            Some((problem, film)) => Failure::with_page(seed, problem, &test, "script", film),
+            None => Failure::new(seed, problem),
+        })
+    }
+
+    /// The first problem of a run that follows a script, and the film of the record.
+    fn run_script(
+        &self,
+        seed: u64,
+        script: &Script,
+        record: Record,
+    ) -> Option<((Time, String), String)> {
+        let record = Rc::new(record);
+        let parts = Parts::new(self, seed, false, Rc::clone(&record));
+        let options = Options::new(seed, Some(Vec::new()));
+        let (mut run, load) = self.start(options, parts, false, true, |cluster| {
+            let load = Load::new(cluster.clone());
+            load.expect_faults();
+            load.start_clients(&self.request, self.client.as_ref(), false);
+            load
+        });
+        let followed = catch_panic(|| {
+            let followed = script.run(&mut run, WAIT_MAX);
+            let end = run.log().time();
+            load.end_faults_at(end);
+            let is_done = |_: &Run| record.problem.borrow().is_some() || load.is_over();
+            run.advance(end + load.recovery_max(), is_done);
+            followed
+        });
+        let found = run.group.check().or_else(|| {
+            let text = followed.as_ref().err()?;
+            Some((run.log().time(), format!("a node panicked: {text}")))
+        });
+        if let (None, Ok(Err(refused))) = (&found, followed) {
+            panic!("{refused}");
+        }
+        Some((found?, run.take_film()))
     }
 
     /// Runs the cluster with the seeds 1 to `seeds`, each with other random faults, and panics at the first
@@ -246,6 +307,9 @@ where
     #[track_caller]
     pub fn check(&self, seeds: u64) {
         let test = TestName::current(Location::caller());
+        if let Ok(shown) = std::env::var("SHOW") {
+            return self.show(&shown);
+        }
         if let Ok(seed) = std::env::var("SEED") {
             let seed = seed.parse().unwrap_or_else(|_| panic!("SEED={seed} is not a number"));
             return self.check_seed(seed, &test).unwrap_or_else(|failure| panic!("{failure}"));
@@ -274,6 +338,43 @@ where
         }
     }
 
+    /// Shows a run in the browser until the process is ended: that of a seed, or of the file of a failure.
+    fn show(&self, shown: &str) {
+        let (seed, plan) = match shown.trim().parse() {
+            Ok(seed) => (seed, self.plan(seed)),
+            Err(_) => {
+                let Failure { seed, faults, .. } = Failure::read(Path::new(shown));
+                (seed, faults)
+            }
+        };
+        let mut found = self.run_plan(seed, &plan).err();
+        if let Some(failure) = &mut found {
+            self.shorten(failure);
+        }
+        let faults = found.as_ref().map_or(plan, |failure| failure.faults.clone());
+        let faults = Some(faults).filter(|faults| *faults != self.plan(seed));
+        let options = Options::new(seed, faults);
+        page::show(self.shared(), options, found.as_ref());
+    }
+
+    /// A copy for threads that outlive this value.
+    fn shared(&self) -> Arc<Self> {
+        Arc::new(Self {
+            members: self.members.clone(),
+            joining: self.joining.clone(),
+            make_disk: Arc::clone(&self.make_disk),
+            open: Arc::clone(&self.open),
+            request: Arc::clone(&self.request),
+            config: Arc::clone(&self.config),
+            power_loss: self.power_loss,
+            checks: self.checks.clone(),
+            model: self.model.clone(),
+            network: self.network.clone(),
+            client: self.client.clone(),
+            has_threads: Arc::clone(&self.has_threads),
+        })
+    }
+
     /// Repeats a failure from its file.
     ///
     /// # Errors
@@ -282,10 +383,26 @@ where
     /// # Panics
     /// If the file cannot be read.
     pub fn replay(&self, file: impl AsRef<Path>) -> Result<(), Failure> {
-        let text = std::fs::read_to_string(file.as_ref()).expect("the file can be read");
-        let Failure { seed, faults, .. } =
-            serde_json::from_str(&text).expect("the file is one that a failed test has written");
+        let Failure { seed, faults, .. } = Failure::read(file.as_ref());
         self.run_plan(seed, &faults)
+    }
+
+    /// Runs a seed under load with exactly these faults, each at its time in milliseconds. A failure prints this call, so that it can
+    /// be kept as a test. All faults end after 8 s.
+    ///
+    /// # Errors
+    /// What was wrong.
+    ///
+    /// # Panics
+    /// If a fault names a node that does not exist.
+    pub fn repeat(&self, seed: u64, faults: &[(u64, Fault)]) -> Result<(), Failure> {
+        let nodes = 1..=self.node_count();
+        let timed = |&(at_ms, fault): &(u64, Fault)| {
+            let is_known = fault.nodes().iter().all(|node| nodes.contains(node));
+            assert!(is_known, "cannot {fault}: the nodes are 1 to {}", nodes.end());
+            TimedFault { at_ms, fault }
+        };
+        self.run_plan(seed, &faults.iter().map(timed).collect::<Vec<_>>())
     }
 
     fn check_seed(&self, seed: u64, test: &TestName) -> Result<(), Failure> {
@@ -293,12 +410,12 @@ where
         let Err(mut failure) = self.run_plan(seed, &plan) else { return Ok(()) };
         self.shorten(&mut failure);
         // It fails again, and only now with the words and states that a report shows.
-        let record = Rc::new(Record::with_reader());
+        let record = Rc::new(Record::with_film(failure.time));
         if let Err(same) = self.run_recorded(seed, &failure.faults, &record) {
             failure = same;
         }
         failure.save(test);
-        failure.save_page(test, "seed", &self.node_names(), &record);
+        failure.save_page(test, "seed", record.take_film());
         Err(failure)
     }
 
@@ -318,15 +435,6 @@ where
             nodes
         };
         [sorted(&self.members), sorted(&self.joining)].concat()
-    }
-
-    /// The names of the nodes. Those with other ids than their numbers have both.
-    fn node_names(&self) -> Vec<String> {
-        let name = |(i, (id, _)): (usize, &(C::NodeId, C::Node))| {
-            let (number, id) = ((i + 1).to_string(), id.to_string());
-            if number == id { format!("n{id}") } else { format!("n{number}: {id}") }
-        };
-        self.nodes().iter().enumerate().map(name).collect()
     }
 
     /// Leaves out faults as long as some problem remains.
@@ -404,73 +512,76 @@ where
         records: bool,
         record: &Rc<Record>,
     ) -> (Option<(Time, String)>, Vec<Event>) {
-        let has_threads = self.has_threads.load(Ordering::Relaxed);
-        let run = Run::new(self, seed, records, Rc::clone(record), has_threads);
-        let has_problem = || {
-            record.reached.set(run.runtime.now());
-            run.observer.has_problem()
-        };
-        let stopped = Rc::new(RefCell::new(BTreeSet::new()));
-        for client in 1..=CLIENTS {
-            let (cluster, stopped) = (run.cluster.clone(), Rc::clone(&stopped));
-            let (runtime, request) = (run.runtime.clone(), Arc::clone(&self.request));
-            let own_client = self.client.as_ref().map(|make| make(cluster.client_links(client)));
-            run.runtime.spawn(Owner::WORLD, async move {
-                let mut rng = runtime.rng("client", &[client]);
-                while runtime.now().since(Time::ZERO) < FAULTS_END {
-                    // Sometimes several at once, so that state machines get batches.
-                    let count = if rng.chance(1, 4) { 3 } else { 1 };
-                    let requests: Vec<C::D> = (0..count).map(|_| request(&mut rng)).collect();
-                    let write = async |request| match &own_client {
-                        Some(write) => cluster.write_through(write, request).await,
-                        // Without an answer, a write may or may not have taken effect.
-                        None => drop(cluster.write(request, Duration::from_secs(1)).await),
-                    };
-                    join_all(requests.into_iter().map(write)).await;
-                    cluster.sleep(Duration::from_millis(5 + rng.below(20))).await;
-                }
-                stopped.borrow_mut().insert(client);
-            });
-        }
-        for TimedFault { at_ms, fault } in plan {
-            let at = Time::from_nanos(at_ms * 1_000_000);
-            if run.advance(at, has_problem) {
-                break;
-            }
-            run.runtime.enter(Owner::WORLD, || run.cluster.apply(*fault));
-        }
-        if !run.advance(Time::ZERO + FAULTS_END, has_problem) {
-            run.runtime.enter(Owner::WORLD, || run.cluster.recover_all());
-        }
+        let options = Options::new(seed, Some(plan.to_vec()));
+        let parts = Parts::new(self, seed, records, Rc::clone(record));
+        let (mut run, load) = self.start_load(options, parts, false);
         let looked = Cell::new(Time::ZERO);
-        let is_done = || {
-            if has_problem() {
+        let is_done = |run: &Run| {
+            if record.problem.borrow().is_some() {
                 return true;
             }
             // Looking at all nodes after each step would take most of the time.
-            let now = run.runtime.now();
-            if now.since(looked.get()) < Duration::from_millis(10) {
+            let now = run.log().time();
+            if now < Time::ZERO + FAULTS_END || now.since(looked.get()) < LOOK_AGAIN {
                 return false;
             }
             looked.set(now);
-            stopped.borrow().len() as u64 == CLIENTS && run.cluster.is_settled()
+            load.is_over()
         };
-        if !run.advance(Time::ZERO + FAULTS_END + RECOVERY_MAX, is_done) {
-            let problem = match CLIENTS - stopped.borrow().len() as u64 {
-                0 => "the nodes have not applied the same entries".to_owned(),
-                waiting => format!("{waiting} of {CLIENTS} clients still wait for an answer"),
-            };
-            run.observer.report(format!(
-                "{} s after the end of all faults, {problem}: {}",
-                RECOVERY_MAX.as_secs(),
-                run.cluster.describe()
-            ));
-        }
-        if run.was_woken.get() {
+        run.advance(Time::ZERO + FAULTS_END + load.recovery_max(), is_done);
+        if run.tasks.was_woken.get() {
             self.has_threads.store(true, Ordering::Relaxed);
         }
-        let problem = run.problem();
-        (problem, run.observer.recorded.take().unwrap_or_default())
+        let problem = run.group.check();
+        (problem, load.cluster.observer().recorded.take().unwrap_or_default())
+    }
+
+    /// Starts a run under load with the faults of `options`. In a run that is shown, the clients go on after all faults.
+    fn start_load(
+        &self,
+        options: Options,
+        parts: Parts<C, D, L, S>,
+        is_shown: bool,
+    ) -> (Run, Load<C, D, L, S>) {
+        let seed = options.seed;
+        let faults = options.faults.clone().unwrap_or_else(|| self.plan(seed));
+        let has_threads = self.has_threads.load(Ordering::Relaxed);
+        self.start(options, parts, is_shown, has_threads, |cluster| {
+            let load = Load::new(cluster.clone());
+            load.start_clients(&self.request, self.client.as_ref(), is_shown);
+            load.plan_faults(faults);
+            load
+        })
+    }
+
+    /// Starts a run. `begin` spawns what uses its cluster.
+    fn start<T>(
+        &self,
+        options: Options,
+        parts: Parts<C, D, L, S>,
+        is_shown: bool,
+        has_threads: bool,
+        begin: impl FnOnce(&Cluster<C, D, L, S>) -> T,
+    ) -> (Run, T) {
+        let _entered = (!is_shown).then(threads::enter);
+        let observer = Rc::clone(&parts.observer);
+        let runtime = observer.runtime.clone();
+        let cluster = runtime.enter(Owner::WORLD, || Cluster::new(parts));
+        let begun = begin(&cluster);
+        let start = Start {
+            options,
+            trace: observer.trace.clone(),
+            record: Rc::clone(&observer.record),
+            tasks: Tasks {
+                runtime,
+                threads: observer.threads,
+                _entered,
+                has_threads,
+                was_woken: Cell::default(),
+            },
+            is_shown,
+        };
+        (Run::new(start, Box::new(cluster)), begun)
     }
 
     /// Runs a seed twice.
@@ -492,44 +603,27 @@ where
     }
 }
 
-/// One run.
-struct Run<C: SimulatedConfig, D, L: 'static, S: RaftStateMachine<C>>
-where
-    D: 'static,
-    L: RaftLogStorage<C>,
-{
-    runtime: Runtime,
-    observer: Rc<Observer<C>>,
-    cluster: Cluster<C, D, L, S>,
-    watchdog: Watchdog,
-    entered: threads::Entered,
-    has_threads: bool,
-    /// Whether a thread has woken a task of the run.
-    was_woken: Cell<bool>,
-}
-
-impl<C, D, L, S> Run<C, D, L, S>
+impl<C, D, L, S> Parts<C, D, L, S>
 where
     C: SimulatedConfig,
     D: 'static,
     L: RaftLogStorage<C>,
     S: RaftStateMachine<C>,
 {
+    /// The parts of a run. `records` says whether to keep all events, to compare them with those of another run.
     fn new(
         simulation: &Simulation<C, D, L, S>,
         seed: u64,
         records: bool,
         record: Rc<Record>,
-        has_threads: bool,
     ) -> Self {
-        let entered = threads::enter();
         let runtime = Runtime::new(seed, WakeOrder::Fifo);
         runtime.hold_wakes();
         let nodes = simulation.nodes();
         let terms = Rc::new(Terms::new(nodes.iter().map(|(id, _)| id.clone()).collect()));
         let model = simulation.model.as_ref().map(|make| make());
-        let observer =
-            Rc::new(Observer::new(runtime.clone(), terms, model, records, record, entered.threads));
+        let threads = threads::enter().threads;
+        let observer = Observer::new(runtime.clone(), terms, model, records, record, threads);
         let dispatcher = Rc::new(Dispatcher::default());
         let links = LinkOptions {
             seed,
@@ -539,9 +633,8 @@ where
             places: Locations::default(),
         };
         let trace = observer.trace.clone();
-        let wire = SimulatedWire::new(runtime.clone(), trace, links, Rc::clone(&dispatcher));
-        let network = Network::new(Rc::new(wire.clone()), dispatcher);
-        let parts = Parts {
+        let wire = SimulatedWire::new(runtime, trace, links, Rc::clone(&dispatcher));
+        Self {
             nodes,
             member_count: simulation.members.len(),
             make_disk: Arc::clone(&simulation.make_disk),
@@ -550,63 +643,35 @@ where
             power_loss: simulation.power_loss,
             checks: simulation.checks.clone(),
             own_network: simulation.network.clone(),
-            observer: Rc::clone(&observer),
-            network,
+            observer: Rc::new(observer),
+            network: Network::new(Rc::new(wire.clone()), dispatcher),
             wire,
-        };
-        let cluster = runtime.enter(Owner::WORLD, || Cluster::new(parts));
-        Self {
-            runtime,
-            observer,
-            cluster,
-            watchdog: Watchdog::start(seed),
-            entered,
-            has_threads,
-            was_woken: Cell::default(),
         }
-    }
-
-    /// Runs until `is_done`, and at most until `limit`. Returns whether it is done.
-    fn advance(&self, limit: Time, is_done: impl Fn() -> bool) -> bool {
-        loop {
-            self.runtime.run_ready();
-            if self.has_threads {
-                self.entered.threads.wait();
-            }
-            if self.runtime.admit_wakes() {
-                self.was_woken.set(true);
-                continue;
-            }
-            if let Some(due) = self.runtime.next_due().filter(|due| *due <= limit) {
-                self.observer.trace.set_time(due);
-            }
-            let fired = self.runtime.fire_next(limit);
-            self.watchdog.step();
-            self.cluster.end_step();
-            self.observer.check_sometimes();
-            if is_done() {
-                return true;
-            }
-            if fired.is_none() {
-                return false;
-            }
-        }
-    }
-
-    fn problem(&self) -> Option<(Time, String)> {
-        let (time, text) = self.observer.check()?;
-        Some((time, self.observer.terms.in_words(&text)))
     }
 }
 
-impl<C, D, L, S> Drop for Run<C, D, L, S>
+impl<C, D, L, S> Application for Simulation<C, D, L, S>
 where
     C: SimulatedConfig,
     D: 'static,
     L: RaftLogStorage<C>,
     S: RaftStateMachine<C>,
 {
-    fn drop(&mut self) {
-        self.cluster.shut_down();
+    fn start(&self, options: &Options, record: Rc<Record>) -> Run {
+        let config = Arc::new(options.configure(&self.config));
+        let parts = Parts { config, ..Parts::new(self, options.seed, false, record) };
+        self.start_load(options.clone(), parts, true).0
+    }
+
+    fn plan(&self, seed: u64) -> Vec<TimedFault> {
+        self.plan(seed)
+    }
+
+    fn raft_config(&self) -> &Config {
+        &self.config
+    }
+
+    fn node_count(&self) -> u16 {
+        u16::try_from(self.members.len() + self.joining.len()).expect("a cluster has few nodes")
     }
 }

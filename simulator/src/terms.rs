@@ -5,14 +5,10 @@ use std::collections::BTreeMap;
 
 use openraft::alias::{CommittedLeaderIdOf, LogIdOf, VoteOf};
 use openraft::vote::{RaftLeaderId, RaftTerm, RaftVote};
-use openraft_simulator_base::id::ReplicaId;
+use openraft_simulator_base::id::{LEADERS_PER_TERM, ReplicaId};
 use openraft_simulator_base::probe::{LogPoint, VoteFact};
 
 use crate::SimulatedConfig;
-
-/// In OpenRaft's default leader ids, a term can have one leader for each node. Their numbers are the term times this,
-/// plus the node's position: 7003 is term 7 of the third node.
-const LEADERS_PER_TERM: u64 = 1_000;
 
 /// The numbers of all leader ids of a run.
 pub(crate) struct Terms<C: SimulatedConfig> {
@@ -43,7 +39,8 @@ impl<C: SimulatedConfig> Terms<C> {
 
     fn number(&self, leader: &C::LeaderId) -> u64 {
         let term = leader.term().as_u64().unwrap_or(0);
-        let number = if self.one_leader_per_term {
+        // Nobody was elected in term 0.
+        let number = if self.one_leader_per_term || term == 0 {
             term
         } else {
             term * LEADERS_PER_TERM + u64::from(self.position(leader.node_id()))
@@ -55,8 +52,7 @@ impl<C: SimulatedConfig> Terms<C> {
     /// Replaces what only the checkers know in one of their texts. They number leaders, and know several shards with
     /// replicas.
     pub(crate) fn in_words(&self, text: &str) -> String {
-        let text = text.replace("shard_a has", "the log has").replace(" of shard_a", "");
-        let text = text.replace("shard_a", "the cluster");
+        let text = text.replace("the group has", "the log has").replace(" of the group", "");
         let mut words: Vec<String> = Vec::new();
         for word in text.split(' ') {
             let end = word.find(|c: char| !c.is_ascii_alphanumeric()).unwrap_or(word.len());
@@ -81,11 +77,6 @@ impl<C: SimulatedConfig> Terms<C> {
     fn leader(&self, number: u64) -> Option<String> {
         let committed = self.committed.borrow();
         committed.iter().find(|(_, of)| **of == number).map(|(leader, _)| leader.to_string())
-    }
-
-    /// The term in a number.
-    pub(crate) fn term(&self, number: u64) -> u64 {
-        if self.one_leader_per_term { number } else { number / LEADERS_PER_TERM }
     }
 
     pub(crate) fn vote(&self, vote: &VoteOf<C>) -> VoteFact {

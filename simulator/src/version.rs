@@ -6,6 +6,9 @@ use openraft::alias::LogIdOf;
 use openraft::raft::AppendEntriesResponse;
 use openraft::{Config, RaftTypeConfig, SnapshotPolicy};
 
+/// The version, for people.
+pub(crate) const OPENRAFT: &str = "0.10.0-alpha.37";
+
 /// The configuration of simulated nodes. What equals OpenRaft's default gets a value that suits short runs.
 pub(crate) fn simulated(config: Config) -> Config {
     let default = Config::default();

@@ -149,7 +149,7 @@ fn a_shard_does_not_vanish_with_its_nodes() {
         ["shard_a", "shard_b"]
     );
     let (said, _) = headline(&view);
-    assert_eq!(said, "n4 and n5 cannot be reached; a write needs both.");
+    assert_eq!(said, "Keys 101 to 200 cannot be written: n4 and n5 are down.");
 }
 
 /// Given faults that nobody notices, then the headline names them and who leads is not "cut off".
@@ -162,6 +162,14 @@ fn a_harmless_fault_is_named_for_what_it_is() {
         "n1 and n3 cannot reach each other. Every key can be written."
     );
     assert_eq!(said("crash n3; wait 1 s"), "n3 is down, and nobody has to wait for it.");
+    assert_eq!(
+        said("phase 2; phase 3; after 300 ms crash n4; after 300 ms phase 4; at 9 s write 1 1"),
+        "n4 is down, and this phase waits for it. Every key can be written."
+    );
+    assert_eq!(
+        said("cut n1 n2; after 1 s cut n2 n3; after 100 ms heal; wait 1 s"),
+        "2 links work again."
+    );
     assert_eq!(said("crash n3; wait 1 s; restart n3; wait 1 s"), "n3 is back, and has all data.");
     assert_eq!(said("crash n1; wait 5 s; restart n1; wait 1 s"), "n1 is back, and has all data.");
     assert_eq!(
@@ -245,4 +253,78 @@ fn a_shard_that_answers_nobody_is_not_called_writable() {
     let (said, _) = headline(&view);
     assert_eq!(view.shards[0].ops_per_second, 0);
     assert!(!said.contains("can be written"), "{said}");
+}
+
+/// Given an election that somebody orders while a clock is wrong, or after another fault is over, then its short pause is
+/// the effect of neither.
+#[test]
+fn an_ordered_election_is_nobodys_fault() {
+    for fault in
+        ["set_clock n2 offset_ns=2s drift_ppm=0", "crash n2; after 1 s restart n2; wait 1 s"]
+    {
+        for seed in SEEDS {
+            let script =
+                format!("phase 1; wait 1 s; {fault}; elect follower of shard_a shard_a; wait 3 s");
+            let run = run(seed, &script);
+            let outage = run.outages().last().copied().expect("the leader steps down");
+            assert!(outage.ordered_ns.is_some(), "{fault}, seed {seed}: {outage:?}");
+            for incident in run.view().incidents {
+                assert_eq!(incident.outage_ns, None, "{fault}, seed {seed}: {incident:?}");
+            }
+        }
+    }
+}
+
+/// Given faults that leave no majority only together, then each of them has its part in the outage, also if the last one
+/// came when keys could not be written already.
+#[test]
+fn an_outage_belongs_to_all_faults_that_left_no_majority() {
+    for script in [
+        "hold_disk n2; after 500 ms crash n3; after 3 s release_disk n2; wait 4 s",
+        "crash n1; after 100 ms crash n2; after 5 s restart n1; wait 4 s",
+    ] {
+        for seed in SEEDS {
+            let view = run(seed, &format!("phase 1; wait 500 ms; {script}")).view();
+            let outages: Vec<Option<u64>> = view.incidents.iter().map(|i| i.outage_ns).collect();
+            assert!(outages[0] > Some(2_000 * MS), "{script}, seed {seed}: {outages:?}");
+            assert_eq!(outages, [outages[0]; 2], "{script}, seed {seed}");
+        }
+    }
+}
+
+/// Given a leader that freezes, and then its successor, then a quorum is up all the time, but no client is late: each of
+/// the two elections takes its time.
+#[test]
+fn two_elections_in_a_row_are_no_violation() {
+    let script = "phase 1; wait 500 ms; pause n1; after 2 s resume n1; after 100 ms pause n2; after 2 s \
+                  resume n2; wait 3 s";
+    for seed in 1..=8 {
+        assert_eq!(run(seed, script).violations(), [], "seed {seed}");
+    }
+}
+
+/// Given a fault at the very end of a phase, then replays wait for that end once, and all of them count.
+#[test]
+fn replays_of_a_fault_at_the_end_of_a_phase_count() {
+    let run = run(
+        7,
+        "phase 1; wait 500 ms; phase 2; crash n1; after 200 ms restart n1; after 1 s pause n2; wait 1 s",
+    );
+    let summary = ReplaySummary::of(outcomes(&ReplayPlan::from_run(&run)).iter());
+    assert_eq!((summary.counted, summary.refused), (10, 0));
+}
+
+/// Given a leader that crashes in the moment of a split, then the outage that follows is the effect of the crash.
+#[test]
+fn a_crash_during_a_split_has_an_outage() {
+    let scenario = Scenario::named("crash-in-split").expect("it is built in");
+    for seed in SEEDS {
+        let mut run = Simulation::new(&scenario.options(seed)).expect("valid options");
+        let script = Script::parse(scenario.script).expect("it can be read");
+        script.run(&mut run, LIMIT).expect("no command is refused");
+        let view = run.view();
+        let longest_ns = view.shards.iter().map(|shard| shard.longest_gap_ns).max();
+        assert!(longest_ns > Some(1_000 * MS), "seed {seed}: {longest_ns:?}");
+        assert_eq!(view.incidents[0].outage_ns, longest_ns, "seed {seed}");
+    }
 }

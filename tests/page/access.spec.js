@@ -14,7 +14,17 @@ import {
   test,
 } from './scope.js';
 
-const TABS = ['Log', 'Events', 'Numbers', 'Messages', 'Clients', 'Futures', 'Compare', 'Script'];
+const TABS = [
+  'Log',
+  'Events',
+  'Numbers',
+  'Messages',
+  'Clients',
+  'Futures',
+  'Compare',
+  'Report',
+  'Script',
+];
 
 /** @import { Page } from '@playwright/test' */
 

@@ -197,7 +197,11 @@ test('a run is compared with another seed', async ({ page }) => {
   await expect(compare).toContainText('seed 8');
   // The other run continues until a new leader is elected. Events that this run may still reach are no difference.
   await expect(compare).toContainText(/There: not writable for \d\.\d+\ss/);
-  await expect(compare.locator('tbody')).not.toContainText('campaigns for shard_a');
+  const differences = compare.getByRole('table', { name: 'Differences' });
+  await expect(differences).toContainText('n1 crashed');
+  await expect(differences).not.toContainText('campaigns for shard_a');
+  const ranges = compare.getByRole('table', { name: 'Not writable for' });
+  await expect(ranges.getByRole('row', { name: '1 to 100' })).toHaveText(/not yet\d\.\d+\ss$/);
 });
 
 test('a comparison says of each run only what happened in it', async ({ page }) => {
@@ -425,4 +429,35 @@ test('the Messages panel draws messages over time, and lists the causes of each'
   // The causes are marked in the diagram, too.
   expect(await messages.locator('.steps g').count()).toBeGreaterThan(1);
   expect(await messages.locator('.sent-message.traced').count()).toBeGreaterThan(0);
+});
+
+test('the Messages panel zooms from the whole run to an election, and moves in time', async ({
+  page,
+}) => {
+  await open(page, '#scenario=leader-crash&at=20s');
+  await expect(page.getByTestId('time')).toHaveAttribute('data-ns', '20000000000');
+  await openTab(page, 'Messages');
+  const messages = page.getByRole('tabpanel', { name: 'Messages' });
+  const shown = messages.getByLabel('Time shown');
+  await shown.selectOption({ label: 'the whole run' });
+  await expect(messages).toContainText('folded away');
+  await messages
+    .getByRole('button', { name: /^election on n/ })
+    .last()
+    .press('Enter');
+  await expect(messages.locator('.sent-message')).toHaveCount(0);
+  await button(page, 'Go back to see them').click();
+  await expect(messages.locator('.sent-message title', { hasText: /^vote/ })).not.toHaveCount(0);
+
+  const firstTime = async () =>
+    Number.parseFloat((await messages.locator('.times text').first().textContent()) ?? '');
+  const [before, length] = [await firstTime(), Number(await shown.inputValue())];
+  await messages.locator('.sequence').hover();
+  await page.mouse.down();
+  await page.mouse.move(1400, 700, { steps: 3 });
+  await page.mouse.up();
+  await expect.poll(firstTime).toBeLessThan(before);
+  await messages.locator('.sequence').hover();
+  await page.mouse.wheel(0, -600);
+  await expect.poll(async () => Number(await shown.inputValue())).toBeLessThan(length / 2);
 });

@@ -6,10 +6,8 @@ use base64::Engine;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use flate2::Compression;
 use flate2::write::DeflateEncoder;
+use shardscope::replay_study::LOCAL_PAGE;
 use shardscope_sim::Recording;
-
-/// The address of `cargo xtask serve`.
-const PAGE: &str = "http://127.0.0.1:8080/";
 
 /// Returns a link that opens the end of the run.
 #[must_use]
@@ -17,5 +15,5 @@ pub fn link(recording: &Recording) -> String {
     let mut packed = DeflateEncoder::new(Vec::new(), Compression::best());
     let packed = packed.write_all(recording.to_text().as_bytes()).and_then(|()| packed.finish());
     let packed = packed.expect("writing to memory never fails");
-    format!("{PAGE}#{}", BASE64_URL_SAFE_NO_PAD.encode(packed))
+    format!("{LOCAL_PAGE}#{}", BASE64_URL_SAFE_NO_PAD.encode(packed))
 }

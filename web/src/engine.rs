@@ -4,17 +4,16 @@
 //! run.
 
 use serde::{Deserialize, Serialize};
-use shardscope_sim::DecisionSearch as Search;
 use shardscope_sim::view::{
-    AvailabilityChange, CauseView, EventView, MessageHistoryView, OperationsView, ScenarioView,
-    View,
+    AvailabilityChange, CauseView, EventView, MessageDiagram, OperationsView, ScenarioView, View,
 };
 use shardscope_sim::{
-    BranchView, Command, CommandReference, Comparison, DecisionPoint, DistinguishingEvent, Error,
-    Experiment, Export, Moment, OPENRAFT_VERSION, Options, Question, Recording, ReplayComparison,
-    ReplayOutcome, ReplayPlan, ReplayRequest, ReplaySummary, RunSummary, SCENARIOS, SOURCE_DIGEST,
-    Scenario, Script, ScriptFile, SeekPlan, SeekTarget, Session, Simulation, StopConditions,
-    StopReason, TestAssertions, Timeline, VERSION,
+    BranchView, CauseSearchView, ChangedReplay, Command, CommandReference, Comparison,
+    Countermeasure, DecisionSearchView, Error, Experiment, Export, MeasuredReplay,
+    OPENRAFT_VERSION, Options, Position, Question, Recording, ReplayComparison, ReplayFindings,
+    ReplayFrom, ReplayOutcome, ReplayPlan, ReplayStatistics, ReplaySummary, Report, ReportView,
+    RunSummary, SCENARIOS, SOURCE_DIGEST, Scenario, Script, ScriptFile, SeekPlan, SeekTarget,
+    Session, Setting, Simulation, StopConditions, StopReason, TestAssertions, Timeline, VERSION,
 };
 use wasm_bindgen::prelude::*;
 use web_sys::{Performance, WorkerGlobalScope};
@@ -35,80 +34,6 @@ struct RunOptions {
     scenario: Option<String>,
     /// The number of equal shards at the start; `null` for one.
     shards: Option<u16>,
-}
-
-/// Where a run is, and why it stopped there.
-#[derive(Serialize)]
-#[cfg_attr(feature = "types", derive(ts_rs::TS))]
-#[serde(rename_all = "camelCase")]
-struct Position {
-    #[serde(flatten)]
-    moment: Moment,
-    /// Why the run stopped there.
-    stop: StopReason,
-    /// The end of the current branch.
-    head_ns: u64,
-    /// Whether the current branch continues after this moment.
-    is_in_past: bool,
-    /// Whether a script is running.
-    is_running_script: bool,
-    /// When the run began to differ from its recording; `null` if it does not.
-    diverged_ns: Option<u64>,
-}
-
-/// What many replays of a run have in common.
-#[derive(Serialize)]
-#[cfg_attr(feature = "types", derive(ts_rs::TS))]
-#[serde(rename_all = "camelCase")]
-struct ReplayStatistics {
-    /// The question that the run's own outcome raises.
-    question: Option<Question>,
-    /// The event that most of these have, and few of the others.
-    distinguishing_event: Option<DistinguishingEvent>,
-}
-
-/// The search for the moment from which on the outcome of a run is fixed.
-#[derive(Serialize)]
-#[cfg_attr(feature = "types", derive(ts_rs::TS))]
-#[serde(rename_all = "camelCase")]
-struct DecisionSearch {
-    /// The state of the search, for [`Engine::continueDecisionSearch`].
-    state: String,
-    /// How many replays from each moment had that outcome.
-    points: Vec<DecisionPoint>,
-    /// From this moment on all replays have that outcome; `null` until it is found.
-    point_of_no_return_ns: Option<u64>,
-    /// Whether the commands of the run decided it: nearly all replays from the start have that outcome.
-    is_by_commands: bool,
-    /// The last fault before the outcome, and when it happened.
-    fault: Option<(u64, String)>,
-    /// The replays that are needed next; none if the search is over.
-    requests: Vec<ReplayRequest>,
-}
-
-impl DecisionSearch {
-    fn new(mut search: Search) -> Self {
-        let requests = search.next_requests();
-        Self {
-            state: serde_json::to_string(&search).unwrap_or_default(),
-            points: search.points().to_vec(),
-            point_of_no_return_ns: search.point_of_no_return_ns(),
-            is_by_commands: search.is_decided_by_commands(),
-            fault: search.fault().cloned(),
-            requests,
-        }
-    }
-}
-
-/// The outcome of a replay with another seed.
-#[derive(Deserialize)]
-#[cfg_attr(feature = "types", derive(ts_rs::TS))]
-#[serde(rename_all = "camelCase")]
-struct ReplayFrom {
-    /// The moment from which on the seed was another one; `null` for the whole run.
-    at_ns: Option<u64>,
-    /// Its outcome.
-    outcome: ReplayOutcome,
 }
 
 /// The versions that the page shows.
@@ -210,12 +135,12 @@ methods! {
         let clock = wall_clock();
         let deadline = clock.now() + sliceMs;
         let stop = self.0.advance(target, stops, || clock.now() < deadline)?;
-        self.position_after(stop)
+        self.0.position(stop)
     }
 
     /// Where the run is.
     fn position(&mut self) -> Position {
-        self.position_after(StopReason::TargetReached)
+        self.0.position(StopReason::TargetReached)
     }
 
     /// The moment before the last command that was not a script's; `null` if there was none.
@@ -306,9 +231,9 @@ methods! {
         self.simulation().causes_of(event)
     }
 
-    /// The messages between nodes in the last `spanNs` nanoseconds.
-    fn messageHistory(&mut self, spanNs: f64) -> MessageHistoryView {
-        self.simulation().message_history(spanNs as u64)
+    /// The messages between nodes from one time to another.
+    fn messageDiagram(&mut self, fromNs: f64, toNs: f64) -> MessageDiagram {
+        self.simulation().message_diagram(fromNs as u64..=toNs as u64)
     }
 
     /// The clients' operations in the last `spanNs` nanoseconds.
@@ -379,19 +304,38 @@ methods! {
 
     /// Starts the search for the moment from which on this outcome of the run was fixed; `null` if the run does not have
     /// that outcome.
-    fn startDecisionSearch(&mut self, question: Question) -> Option<DecisionSearch> {
-        let known_ns = question.became_true_ns(self.simulation());
-        let fault = question.fault_before(self.simulation());
-        known_ns.map(|known_ns| DecisionSearch::new(Search::new(question, known_ns).after_fault(fault)))
+    fn startDecisionSearch(&mut self, question: Question) -> Option<DecisionSearchView> {
+        DecisionSearchView::start(question, self.simulation())
     }
 
     /// Continues the search with the outcomes of the replays that it needed.
-    fn continueDecisionSearch(&mut self, state: String, replays: Vec<ReplayFrom>) -> DecisionSearch {
-        let mut search: Search = serde_json::from_str(&state)?;
-        for ReplayFrom { at_ns, outcome } in replays {
-            search.record(at_ns, &outcome);
-        }
-        DecisionSearch::new(search)
+    fn continueDecisionSearch(&mut self, state: String, replays: Vec<ReplayFrom>) -> DecisionSearchView {
+        DecisionSearchView::resume(&state, &replays)?
+    }
+
+    /// Starts the search for the commands that caused the outcome of a plan; `null` if nothing went wrong.
+    fn startCauseSearch(&mut self, plan: String, outcome: MeasuredReplay) -> Option<CauseSearchView> {
+        CauseSearchView::start(&outcome, ReplayPlan::from_text(&plan)?.removals())
+    }
+
+    /// Continues the search with the outcomes of the replays that it needed.
+    fn continueCauseSearch(&mut self, state: String, replays: Vec<ChangedReplay>) -> CauseSearchView {
+        CauseSearchView::resume(&state, &replays)?
+    }
+
+    /// A report of the run so far, with what replays have shown.
+    fn incidentReport(&mut self, findings: ReplayFindings, page: Option<String>) -> ReportView {
+        Report::of(self.simulation(), &findings, page.as_deref()).into()
+    }
+
+    /// The settings of this run that people can change by hand.
+    fn settings(&mut self) -> Vec<Setting> {
+        Setting::all(self.simulation().options())
+    }
+
+    /// Replays a plan with another seed, and measures what its clients felt.
+    fn measureWithSeed(&mut self, plan: String, seed: String) -> MeasuredReplay {
+        ReplayPlan::from_text(&plan)?.measure(read_seed(&seed)?)?
     }
 
     /// Replays a plan with another seed, and returns the outcome.
@@ -414,6 +358,11 @@ methods! {
         ReplayPlan::from_text(&plan)?.experiments()
     }
 
+    /// The changes that can have prevented an outage of a plan's run.
+    fn countermeasures(&mut self, plan: String) -> Vec<Countermeasure> {
+        ReplayPlan::from_text(&plan)?.countermeasures()
+    }
+
     /// Summarizes replays. They need no events for this.
     fn summarizeReplays(&mut self, outcomes: Vec<ReplayOutcome>) -> ReplaySummary {
         ReplaySummary::of(outcomes.iter())
@@ -431,10 +380,7 @@ methods! {
 
     /// Finds what many replays have in common. The first one is the run itself.
     fn replayStatistics(&mut self, outcomes: Vec<ReplayOutcome>) -> ReplayStatistics {
-        let question = outcomes.first().map(|own| Question::about(own, &outcomes));
-        let is_match = |outcome: &ReplayOutcome| question.is_some_and(|question| question.is_true_of(outcome));
-        let distinguishing_event = DistinguishingEvent::find(&outcomes, is_match);
-        ReplayStatistics { question, distinguishing_event }
+        ReplayStatistics::of(&outcomes)
     }
 
     /// The title of a script; '' if it has none.
@@ -466,17 +412,6 @@ methods! {
 impl Engine {
     fn simulation(&self) -> &Simulation {
         self.0.run().simulation()
-    }
-
-    fn position_after(&self, stop: StopReason) -> Position {
-        Position {
-            moment: self.0.run().simulation().moment(),
-            stop,
-            head_ns: self.0.head().time_ns,
-            is_in_past: self.0.is_in_past(),
-            is_running_script: self.0.run().is_running_script(),
-            diverged_ns: self.0.run().diverged_after_ns(),
-        }
     }
 }
 

@@ -1,6 +1,7 @@
 // The actions for each kind of selection; tools.js shows them as buttons. Only the most common reasons against an action are checked here:
 // the engine refuses everything that is impossible.
 
+import { isOwnApplication } from '../engine/embedded.js';
 import { shardOf } from '../selection.js';
 
 /** @import { Command, Link, Node, Replica, Selection, Shard, View } from '../types.d.ts' */
@@ -160,19 +161,24 @@ const ACTIONS = {
         ({ node }) => ({ type: 'reconnect', node, to: 'clients' }),
       ],
     ),
-    toggle(
-      ({ node }) => node?.noPlacement,
-      [
-        'No placement',
-        'Cut the node off from placement, but not from other nodes',
-        ({ node }) => ({ type: 'cut_off', node, from: 'placement' }),
-      ],
-      [
-        'Reconnect placement',
-        'Let placement reach the node again',
-        ({ node }) => ({ type: 'reconnect', node, to: 'placement' }),
-      ],
-    ),
+    // An application of one's own has no placement.
+    ...(isOwnApplication()
+      ? []
+      : [
+          toggle(
+            ({ node }) => node?.noPlacement,
+            [
+              'No placement',
+              'Cut the node off from placement, but not from other nodes',
+              ({ node }) => ({ type: 'cut_off', node, from: 'placement' }),
+            ],
+            [
+              'Reconnect placement',
+              'Let placement reach the node again',
+              ({ node }) => ({ type: 'reconnect', node, to: 'placement' }),
+            ],
+          ),
+        ]),
     toggle(
       ({ node }) => Math.abs(node?.clockOffsetNs ?? 0) >= CLOCK_AHEAD_NS / 2,
       [

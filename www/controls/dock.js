@@ -8,9 +8,19 @@ import { selectionFor } from '../selection.js';
 /** @import { State, Tab } from '../types.d.ts' */
 
 /** @type {Tab[]} */
-const TABS = ['log', 'events', 'numbers', 'messages', 'clients', 'futures', 'compare', 'script'];
+const TABS = [
+  'log',
+  'events',
+  'numbers',
+  'messages',
+  'clients',
+  'futures',
+  'compare',
+  'report',
+  'script',
+];
 /** Tabs that show time, and need more room for it. */
-const ROOMY = new Set(['messages', 'clients', 'futures', 'compare']);
+const ROOMY = new Set(['messages', 'clients', 'futures', 'compare', 'report']);
 const KEY = 'shardscope-everything';
 /** Whether the user has seen the end of the story. */
 const SEEN = 'shardscope-seen';
@@ -18,8 +28,9 @@ const SEEN = 'shardscope-seen';
 /**
  * @param {Store} store
  * @param {boolean} embedded an embedded page has no dock
+ * @param {boolean} startsOpen whether everything is shown to those who have not chosen
  */
-export function wireDock(store, embedded) {
+export function wireDock(store, embedded, startsOpen) {
   const dock = byId('dock');
   const all = TABS.map((name) => ({
     name,
@@ -35,7 +46,7 @@ export function wireDock(store, embedded) {
   const toggleEverything = () => {
     if (embedded) return;
     const { view, selection, isDetailed, tab } = store.state;
-    remember(KEY, isDetailed ? '' : 'yes');
+    remember(KEY, isDetailed ? 'no' : 'yes');
     const something = view && selection.kind === 'none' ? selectionFor(view, 'node:1') : {};
     if (isDetailed)
       store.set({ isDetailed: false, tab: '', ...(view ? selectionFor(view, 'none:0') : {}) });
@@ -54,7 +65,8 @@ export function wireDock(store, embedded) {
     });
   });
   showEverything.addEventListener('click', toggleEverything);
-  if (remembered(KEY)) toggleEverything();
+  const chosen = remembered(KEY);
+  if (chosen === 'yes' || (chosen === '' && startsOpen)) toggleEverything();
   let isNew = !remembered(SEEN);
   return {
     toggleEverything,

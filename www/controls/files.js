@@ -29,7 +29,7 @@ const REVOKE_MS = 60_000;
 /**
  * @param {Store} store
  * @param {Session} session
- * @param {() => Promise<TestAssertions>} chooseAssertions
+ * @param {(() => Promise<TestAssertions>) | null} chooseAssertions `null` if there is no Rust test to copy
  */
 export function wireFiles(store, session, chooseAssertions) {
   const dialog = byId('share-dialog');
@@ -55,6 +55,7 @@ export function wireFiles(store, session, chooseAssertions) {
     download(await session.query('recording'), '.json'),
   );
   buttonById('copy-test').addEventListener('click', async () => {
+    if (!chooseAssertions) return;
     const test = chooseAssertions().then((assertions) => session.query('rustTest', assertions));
     if (await copy(test)) store.set({ notice: 'Test copied' });
     else download(await test, '.rs');

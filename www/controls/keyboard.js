@@ -146,10 +146,13 @@ function nearest(from, all, key, isPlaying) {
   const here = middle(from);
   const dx = key === 'ArrowLeft' ? -1 : key === 'ArrowRight' ? 1 : 0;
   const dy = key === 'ArrowUp' ? -1 : key === 'ArrowDown' ? 1 : 0;
+  // Messages lie between the nodes, and some cross a column: up and down stay among the replicas.
+  const isMessage = (/** @type {Element} */ element) => element.classList.contains('dot');
+  const takesMessages = !isPlaying && (dx !== 0 || isMessage(from));
   let best;
   let least = Number.POSITIVE_INFINITY;
   for (const element of all) {
-    if (element === from || (isPlaying && element.classList.contains('dot'))) continue;
+    if (element === from || (isMessage(element) && !takesMessages)) continue;
     const { x, y } = middle(element);
     const ahead = (x - here.x) * dx + (y - here.y) * dy;
     const across = Math.abs((x - here.x) * dy) + Math.abs((y - here.y) * dx);

@@ -31,7 +31,8 @@ export function wirePlayback(store, session, dialogs) {
     // The second click of a double click is ignored: the button has another label by then.
     if (event.detail > 0 && event.detail % 2 === 0) return undefined;
     if (next.ariaDisabled === 'true') return undefined;
-    const { command, scenario } = nextAction(store.state);
+    const { command, scenario, plays } = nextAction(store.state);
+    if (plays) return session.toggle();
     if (scenario !== undefined) return dialogs.openGallery();
     const { view, isRunningScript } = store.state;
     if (!view?.phase.running) return command ? session.submitAndShow(command) : session.nextPhase();

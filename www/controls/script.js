@@ -1,6 +1,7 @@
 // The script tab: a text to edit and run. If it has a mistake, nothing runs, and the line is shown.
 
 import { buttonById, byId, setText } from '../dom.js';
+import { isOwnApplication } from '../engine/embedded.js';
 import { sentenceOf } from '../format.js';
 import { html, render } from '../vendor/lit-html.js';
 
@@ -15,6 +16,11 @@ after 1 s transfer_leader shard_a follower of shard_a
 when role_changed say "A new leader, and almost no pause"
 wait 1 s
 `;
+
+/** The same for an application of the user's own, which is a single group. */
+const OWN_EXAMPLE = EXAMPLE.replace('**shard_a** loses', '**the group** loses')
+  .replaceAll(' of shard_a', '')
+  .replaceAll('shard_a', 'group');
 
 function clearProblem() {
   setText(byId('script-problem'), '');
@@ -45,7 +51,7 @@ export function wireScript(session) {
   /** The run that the problem is about. */
   let run = 0;
   // What was typed before the page was loaded again is there already.
-  text.value ||= EXAMPLE;
+  text.value ||= isOwnApplication() ? OWN_EXAMPLE : EXAMPLE;
   const start = (/** @type {boolean} */ fromStart) =>
     orShowMistake('Nothing was run.', () => session.runScript(text.value, fromStart));
   text.addEventListener('input', () => text.removeAttribute('aria-invalid'));

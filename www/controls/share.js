@@ -2,6 +2,7 @@
 
 import { copy } from '../clipboard.js';
 import { byId, fieldOf } from '../dom.js';
+import { isOwnApplication } from '../engine/embedded.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
 
 /** @import { Address } from './address.js' */
@@ -17,6 +18,15 @@ const NOT_COPIED = 'The browser does not let this page copy';
 export function createShareSheet(store, address) {
   return {
     async open() {
+      if (isOwnApplication()) {
+        const name = `seed-${store.state.view?.seed}.html`;
+        render(
+          html`<a href="run.html" download=${name}>Save the run as a page</a>: it opens in any browser, and shows what happened so far.`,
+          byId('share-link'),
+        );
+        byId('share-dialog').showPopover();
+        return;
+      }
       const made = address.showNow();
       const isCopied = await copy(made);
       const link = await made;

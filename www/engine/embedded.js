@@ -1,6 +1,8 @@
 // Finds the worker and the engine. They are separate files, or text blocks in the page if `cargo xtask dist` wrote it as a single file. Used by
 // main.js, client.js and replays.js.
 
+/** @import { IncidentReport } from '../types.d.ts' */
+
 /** @param {string} id */
 function block(id) {
   return document.getElementById(id)?.textContent ?? '';
@@ -13,6 +15,37 @@ export function workerAddress() {
   return { url: URL.createObjectURL(new Blob([script])), type: 'classic' };
 }
 
+/** The engine of an application of the user's own, which runs in the process that serves this page. */
+export const OWN_APPLICATION = 'own application';
+
+/** Whether this page shows an application of the user's own. Its server and its file mark the page. */
+export function isOwnApplication() {
+  return document.documentElement.hasAttribute('data-application') || isRecorded();
+}
+
+/** The seed of the application that is shown, if its server names one. */
+export function ownSeed() {
+  return document.documentElement.getAttribute('data-application') ?? '';
+}
+
+/** Whether real processes of the user have recorded what this page shows. */
+export function isRecorded() {
+  return document.documentElement.hasAttribute('data-recorded');
+}
+
+/** Whether this page is a file with a film of a run. */
+export function hasFilm() {
+  return document.getElementById('film') !== null;
+}
+
+/**
+ * The report in such a file, if it has one.
+ * @returns {IncidentReport | null}
+ */
+export function embeddedReport() {
+  return JSON.parse(block('film-report') || 'null');
+}
+
 /** The gzipped engine of the single file, after it was decoded. */
 /** @type {ArrayBuffer | null} */
 let embedded = null;
@@ -22,6 +55,7 @@ let embedded = null;
  * @returns {string | ArrayBuffer}
  */
 export function engineSource() {
+  if (isOwnApplication()) return OWN_APPLICATION;
   const text = embedded ? '' : atob(block('embedded-engine').trim());
   if (text) {
     const bytes = new Uint8Array(text.length);

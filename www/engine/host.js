@@ -1,6 +1,7 @@
 // The calls that the page can make to the worker: the methods of `EngineHost`, and the methods of the engine in `QUERIES`. types.d.ts
 // derives the types of client.js from both. Used by worker.js.
 
+import { isFilmed } from './filmed.js';
 import { send } from './messages.js';
 import { loadEngine } from './module.js';
 import { Player } from './player.js';
@@ -8,6 +9,7 @@ import { Reporter } from './reporter.js';
 import { Run } from './run.js';
 
 /** @import { Command, Engine, SeekTarget, Report } from '../types.d.ts' */
+/** @import { EngineSource } from './module.js' */
 
 /** The engine's methods that the page calls directly. None of them changes the run. */
 export const QUERIES = /** @type {const} */ ([
@@ -19,10 +21,14 @@ export const QUERIES = /** @type {const} */ ([
   'compareWithBranch',
   'compareWithSummary',
   'completeScript',
+  'continueCauseSearch',
   'continueDecisionSearch',
   'countSlowerReplays',
+  'countermeasures',
   'exportRecording',
-  'messageHistory',
+  'incidentReport',
+  'measureWithSeed',
+  'messageDiagram',
   'operations',
   'outcomeWithSeed',
   'replayStatistics',
@@ -31,12 +37,29 @@ export const QUERIES = /** @type {const} */ ([
   'scenarios',
   'script',
   'scriptTitle',
+  'settings',
+  'startCauseSearch',
   'startDecisionSearch',
   'summarizeReplays',
   'summary',
   'summaryWithSeed',
   'testAssertions',
 ]);
+
+/**
+ * Answers a call of the page.
+ * @param {EngineHost} host
+ * @param {string} name
+ * @param {unknown[]} args
+ */
+export function answerCall(host, name, args) {
+  const query = QUERIES.find((query) => query === name);
+  if (query) return host.query(query, args);
+  const methods = /** @type {Record<string, (...args: unknown[]) => unknown>} */ (
+    /** @type {unknown} */ (host)
+  );
+  return methods[name]?.(...args);
+}
 
 export class EngineHost {
   /** @type {Awaited<ReturnType<typeof loadEngine>> | null} */
@@ -47,7 +70,7 @@ export class EngineHost {
 
   /**
    * Loads the engine. Comes before all other calls.
-   * @param {string | ArrayBuffer} source see `loadEngine`
+   * @param {EngineSource} source
    */
   async load(source) {
     this.#module = await loadEngine(source);
@@ -64,7 +87,7 @@ export class EngineHost {
   async start(seed, scenario, shards, at) {
     const { run, reporter } = this.#begin((engine) => engine.start({ seed, scenario, shards }));
     run.showHotShard();
-    if (at) await run.seek(at);
+    for (const target of at ? [at] : run.opening) await run.seek(target);
     return reporter.reportBranch();
   }
 
@@ -97,8 +120,9 @@ export class EngineHost {
   }
 
   /** Starts the same run again. */
-  restart() {
-    this.#begin((engine) => engine.restart(null)).run.showHotShard();
+  async restart() {
+    const { run } = this.#begin((engine) => engine.restart(null));
+    run.showHotShard();
     return this.#now.reporter.reportBranch();
   }
 
@@ -107,9 +131,12 @@ export class EngineHost {
    * @param {string} text
    * @param {boolean} fromStart
    */
-  runScript(text, fromStart) {
+  async runScript(text, fromStart) {
     if (fromStart) this.#begin((engine) => engine.restart(text));
-    else this.#now.run.engine.runScript(text);
+    else {
+      await this.#now.run.catchUp();
+      this.#now.run.engine.runScript(text);
+    }
     const { run, player, reporter } = this.#now;
     run.isChanged = true;
     run.refresh();
@@ -164,6 +191,7 @@ export class EngineHost {
   async branchWithSeed(plan, branch, steps, seedOffset) {
     const { run, reporter } = this.#now;
     await run.seek({ to: 'steps', at: steps }, branch);
+    await run.catchUp();
     run.engine.continueWithSeed(plan, seedOffset);
     run.isChanged = true;
     run.refresh();
@@ -185,6 +213,8 @@ export class EngineHost {
    * @param {string} recording
    */
   async readRecording(recording) {
+    const { engine } = this.#module ?? {};
+    if (engine && isFilmed(engine)) return engine.readRecording(recording);
     const { run } = this.#begin((engine) => engine.openRecording(recording));
     await run.seek(run.engine.head(null));
     return this.replaySource();
@@ -198,6 +228,8 @@ export class EngineHost {
    * @param {number} seedOffset
    */
   async outcomeFrom(recording, plan, from, seedOffset) {
+    const { engine } = this.#module ?? {};
+    if (engine && isFilmed(engine)) return engine.outcomeFrom(recording, plan, from, seedOffset);
     if (!this.#current?.run.replayOrigin) this.#begin((engine) => engine.openRecording(recording));
     const { run } = this.#now;
     await run.seekReplayOrigin(from);
@@ -237,8 +269,9 @@ export class EngineHost {
   }
 
   /** @param {Command} command */
-  submit(command) {
+  async submit(command) {
     const { run, reporter } = this.#now;
+    await run.catchUp();
     const opensBranch = run.position.isInPast;
     run.submit(command);
     return opensBranch ? reporter.reportBranch() : reporter.report();
@@ -304,6 +337,7 @@ export class EngineHost {
     const target = run.engine.beforeLastCommand();
     if (!target) throw new Error('There is no command to undo.');
     await run.seek(target);
+    await run.catchUp();
     run.engine.branchWithoutRest();
     run.refresh();
     return reporter.reportBranch();

@@ -207,3 +207,18 @@ function hasPage({ pieces }, page, hashes) {
   const at = 2 * (page - piece.from);
   return hashes[2 * page] === piece.hashes[at] && hashes[2 * page + 1] === piece.hashes[at + 1];
 }
+
+/** Takes the place of keyframes where a film of the run is enough to go back. */
+export class NoKeyframes {
+  bytes = 0;
+
+  take() {}
+
+  restore() {}
+
+  drop() {}
+
+  pack() {}
+
+  unpack() {}
+}

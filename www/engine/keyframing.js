@@ -1,7 +1,9 @@
 // Decides when to take a keyframe. keyframes.js stores them. Used by run.js.
 
+import { isFilmed } from './filmed.js';
 import { KEYFRAMES_BYTES_MAX } from './keyframes.js';
 import { yieldToMessages } from './messages.js';
+import { NO_STOPS } from './stops.js';
 
 /** @import { Engine, Position } from '../types.d.ts' */
 /** @import { Keyframes } from './keyframes.js' */
@@ -81,7 +83,8 @@ export class Keyframing {
    * @param {() => boolean} isInterrupted whether a new call is waiting
    */
   async fillGaps({ timeNs, headNs }, isInterrupted) {
-    if (timeNs < headNs) return;
+    // With a film, nothing has to be filled.
+    if (timeNs < headNs || isFilmed(this.engine)) return;
     if (this.filled.headNs !== headNs)
       this.filled = { headNs, toNs: Math.max(0, headNs - IDLE_BACK_NS) };
     if (headNs - this.filled.toNs < IDLE_APART_NS) return;
@@ -108,6 +111,3 @@ export class Keyframing {
     engine.resume(present.tree);
   }
 }
-
-/** The run stops only at its target. */
-export const NO_STOPS = { atPhaseEnd: false, atFindings: false, atEvents: false };

@@ -1,9 +1,11 @@
 // Loads the engine's WebAssembly module. Used by host.js.
 
 import { sentenceOf } from '../format.js';
-import { Keyframes } from './keyframes.js';
+import { OWN_APPLICATION } from './embedded.js';
+import { Keyframes, NoKeyframes } from './keyframes.js';
 
-/** @import { EngineModule } from '../types.d.ts' */
+/** @import { Engine, EngineModule } from '../types.d.ts' */
+/** @import { Film } from './film.js' */
 
 /**
  * The size of the table of references to JavaScript values: more than any call needs at once. The table must not grow later, because a
@@ -12,11 +14,26 @@ import { Keyframes } from './keyframes.js';
 const REFERENCES = 2048;
 
 /**
- * @param {string | ArrayBuffer} source the address of the bindings. In the single file, it is the gzipped module, and the bindings are a
- *   global variable
+ * The engine of a run that has a film: it needs no keyframes.
+ * @typedef {{ film: Film }} FilmSource
+ */
+/**
+ * The address of the bindings, or a film. In the single file, it is the gzipped module, and the bindings are a global variable.
+ * @typedef {string | ArrayBuffer | FilmSource} EngineSource
+ */
+
+/**
+ * @param {EngineSource} source
+ * @returns {Promise<{ engine: Engine, lastPanic(): string, createKeyframes(): Keyframes }>}
  * @throws {Error} if the module cannot be loaded
  */
 export async function loadEngine(source) {
+  if (source === OWN_APPLICATION || (typeof source === 'object' && 'film' in source)) {
+    const { openFilmed } = await import('./remote.js');
+    const none = /** @type {Keyframes} */ (/** @type {unknown} */ (new NoKeyframes()));
+    const engine = openFilmed(typeof source === 'object' ? source.film : null);
+    return { engine, lastPanic: () => '', createKeyframes: () => none };
+  }
   try {
     const isAddress = typeof source === 'string';
     /** @type {EngineModule} */

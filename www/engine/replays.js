@@ -4,7 +4,7 @@
 import { EngineClient } from './client.js';
 import { engineSource } from './embedded.js';
 
-/** @import { Call, DecisionSearch, SeekTarget, Question, Replay, ReplayFrom, ReplayOutcome, ReplayRequest } from '../types.d.ts' */
+/** @import { Call, ChangedReplay, Countermeasure, DecisionSearch, MeasuredReplay, Prevention, SeekTarget, Question, Replay, ReplayFrom, ReplayRequest } from '../types.d.ts' */
 
 /** A worker for each core, because the page and its run need little time. */
 const WORKERS = Math.max(1, Math.min(4, navigator.hardwareConcurrency || 2));
@@ -115,6 +115,77 @@ export class ReplayWorkers {
     return true;
   }
 
+  /**
+   * Searches for the commands that caused what went wrong in a run.
+   * @param {string} plan
+   * @param {string} seed
+   * @param {(replays: number) => void} onProgress
+   * @returns {Promise<string>} the search as text; '' if nothing went wrong
+   */
+  async searchCauses(plan, seed, onProgress) {
+    const [own] = await this.#withChange(plan, '', [seed], () => {});
+    let search = own && (await this.call('startCauseSearch', plan, own));
+    let done = 0;
+    while (search && search.requests.length > 0) {
+      /** @type {ChangedReplay[]} */
+      const replays = [];
+      for (const { change, firstSeedOffset: first, count } of search.requests) {
+        const seeds = Array.from({ length: count }, (_, i) => addToSeed(seed, first + i));
+        const outcomes = await this.#withChange(plan, change, seeds, () => {
+          done += 1;
+          onProgress(done);
+        });
+        replays.push(...outcomes.map((outcome) => ({ change, outcome })));
+      }
+      search = await this.call('continueCauseSearch', search.state, replays);
+    }
+    return search ? search.state : '';
+  }
+
+  /**
+   * Tries each change, with the same seeds as without it.
+   * @param {string} plan
+   * @param {Countermeasure[]} measures
+   * @param {string[]} seeds
+   * @param {(replays: number) => void} onProgress
+   * @returns {Promise<Prevention[]>}
+   */
+  async tryPreventions(plan, measures, seeds, onProgress) {
+    let done = 0;
+    const add = () => {
+      done += 1;
+      onProgress(done);
+    };
+    const before = await this.#withChange(plan, '', seeds, add);
+    /** @type {Prevention[]} */
+    const tried = [];
+    for (const measure of measures) {
+      const after = await this.#withChange(plan, measure.change, seeds, add);
+      tried.push({ measure, before, after });
+    }
+    return tried;
+  }
+
+  /**
+   * The replays of a plan with a change, in the order of the seeds.
+   * @param {string} plan
+   * @param {string} change '' for none
+   * @param {string[]} seeds
+   * @param {() => void} onReplay
+   * @returns {Promise<MeasuredReplay[]>}
+   */
+  async #withChange(plan, change, seeds, onReplay) {
+    const changed = change ? await this.call('changePlan', plan, change) : plan;
+    /** @type {Map<string, MeasuredReplay>} */
+    const outcomes = new Map();
+    const add = (/** @type {MeasuredReplay & { seed: string }} */ { seed, ...outcome }) => {
+      outcomes.set(seed, outcome);
+      onReplay();
+    };
+    await this.#replay(seeds, add, (worker, seed) => worker.call('measureWithSeed', changed, seed));
+    return seeds.flatMap((seed) => outcomes.get(seed) ?? []);
+  }
+
   /** Ends all workers, also in the middle of a replay. */
   cancel() {
     this.cancellations += 1;
@@ -123,9 +194,10 @@ export class ReplayWorkers {
   }
 
   /**
+   * @template T
    * @param {string[]} seeds
-   * @param {(replay: Replay) => void} onReplay
-   * @param {(worker: EngineClient, seed: string) => Promise<ReplayOutcome>} outcomeOf
+   * @param {(replay: T & { seed: string }) => void} onReplay
+   * @param {(worker: EngineClient, seed: string) => Promise<T>} outcomeOf
    */
   async #replay(seeds, onReplay, outcomeOf) {
     const left = [...seeds];

@@ -1,8 +1,10 @@
 // The run that the engine simulates: its position, its view, and seeking. Each run has its own `Run`. Used by host.js, player.js and
 // reporter.js.
 
-import { Keyframing, NO_STOPS } from './keyframing.js';
+import { isFilmed } from './filmed.js';
+import { Keyframing } from './keyframing.js';
 import { send, yieldToMessages } from './messages.js';
+import { NO_STOPS } from './stops.js';
 
 /** @import { Command, Engine, SeekTarget, StopConditions, View } from '../types.d.ts' */
 /** @import { Keyframes } from './keyframes.js' */
@@ -83,6 +85,24 @@ export class Run {
   /** Reads the position after a call that may have changed it. */
   refresh() {
     this.#moveTo(this.engine.position());
+  }
+
+  /** Where a run goes first that has a film, such as to its failure, and then to a moment before; nothing for all others. */
+  get opening() {
+    return isFilmed(this.engine) ? this.engine.opening() : [];
+  }
+
+  /**
+   * Lets the engine reach the moment that is shown, if only a film of it has been shown so far.
+   * @throws {Error} as `seek`
+   */
+  async catchUp() {
+    const { engine } = this;
+    if (!isFilmed(engine)) return;
+    await this.#whileSeeking(async () => {
+      while (!engine.catchUp(SEEK_SLICE_MS)) await this.#yield(engine.reachedNs);
+    });
+    this.refresh();
   }
 
   /** @param {Command} command */
@@ -210,9 +230,14 @@ export class Run {
   async #advanceTo(target, stops = NO_STOPS) {
     while (this.advance(target, stops, SEEK_SLICE_MS).stop === 'paused') {
       this.keyframing.takeIfDue(true, this.lastCommandMs);
-      send({ type: 'seeking', timeNs: this.position.timeNs });
-      await yieldToMessages();
-      if (this.isCancelled) throw new Error('Cancelled.');
+      await this.#yield(this.position.timeNs);
     }
+  }
+
+  /** @param {number} timeNs what the seek has reached */
+  async #yield(timeNs) {
+    send({ type: 'seeking', timeNs });
+    await yieldToMessages();
+    if (this.isCancelled) throw new Error('Cancelled.');
   }
 }

@@ -61,8 +61,8 @@ export declare class Engine {
   eventsSince(seq: number): Array<EventView>;
   /** What led to an event of the last seconds, the nearest cause first. */
   causesOf(event: number): Array<Cause>;
-  /** The messages between nodes in the last `spanNs` nanoseconds. */
-  messageHistory(spanNs: number): MessageHistory;
+  /** The messages between nodes from one time to another. */
+  messageDiagram(fromNs: number, toNs: number): MessageDiagram;
   /** The clients' operations in the last `spanNs` nanoseconds. */
   operations(spanNs: number): Operations;
   /** The changes of availability from number `first` on. */
@@ -91,6 +91,16 @@ export declare class Engine {
   startDecisionSearch(question: Question): DecisionSearch | null;
   /** Continues the search with the outcomes of the replays that it needed. */
   continueDecisionSearch(state: string, replays: Array<ReplayFrom>): DecisionSearch;
+  /** Starts the search for the commands that caused the outcome of a plan; `null` if nothing went wrong. */
+  startCauseSearch(plan: string, outcome: MeasuredReplay): CauseSearch | null;
+  /** Continues the search with the outcomes of the replays that it needed. */
+  continueCauseSearch(state: string, replays: Array<ChangedReplay>): CauseSearch;
+  /** A report of the run so far, with what replays have shown. */
+  incidentReport(findings: ReplayFindings, page: string | null): IncidentReport;
+  /** The settings of this run that people can change by hand. */
+  settings(): Array<Setting>;
+  /** Replays a plan with another seed, and measures what its clients felt. */
+  measureWithSeed(plan: string, seed: string): MeasuredReplay;
   /** Replays a plan with another seed, and returns the outcome. */
   outcomeWithSeed(plan: string, seed: string): ReplayOutcome;
   /** Replays a plan with another seed, and returns the summary for `compareWithSummary`. */
@@ -99,6 +109,8 @@ export declare class Engine {
   changePlan(plan: string, change: string): string;
   /** The experiments that fit a plan. */
   experiments(plan: string): Array<Experiment>;
+  /** The changes that can have prevented an outage of a plan's run. */
+  countermeasures(plan: string): Array<Countermeasure>;
   /** Summarizes replays. They need no events for this. */
   summarizeReplays(outcomes: Array<ReplayOutcome>): ReplaySummary;
   /** How many replays recovered later than the first one, or not at all. */
@@ -118,6 +130,20 @@ export declare class Engine {
   /** The versions of ShardScope and OpenRaft. */
   versions(): Versions;
 }
+
+export type Activity = {
+  /** What it does. */
+  kind: ActivityKind,
+  /** Its node. */
+  node: number,
+  /** Its shard. */
+  shard: number,
+  /** When it began. */
+  fromNs: number,
+  /** When it ended; `None` while it lasts. */
+  toNs: number | null, };
+
+export type ActivityKind = "election" | "split" | "snapshot";
 
 export type Availability = "writable" | "readable" | "unavailable";
 
@@ -182,6 +208,26 @@ export type Cause = {
   node: number | null,
   /** A short description. */
   text: string, };
+
+export type CauseSearch = {
+  /** The search as text. */
+  state: string,
+  /** The replays that are needed next; none if the search is over. */
+  requests: Array<ChangedReplays>, };
+
+export type ChangedReplay = {
+  /** The change, as in [`ChangedReplays`]. */
+  change: string,
+  /** Its outcome. */
+  outcome: MeasuredReplay, };
+
+export type ChangedReplays = {
+  /** The change, as [`ReplayPlan::with_change`](super::ReplayPlan::with_change) reads it; empty for the run itself. */
+  change: string,
+  /** What to add to the run's seed for the first one. */
+  firstSeedOffset: number,
+  /** How many replays. */
+  count: number, };
 
 export type Client = {
   /** 1, 2, …. The page calls it `client 1`, messages call it `c1`. */
@@ -363,6 +409,8 @@ export type ComparedEvent = {
 export type Comparison = {
   /** What users felt in each run. */
   results: [Outcome, Outcome],
+  /** The keys that could not be written for a time in one of them. */
+  ranges: Array<RangeComparison>,
   /** The events of both runs, from the first difference on. */
   rows: Array<ComparedEvent>,
   /** The outcomes. */
@@ -378,6 +426,14 @@ export type ConfidenceInterval = {
   /** Upper bound. */
   high: number, };
 
+export type Countermeasure = {
+  /** Its short name. */
+  name: string,
+  /** The change, as [`ReplayPlan::with_change`] reads it. */
+  change: string,
+  /** What it costs. */
+  cost: string, };
+
 export type DecisionPoint = {
   /** The moment from which on random choices differ; `None` if they differ from the start. */
   atNs: number | null,
@@ -391,7 +447,7 @@ export type DecisionPoint = {
   confidence: ConfidenceInterval, };
 
 export type DecisionSearch = {
-  /** The state of the search, for [`Engine::continueDecisionSearch`]. */
+  /** The state of the search as text. */
   state: string,
   /** How many replays from each moment had that outcome. */
   points: Array<DecisionPoint>,
@@ -484,6 +540,14 @@ export type Fault = { "kind": "crash",
   /** The node. */
   node: number, } | { "kind": "placementDown" };
 
+export type ForeignSetting = {
+  /** The system. */
+  system: string,
+  /** The name of the setting there. */
+  name: string,
+  /** Its default there, as a value of the option here. */
+  default: string, };
+
 export type Handover = "split" | "transfer";
 
 export type Incident = {
@@ -508,6 +572,16 @@ export type Incident = {
   /** The nodes that ended these outages. */
   elected: Array<number>, };
 
+export type IncidentReport = {
+  /** [`Report::to_markdown`]. */
+  markdown: string,
+  /** [`Report::to_html`]. */
+  html: string,
+  /** What users felt, in a few words. */
+  title: string,
+  /** The parts, in the order in which people read them. */
+  sections: Array<ReportSection>, };
+
 export type Key = number;
 
 export type KeySpace = {
@@ -515,7 +589,7 @@ export type KeySpace = {
   first: number,
   /** Last key, inclusive. */
   last: number,
-  /** Operations in the last virtual second, in equal ranges of keys. */
+  /** Operations in the last virtual second, in equal ranges of keys. Empty for an application without ranges of keys. */
   heat: Array<number>, };
 
 export type Link = {
@@ -568,7 +642,21 @@ export type LogEntry = {
   /** Its term. */
   term: number,
   /** Its kind. */
-  kind: EntryKind, };
+  kind: EntryKind,
+  /** Its content, as the application prints it; empty if the page does not show it. */
+  text?: string, };
+
+export type MeasuredReplay = {
+  /** Its outcome, without events. */
+  outcome: ReplayOutcome,
+  /** Whether a client read an outdated value. */
+  hasStaleRead: boolean,
+  /** Whether a node started an election, although its leader took writes. */
+  hasFalseElection: boolean,
+  /** The median latency of the last second; `None` if no operation succeeded in it. */
+  latencyNs: number | null,
+  /** The longest time that a client waited for an operation to end. */
+  longestWaitNs: number, };
 
 export type Message = {
   /** Its id, which is never reused. */
@@ -593,6 +681,16 @@ export type Message = {
   bytes: number,
   /** Its content in a few words, such as `entries 207..210, commit 206`. */
   summary: string, };
+
+export type MessageDiagram = {
+  /** The messages and events that have room. */
+  history: MessageHistory,
+  /** How many heartbeats, entries and confirmations of reads are left out, because there are too many. */
+  folded: number,
+  /** Before this time, other messages are missing too. */
+  completeFromNs: number,
+  /** The elections, splits and snapshots. */
+  activities: Array<Activity>, };
 
 export type MessageHistory = {
   /** Start of the period. */
@@ -827,6 +925,14 @@ export type Position = {
   /** Sequence number of the last event. */
   event: number, };
 
+export type Prevention = {
+  /** The change. */
+  measure: Countermeasure,
+  /** The replays without it. */
+  before: Array<MeasuredReplay>,
+  /** The same seeds with it. */
+  after: Array<MeasuredReplay>, };
+
 export type Progress = {
   /** The replica's node. */
   node: number,
@@ -836,6 +942,14 @@ export type Progress = {
 export type Question = { "kind": "outage",
   /** The shortest outage that counts. */
   leastNs: number, } | { "kind": "unrecovered" } | { "kind": "violation" } | { "kind": "faultError" };
+
+export type RangeComparison = {
+  /** First key. */
+  first: number,
+  /** Last key, inclusive. */
+  last: number,
+  /** The sum of their outages in each run. */
+  unwritableNs: [number, number], };
 
 export type ReplayComparison = {
   /** The replays without the change. */
@@ -852,6 +966,12 @@ export type ReplayEvent = {
   timeNs: number,
   /** Its text. */
   text: string, };
+
+export type ReplayFindings = {
+  /** The search for the commands that caused the failure, as [`CauseSearch::to_text`] writes it; empty if there was none. */
+  causes: string,
+  /** What was tried to prevent it. */
+  preventions: Array<Prevention>, };
 
 export type ReplayFrom = {
   /** The moment from which on the seed was another one; `null` for the whole run. */
@@ -960,6 +1080,22 @@ export type Replica = {
   /** Whether it sleeps because its shard is idle. */
   sleeps: boolean, };
 
+export type ReportSection = {
+  /** Its name. */
+  heading: string,
+  /** Sentences. */
+  text: Array<string>,
+  /** The table's head and its rows; empty without a table. */
+  table: Array<Array<string>>,
+  /** A picture as SVG; empty without one. */
+  picture: string,
+  /** The same picture as text. */
+  sketch: string,
+  /** An address that opens the run; empty without one. */
+  link: string,
+  /** A script or the source of a test; empty without one. */
+  code: string, };
+
 export type Role = "leader" | "follower" | "candidate" | "learner" | "uninitialized" | "asleep" | "tombstone";
 
 export type Route = {
@@ -1045,6 +1181,14 @@ export type SentMessage = {
   endedNs: number | null,
   /** The event of its delivery; `None` if it is in flight or was lost. */
   arrived: number | null, };
+
+export type Setting = {
+  /** The name of the option. */
+  name: string,
+  /** Its value in this run, as a script has it. */
+  value: string,
+  /** The same setting in other systems. */
+  elsewhere: Array<ForeignSetting>, };
 
 export type Shard = {
   /** Never used twice. */

@@ -2,7 +2,7 @@
 // keyframes.
 
 import { sentenceOf } from '../format.js';
-import { EngineHost, QUERIES } from './host.js';
+import { answerCall, EngineHost } from './host.js';
 import { send } from './messages.js';
 
 /** @import { ToWorker } from '../types.d.ts' */
@@ -28,26 +28,13 @@ addEventListener('message', (/** @type {MessageEvent<ToWorker>} */ { data }) => 
 /** @param {Extract<ToWorker, { type: 'call' }>} call */
 async function answer({ id, name, args }) {
   try {
-    const value = await host.guard(() => call(name, args));
+    const value = await host.guard(() => answerCall(host, name, args));
     send({ type: 'answer', id, value });
     clearTimeout(idleTimer);
     idleTimer = setTimeout(whenIdle, IDLE_MS);
   } catch (error) {
     send({ type: 'answer', id, error: sentenceOf(error) });
   }
-}
-
-/**
- * @param {string} name
- * @param {unknown[]} args
- */
-function call(name, args) {
-  const query = QUERIES.find((query) => query === name);
-  if (query) return host.query(query, args);
-  const methods = /** @type {Record<string, (...args: unknown[]) => unknown>} */ (
-    /** @type {unknown} */ (host)
-  );
-  return methods[name]?.(...args);
 }
 
 function whenIdle() {

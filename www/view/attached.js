@@ -1,7 +1,11 @@
 // Adapts the page to real processes: hides the controls that need a simulation, and links to the simulator.
 
 import { buttonById, byId, setText } from '../dom.js';
+import { embeddedReport, hasFilm, isRecorded } from '../engine/embedded.js';
 import { html, render } from '../vendor/lit-html.js';
+
+/** The elements that need an engine, and not just a film. */
+const FILMED = ['share', 'digest', 'tab-futures', 'tab-compare', 'tab-script'];
 
 /** The elements that need a simulation. */
 const SIMULATED = [
@@ -16,8 +20,46 @@ const SIMULATED = [
   'tab-clients',
   'tab-futures',
   'tab-compare',
+  'tab-report',
   'tab-script',
 ];
+
+/** The elements that an application of the user's own does not have: it has no scenarios, and no address that others can open. */
+const SHARDED = ['gallery', 'script-save', 'script-link', 'copy-test'];
+
+/** The title and the description of an application that is simulated, and of one that was recorded. */
+const SIMULATION = [
+  'your application, with the real OpenRaft, in virtual time',
+  'Your own log store, state machine and requests run here with the real OpenRaft crate, on a virtual clock and a virtual network. All random choices, and the faults of the test, follow from one seed.',
+];
+const RECORDED = [
+  'what your nodes have recorded',
+  'Your nodes have recorded this while they ran. Their clocks were aligned by the messages between them. Where a request was not answered, nobody knows whether it arrived. What clients asked for is not recorded.',
+];
+
+/** Adapts the page to an application that somebody tests with the crate `openraft-simulator`. */
+export function attachToApplication() {
+  for (const id of SHARDED) buttonById(id).hidden = true;
+  byId('embed').hidden = true;
+  setText(
+    byId('file-about'),
+    'This page opens the file again, as long as the program of the test is the same.',
+  );
+  byId('assertions').closest('details')?.remove();
+  const tagline = document.querySelector('.tagline');
+  const [title, about] = isRecorded() ? RECORDED : SIMULATION;
+  if (tagline) setText(tagline, title);
+  setText(byId('help-about'), about);
+  if (!hasFilm()) return;
+  for (const id of FILMED) buttonById(id).hidden = true;
+  buttonById('tab-report').hidden = embeddedReport() === null;
+  if (isRecorded()) {
+    buttonById('tab-clients').hidden = true;
+    const seed = byId('seed').parentElement;
+    if (seed) seed.hidden = true;
+  }
+  document.body.classList.add('film');
+}
 
 export function attach() {
   for (const id of SIMULATED) buttonById(id).hidden = true;

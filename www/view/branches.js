@@ -99,7 +99,7 @@ export function describeOutcome({
   ];
   if (failedOperations > 0)
     parts.push(`${plural(failedOperations, 'operation', 'operations')} failed`);
-  if (violations > 0) parts.push('a safety property violated');
+  if (violations > 0) parts.push('a property violated');
   if (latencyNs !== null) parts.push(`answers in ${span(latencyNs)}`);
   return parts.join(', ');
 }

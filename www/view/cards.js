@@ -11,6 +11,11 @@ import { nothing, svg } from '../vendor/lit-html.js';
 
 /** The least room above the first replica for a line about sleeping ones. */
 const ASLEEP_HEIGHT = 20;
+/** Where the trouble of a node begins, beside its name. Without room for it there, it stands below. */
+const BESIDE_NAME = 40;
+/** The mean width of a letter of it. */
+const LETTER_WIDTH = 6.5;
+const SWITCH_WIDTH = 36;
 
 /**
  * The most important fault of a node in a few words; '' for none.
@@ -165,11 +170,15 @@ function drawCard({ id, sleepingReplicas }, geometry, look, isUnused) {
  */
 function drawHead(node, geometry, look, isSelected, isDetailed) {
   const { id, name, status, clockOffsetNs } = node;
-  const { turned, roomy } = geometry;
+  const { turned, roomy, lane } = geometry;
   const { x, y, w, h } = geometry.head(id - 1);
   const power = geometry.power(id - 1);
   const trouble = faultsOf(node)[0] ?? '';
   const clock = isDetailed && roomy ? offset(clockOffsetNs) : '';
+  const room = power.x - SWITCH_WIDTH / 2 - x - BESIDE_NAME;
+  const isBelow = turned || trouble.length * LETTER_WIDTH > room;
+  // Without room for a word there either, the card and its switch show the trouble.
+  const hasRoom = turned || !isBelow || lane > ASLEEP_HEIGHT;
   // The position is a style, so that its change can be animated.
   return svg`<g class=${look}>
     <g
@@ -183,7 +192,7 @@ function drawHead(node, geometry, look, isSelected, isDetailed) {
     >
       <rect class="tap" rx="9" width=${w} height=${h}></rect>
       <text class="name" x=${turned ? 12 : 14} y=${h / 2 + 5}>${name}</text>
-      <text class="clock" x=${turned ? 5 : 40} y=${h / 2 + (turned ? 19 : 4.5)}>${trouble || clock}</text>
+      <text class="clock" x=${isBelow ? (turned ? 5 : 14) : BESIDE_NAME} y=${h / 2 + (isBelow ? 19 : 4.5)}>${hasRoom ? trouble || clock : ''}</text>
     </g>
     <g
       class="power"

@@ -3,6 +3,7 @@
 
 import { createSvg, Keyed, moveTo, setAttribute, setBox, setName, setText } from '../dom.js';
 import { hue, roleWord } from '../format.js';
+import { hasKeys } from './scale.js';
 
 /** @import { Replica, Selection, View } from '../types.d.ts' */
 /** @import { Geometry } from './geometry.js' */
@@ -188,7 +189,9 @@ class Chip {
     const { roomy, chipH, chipW, turned } = geometry;
     const role = roomy ? roleWord(replica.role) : shortRole(replica.role);
     const term = roomy ? `term ${replica.term}` : `t${replica.term}`;
-    const id = replica.role === 'tombstone' ? `r${replica.id}` : `r${replica.id} · ${term}`;
+    // In a single group, replicas have the numbers of their nodes.
+    const ids = hasKeys(view) ? [`r${replica.id}`] : [];
+    const id = [...ids, ...(replica.role === 'tombstone' ? [] : [term])].join(' · ');
     const facts = isDetailed
       ? [role, id, progress(replica, view, roomy)]
       : [role, taskOf(replica, view)];

@@ -287,7 +287,9 @@ const idOf = (operation) => `operation-${keyOf(operation)}`;
  */
 function shortText({ text, key, status }, letters) {
   const [request = ''] = text.split(/:| =/);
-  const texts = [text, request, String(key)].map((words) => words + STATUS_SIGNS[status]);
+  const texts = [text, request, key > 0 ? String(key) : ''].map(
+    (words) => words + STATUS_SIGNS[status],
+  );
   return texts.find(({ length }) => length <= letters) ?? '';
 }
 

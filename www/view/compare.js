@@ -7,6 +7,7 @@ import { clock, hue, sentenceOf, span } from '../format.js';
 import { readText } from '../text-file.js';
 import { html, nothing, render, svg } from '../vendor/lit-html.js';
 import { describeOutcome } from './branches.js';
+import { hasKeys } from './scale.js';
 import { table } from './table.js';
 
 /** @import { Session } from '../session.js' */
@@ -142,6 +143,15 @@ export class Compare {
     const [here, there] = difference?.results ?? [];
     const outcomes =
       here && there ? `Here: ${describeOutcome(here)}. There: ${describeOutcome(there)}.` : '';
+    const { view } = this.store.state;
+    const ranges = (difference?.ranges ?? []).map(({ first, last, unwritableNs }) => ({
+      cells: [
+        view && hasKeys(view) ? `${first} to ${last}` : 'the group',
+        ...unwritableNs.map((ns, i) =>
+          ns > 0 ? span(ns) : hasMore(difference, i) ? 'not yet' : 'never',
+        ),
+      ],
+    }));
     const same = `Identical to ${name}, up to the last event.`;
     const hint =
       'Step back and do something else: then there are two branches to compare. Or compare with another seed.';
@@ -171,6 +181,7 @@ export class Compare {
             />
           </p>
           <p role="status">${running ? `Running ${running} …` : outcomes}</p>
+          ${ranges.length > 0 ? html`<div class="numbers">${table('Not writable for', ['keys', 'here', 'there'], ranges, '')}</div>` : nothing}
           <div class="numbers">${difference ? table('Differences', ['what happened', 'here', 'there'], rows.map(tableRow), same) : hint}</div>
         </div>
         <div class="beside" ?hidden=${!difference}>
@@ -227,6 +238,16 @@ export class Compare {
       <path class=${isAlone ? 'alone' : ''} d=${isAlone ? one : both}></path>
     </g>`;
   }
+}
+
+/**
+ * Whether a run may still reach what the other one has.
+ * @param {Comparison | null} difference
+ * @param {number} i
+ */
+function hasMore(difference, i) {
+  const [endNs, otherEndNs] = [difference?.endsNs[i] ?? 0, difference?.endsNs[1 - i] ?? 0];
+  return endNs < otherEndNs;
 }
 
 /**

@@ -117,7 +117,7 @@ export function describeExperiment(question, comparison) {
     `What if ${question} Half recover ${time(after.medianNs)} instead of ${time(before.medianNs)}. The longest outage ${longest(after)}; without the change it ${longest(before)}.`,
     `Of ${before.counted} seeds, ${slower} recover more slowly and ${faster} faster.`,
     (before.violated > 0 || after.violated > 0) &&
-      `${after.violated} violate a safety property instead of ${before.violated}.`,
+      `${after.violated} violate a property instead of ${before.violated}.`,
     after.unrecovered > 0 && `${after.unrecovered} did not recover.`,
     after.refused > 0 && `${after.refused} do not count: a command was refused with them.`,
   ]

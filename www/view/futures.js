@@ -306,7 +306,7 @@ export class Futures {
           <h2>Was that bad luck?</h2>
           <p class="soft" ?hidden=${hasReplays}>
             Runs the same scenario ${REPLAYS} times with other seeds, from the start or from this moment on. Each line is one rerun,
-            red until all keys can be written again.
+            red until everything can be written again.
           </p>
           <p class="row">
             <button type="button" class="primary" @click=${() => this.#replay(false)}>From the start</button>

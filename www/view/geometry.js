@@ -5,7 +5,7 @@
 /** @typedef {{ x: number, y: number, w: number, h: number }} Box */
 /** @typedef {{ from: Point, bend: Point, to: Point }} Curve */
 /**
- * @typedef {{ width: number, height: number, nodes: number, shards: number, clients: number }} Size
+ * @typedef {{ width: number, height: number, nodes: number, shards: number, clients: number, keyed: boolean }} Size
  */
 
 /** Heights of a part: the least one, one that is comfortable to read, and the most that it takes. */
@@ -45,6 +45,10 @@ const TURNED = {
 };
 /** Narrower than this, a row is a node instead of a column; a low scene has columns down to the second width. */
 const [TURN_BELOW, COLUMNS_FROM] = [560, 440];
+
+/** Without ranges of keys, a part takes no room. */
+/** @type {Range} */
+const NONE = [0, 0, 0];
 
 /**
  * Heights and positions of the parts. The nodes are visible down to `nodesBottom`, below which clients stand.
@@ -285,7 +289,8 @@ function inColumns(size, rows, dotsInLine = 0) {
     dotsInLine > 0
       ? [dots, dots, dots]
       : [0, CLIENT.fair * clients + LINE_GAP, CLIENT.most * clients + LINE_GAP];
-  const { heat, bar, flow, head } = PARTS;
+  const { head } = PARTS;
+  const [heat, bar, flow] = size.keyed ? [PARTS.heat, PARTS.bar, PARTS.flow] : [NONE, NONE, NONE];
   const parts = [heat, bar, flow, head, body, line];
   const [least, fair, most] = /** @type {const} */ ([0, 1, 2]).map((i) =>
     parts.reduce((sum, part) => sum + part[i], 0),
@@ -344,8 +349,9 @@ function between(a, b, whole, low, high) {
  * @param {number} rows how many shards there are, side by side
  * @returns {Layout}
  */
-function inRows({ width, height, nodes }, rows) {
-  const parts = [TURNED.heat, TURNED.bar, TURNED.flow, TURNED.gap, TURNED.row];
+function inRows({ width, height, nodes, keyed }, rows) {
+  const top3 = keyed ? [TURNED.heat, TURNED.bar, TURNED.flow] : [NONE, NONE, NONE];
+  const parts = [...top3, TURNED.gap, TURNED.row];
   const count = [1, 1, 1, nodes, nodes];
   const [least = 0, fair = 0] = [0, 1].map((i) =>
     parts.reduce((sum, part, at) => sum + (part[i] ?? 0) * (count[at] ?? 0), 1),

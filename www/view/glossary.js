@@ -1,6 +1,7 @@
 // The glossary of the help, with TiKV's names, and what the help says about this build.
 
 import { byId } from '../dom.js';
+import { isOwnApplication } from '../engine/embedded.js';
 import { bytes } from '../format.js';
 import { html, render } from '../vendor/lit-html.js';
 
@@ -37,12 +38,33 @@ const WORDS = [
   ['violation', 'a state or reply that a safety property forbids'],
 ];
 
+/** The words for an application of one's own: it has no shards. */
+/** @type {[word: string, meaning: string][]} */
+const OWN_WORDS = [
+  ['node', 'a process of your application, with its stores: up, paused or down'],
+  ['group', 'all nodes together: they keep the same log'],
+  ['leader', 'the node that takes requests, and sends them to the others as entries'],
+  ['voter', 'a node that may vote: a majority of them has to store an entry'],
+  ['learner', 'a node that copies the log, and may not vote'],
+  ['candidate', 'a node that asks for votes in the next term'],
+  ['entry', 'what a log stores; committed once a majority has it on disk'],
+  ['snapshot', 'the state of a node at one entry; replaces the log up to there'],
+  ['link', 'one direction between two nodes: a cut one loses messages, a held one keeps them'],
+  [
+    'seed',
+    'the number from which all random choices follow: latencies, timeouts, requests, faults',
+  ],
+  ['rerun', 'the same faults again, with another seed'],
+  ['outage', 'a time in which nobody can write; it ends as soon as somebody can'],
+  ['latency', 'from a request to its answer, with retries: the median of the last second'],
+];
+
 /** @param {[string, string][]} entries */
 const list = (entries) =>
   entries.map(([name, meaning]) => html`<dt>${name}</dt><dd>${meaning}</dd>`);
 
 export function fillGlossary() {
-  render(list(WORDS), byId('glossary'));
+  render(list(isOwnApplication() ? OWN_WORDS : WORDS), byId('glossary'));
 }
 
 /** What the help says about this page. */
@@ -64,7 +86,10 @@ export class About {
     render(
       list([
         ['ShardScope', versions.shardscope],
-        ['OpenRaft', `${versions.openraft}, the published crate, compiled to WebAssembly`],
+        [
+          'OpenRaft',
+          `${versions.openraft}, the published crate, ${isOwnApplication() ? 'in your test' : 'compiled to WebAssembly'}`,
+        ],
         [
           'Loaded',
           loaded > 0 ? `${bytes(loaded)} over the network, and the engine` : 'from one file',

@@ -14,7 +14,10 @@ const MEANINGS = [
   ['.power', 'Green: this machine works. Press to crash it.'],
   ['.link', 'Something is wrong with the messages in this direction. Press to see what.'],
   ['.head', 'A machine. Press it for everything that can happen to it.'],
-  ['.chip.leader', 'The crown: this copy leads, and every request for its keys goes through it.'],
+  [
+    '.chip.leader',
+    'The crown: this copy leads. It answers the requests, and the others copy what it writes.',
+  ],
   ['.chip.follower', 'A follower keeps a copy and has a vote. It takes over if the leader fails.'],
   ['.chip.learner', 'A new copy without a vote. Its circle fills while it catches up.'],
   ['.chip.candidate', 'This copy asks the others for their votes, so that it can lead.'],

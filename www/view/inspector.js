@@ -6,6 +6,7 @@ import { selectionFor, shardName, shardOf } from '../selection.js';
 import { guard, html, render } from '../vendor/lit-html.js';
 import { faultsOf, linkFaults } from './cards.js';
 import { voteOf, votersOf } from './chips.js';
+import { hasKeys } from './scale.js';
 
 /** @import { Store } from '../state.js' */
 /** @import { Explanation, PhaseCost, Selection, State, View } from '../types.d.ts' */
@@ -24,6 +25,14 @@ const VOTE_WORDS = {
 /** @typedef {[name: string, value: string]} Fact */
 /** @typedef {{ title: string, facts: Fact[] }} Description */
 /** @typedef {{ pick: string, text: string, label: string, isSelected: boolean }} Choice something that can be selected from here */
+
+/**
+ * A fact that only an application with ranges of keys has.
+ * @param {View} view
+ * @param {Fact} fact
+ * @returns {Fact[]}
+ */
+const ofKeys = (view, fact) => (hasKeys(view) ? [fact] : []);
 
 /** What is said about each kind of selection; nothing if it no longer exists. */
 /** @type {Record<Selection['kind'], (view: View, selection: Selection) => Description | undefined>} */
@@ -44,7 +53,7 @@ const DESCRIPTIONS = {
       facts: [
         ['state', node.starts > 1 ? `${state}, started ${node.starts} times` : state],
         ['holds', replicas.join(', ') || 'nothing'],
-        ['keys', count(held.reduce((sum, r) => sum + r.keys, 0))],
+        ...ofKeys(view, ['keys', count(held.reduce((sum, r) => sum + r.keys, 0))]),
         [
           'serves',
           node.status === 'up'
@@ -63,7 +72,10 @@ const DESCRIPTIONS = {
     /** @type {Fact[]} */
     const facts = [
       ['role', `${roleWord(r.role)} in term ${r.term}`],
-      ['range', `${range(r.range)} @ ${r.epoch.join('.')} · ${count(r.keys)} keys`],
+      ...ofKeys(view, [
+        'range',
+        `${range(r.range)} @ ${r.epoch.join('.')} · ${count(r.keys)} keys`,
+      ]),
       ['log', `applied ${r.applied} · committed ${r.committed} · last ${r.lastLog}`],
       ['snapshot', r.snapshot > 0 ? `up to entry ${r.snapshot}` : 'none'],
       ['leader', r.role === 'leader' ? 'itself' : leader],
@@ -78,7 +90,10 @@ const DESCRIPTIONS = {
       const followers = r.progress.map((p) => `n${p.node} up to ${p.matched}`);
       facts.push(['followers', followers.join(' · ')]);
     }
-    return { title: `${shardName(view, r.shard)} on n${r.node} · r${r.id}`, facts };
+    return {
+      title: `${shardName(view, r.shard)} on n${r.node}${hasKeys(view) ? ` · r${r.id}` : ''}`,
+      facts,
+    };
   },
   shard(view, { id }) {
     const shard = view.shards.find((s) => s.id === id);

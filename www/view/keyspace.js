@@ -3,7 +3,7 @@
 
 import { createSvg, Keyed, setAttribute, setBox, setName, setPosition, setText } from '../dom.js';
 import { count, hue } from '../format.js';
-import { partOf } from './scale.js';
+import { hasKeys, partOf } from './scale.js';
 
 /** @import { Selection, Shard, View } from '../types.d.ts' */
 /** @import { Geometry } from './geometry.js' */
@@ -23,6 +23,8 @@ export class KeySpace {
    * @param {SVGGElement} flowRoot
    */
   constructor(root, flowRoot) {
+    this.root = root;
+    this.flowRoot = flowRoot;
     this.title = createSvg('text', { class: 'note', x: 0 });
     const [asleep, ranges] = [createSvg('g'), createSvg('g')];
     root.append(this.title, asleep, ranges);
@@ -50,6 +52,7 @@ export class KeySpace {
    * @param {boolean} isDetailed whether everything is shown
    */
   update(view, geometry, selection, isDetailed) {
+    if (!hasKeys(view)) return;
     const { heat } = view.keySpace;
     const part = (/** @type {number} */ key) => partOf(view, key);
     const most = Math.max(HEAT_MIN, ...heat);

@@ -118,7 +118,8 @@ export class Logs {
     const strip = (/** @type {Strip} */ strip) => this.#drawStrip(strip, view, selection);
     render(
       html`<div>${repeat(strips, ({ log }) => log.replica, strip)}</div>
-        ${this.#drawCut(shards, strips, windows)}`,
+        ${this.#drawCut(shards, strips, windows)}
+        ${drawContents(view, strips, selection)}`,
       this.strips,
     );
   }
@@ -247,11 +248,46 @@ function nodeName({ nodes }, node) {
  * @param {LogEntry} entry
  * @param {Replica} replica
  */
-function drawEntry({ index, term, kind }, { applied, committed }) {
-  const reached = index <= committed ? 'committed' : 'open';
-  const state = index <= applied ? 'applied' : reached;
-  const title = `${index}: ${kind}, term ${term}, ${state === 'open' ? 'not committed' : state}`;
+function drawEntry({ index, term, kind, text }, replica) {
+  const state = stateOf(index, replica);
+  const title = `${index}: ${text || kind}, term ${term}, ${describeState(state)}`;
   return html`<span class="${state} ${kind}" title=${title} .style=${`--index: ${index - 1}`}>${GLYPHS[kind]}</span>`;
+}
+
+/**
+ * @param {number} index
+ * @param {Replica} replica
+ */
+function stateOf(index, { applied, committed }) {
+  const reached = index <= committed ? 'committed' : 'open';
+  return index <= applied ? 'applied' : reached;
+}
+
+/**
+ * A follower hears only with the next message that an entry is committed.
+ * @param {string} state
+ */
+function describeState(state) {
+  return state === 'open' ? 'not known here to be committed' : state;
+}
+
+/**
+ * What the entries contain in the application's own words, if the engine knows it: those of the selected node, or else of the leader.
+ * @param {View} view
+ * @param {Strip[]} strips
+ * @param {Selection} selection
+ */
+function drawContents(view, strips, { node }) {
+  const shown =
+    strips.find(({ log }) => log.node === node) ??
+    strips.find(({ replica }) => replica.role === 'leader') ??
+    strips[0];
+  if (!shown?.log.entries.some(({ text }) => text)) return nothing;
+  const row = (/** @type {LogEntry} */ { index, term, kind, text }) => {
+    const state = stateOf(index, shown.replica);
+    return html`<tr data-state=${state}><td>${index}</td><td>${text || kind}</td><td>term ${term}</td><td>${describeState(state)}</td></tr>`;
+  };
+  return html`<table class="contents"><caption>Log of ${nodeName(view, shown.log.node)}, the newest entry first</caption>${shown.log.entries.toReversed().map(row)}</table>`;
 }
 
 /**

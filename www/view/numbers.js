@@ -3,6 +3,7 @@
 import { byId } from '../dom.js';
 import { bytes, clock, count, hue, span } from '../format.js';
 import { guard, render } from '../vendor/lit-html.js';
+import { hasKeys } from './scale.js';
 import { table } from './table.js';
 
 /** @import { State, View } from '../types.d.ts' */
@@ -28,7 +29,7 @@ const TABLES = [
               ? `${span(unwritableNs)}, ${roundTrips.toFixed(1)} round trips`
               : 'none',
             operations > 0 ? `${count(cost.operationsPerSecond)} op/s` : '–',
-            operations > 0 ? span(cost.latencyNs) : '–',
+            cost.latencyNs > 0 ? span(cost.latencyNs) : '–',
           ],
         };
       }),
@@ -84,9 +85,11 @@ export class Numbers {
   update({ view, tab }) {
     if (!view || tab !== 'numbers') return;
     const draw = () =>
-      TABLES.map(([caption, heads, rows, placeholder]) =>
-        table(caption, heads, rows(view), placeholder),
-      );
+      (hasKeys(view) ? TABLES : TABLES.slice(1)).map(([caption, heads, rows, placeholder]) => {
+        const isGroup = caption === 'Shards' && !hasKeys(view);
+        const [name, first] = isGroup ? ['The group', ''] : [caption, heads[0] ?? ''];
+        return table(name, [first, ...heads.slice(1)], rows(view), placeholder);
+      });
     render(guard([view], draw), this.root);
   }
 }

@@ -4,6 +4,7 @@ import { byId } from '../dom.js';
 import { hue } from '../format.js';
 import { selectionFor, shardOf } from '../selection.js';
 import { guard, html, render, repeat } from '../vendor/lit-html.js';
+import { hasKeys } from './scale.js';
 
 /** @import { Store } from '../state.js' */
 /** @import { Node, PlacementRow, Selection, State, View } from '../types.d.ts' */
@@ -48,7 +49,7 @@ export class Placement {
     return html`<thead>
           <tr>
             <th scope="col">
-              <button type="button" class=${view.placementDown ? 'bad' : ''} @click=${() => this.#select('placement:0')}>placement</button>
+              <button type="button" class=${view.placementDown ? 'bad' : ''} @click=${() => this.#select('placement:0')}>${hasKeys(view) ? 'placement' : ''}</button>
             </th>
             ${view.nodes.map((node) => drawHead(node, node.id === selection.node))}
           </tr>

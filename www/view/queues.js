@@ -12,6 +12,7 @@ import {
   setText,
 } from '../dom.js';
 import { hue } from '../format.js';
+import { hasKeys } from './scale.js';
 
 /** @import { Client, Selection, View } from '../types.d.ts' */
 /** @import { Geometry } from './geometry.js' */
@@ -98,8 +99,9 @@ class Pill {
    */
   draw(client, view, geometry, box, chosen) {
     const { id, pending, queuePosition, attempts } = client;
+    const isKeyed = hasKeys(view);
     const key = Number(/\d+/.exec(pending)?.[0] ?? 0);
-    const shard = view.shards.find(({ first, last }) => key >= first && key <= last);
+    const shard = view.shards.find(({ first, last }) => !isKeyed || (key >= first && key <= last));
     const waiting = queuePosition === null ? 'coming' : 'waits';
     const state = !box ? 'idle' : queuePosition === 0 ? 'served' : waiting;
     setAttribute(
@@ -113,7 +115,7 @@ class Pill {
     if (this.fitted !== geometry) this.#fit(geometry, box);
     moveTo(this.element, box.x, box.y);
     const [verb = '', ...rest] = pending.split(' ');
-    const wants = ` ${verb}s key ${rest.join(' ')}`;
+    const wants = isKeyed ? ` ${verb}s key ${rest.join(' ')}` : ` ${pending}`;
     // There is no room for longer numbers.
     const whole = attempts > 1 && attempts < 100 ? `${wants}, try ${attempts}` : wants;
     const name = `client ${id}`;

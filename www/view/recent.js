@@ -10,41 +10,57 @@ import { html, nothing } from '../vendor/lit-html.js';
 /** While the run plays, wall time between two loads. */
 const LOAD_EVERY_MS = 250;
 
-export class RecentTime {
-  /**
-   * @param {Tab} tab nothing is loaded while another one is open
-   * @param {number[]} spansNs the choices
-   * @param {number} spanNs the first choice
-   * @param {(spanNs: number) => Promise<void>} load
-   */
-  constructor(tab, spansNs, spanNs, load) {
+/** The moment of the run for which a panel has loaded its data. */
+export class LoadedMoment {
+  /** @param {Tab} tab nothing is loaded while another one is open */
+  constructor(tab) {
     this.tab = tab;
-    this.spansNs = spansNs;
-    this.spanNs = spanNs;
-    this.load = load;
     this.timeNs = -1;
     this.runId = 0;
     this.loadedMs = 0;
   }
 
   /**
-   * Loads again if the run has moved.
    * @param {State} state
-   * @returns {boolean} whether it did
+   * @returns {boolean} whether the run has moved, so that the data have to be loaded again
    */
   follow({ view, tab, playing, runId }) {
     const isSame = view?.timeNs === this.timeNs && runId === this.runId;
     if (!view || tab !== this.tab || isSame) return false;
     if (playing && performance.now() - this.loadedMs < LOAD_EVERY_MS) return false;
-    [this.timeNs, this.runId] = [view.timeNs, runId];
-    this.show(this.spanNs);
+    [this.timeNs, this.runId, this.loadedMs] = [view.timeNs, runId, performance.now()];
     return true;
+  }
+}
+
+/** A period that ends at the present. */
+export class RecentTime extends LoadedMoment {
+  /**
+   * @param {Tab} tab
+   * @param {number[]} spansNs the choices
+   * @param {number} spanNs the first choice
+   * @param {(spanNs: number) => Promise<void>} load
+   */
+  constructor(tab, spansNs, spanNs, load) {
+    super(tab);
+    this.spansNs = spansNs;
+    this.spanNs = spanNs;
+    this.load = load;
+  }
+
+  /**
+   * Loads again if the run has moved.
+   * @param {State} state
+   */
+  follow(state) {
+    const hasMoved = super.follow(state);
+    if (hasMoved) this.show(this.spanNs);
+    return hasMoved;
   }
 
   /** @param {number} spanNs */
   show(spanNs) {
     this.spanNs = spanNs;
-    this.loadedMs = performance.now();
     this.load(spanNs);
   }
 

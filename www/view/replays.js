@@ -53,7 +53,8 @@ export function drawReplays(replays, own, { width, height }, open) {
  * @param {Replay} replay
  */
 export function lengthOf({ isRecovered, outageNs }) {
-  return isRecovered ? span(outageNs) : 'no end';
+  if (!isRecovered) return 'no end';
+  return outageNs > 0 ? span(outageNs) : 'no outage';
 }
 
 /**
@@ -73,11 +74,15 @@ export function longestFirst(a, b) {
  * @param {ReplayStatistics | null} about
  */
 export function describeReplays(tally, own, about) {
-  if (!tally || tally.summary.counted === 0) return '';
+  if (!tally) return '';
+  if (tally.summary.counted === 0)
+    return tally.summary.refused > 0
+      ? `None of ${tally.summary.refused} reruns counts: a command of your run was refused in each of them.`
+      : '';
   const { summary, slower } = tally;
   const { counted, refused, unrecovered, medianNs, longestNs, violated, failed } = summary;
   const all = counted >= REPLAYS_MIN;
-  const never = 'some keys could still not be written at the end';
+  const never = 'something could still not be written at the end';
   const half = medianNs === null ? '' : `within ${span(medianNs)}`;
   return [
     describeOutages(summary),
@@ -89,8 +94,8 @@ export function describeReplays(tally, own, about) {
       : '',
     refused > 0 && `${refused} do not count: a command of your run was refused in them.`,
     violated > 0
-      ? `${violated} of ${counted} violated a safety property${own && own.violations > 0 ? ', yours too' : ''}.`
-      : all && 'None violated a safety property.',
+      ? `${violated} of ${counted} violated a property${own && own.violations > 0 ? ', yours too' : ''}.`
+      : all && 'None violated a property.',
     failed > 0 && `Operations failed in ${failed}.`,
     about?.distinguishingEvent && describeCommonEvent(about),
   ]
@@ -104,15 +109,15 @@ export function describeReplays(tally, own, about) {
  */
 function describeOutages(summary) {
   const { counted, unrecovered, withOutage, isEqual, medianNs, longestNs } = summary;
-  if (withOutage === 0) return `Every key could always be written, in all ${counted} reruns.`;
+  if (withOutage === 0) return `Everything could always be written, in all ${counted} reruns.`;
   if (unrecovered === counted)
-    return `No rerun recovered: in all ${counted}, some keys could still not be written at the end.`;
+    return `No rerun recovered: in all ${counted}, something could still not be written at the end.`;
   if (counted >= REPLAYS_MIN && isEqual && longestNs !== null)
     return `Chance changes nothing: all ${counted} reruns took ${span(longestNs)}.`;
   const half =
     medianNs === null
-      ? 'Fewer than half of the reruns could write every key again'
-      : `Half of the reruns could write every key again within ${span(medianNs)}`;
+      ? 'Fewer than half of the reruns could write everything again'
+      : `Half of the reruns could write everything again within ${span(medianNs)}`;
   const longest = longestNs === null ? '' : `, the longest took ${span(longestNs)}`;
   const rest = unrecovered > 0 ? ` ${unrecovered} did not recover.` : '';
   return `${half}${longest}.${rest}`;
@@ -134,7 +139,7 @@ function describeCommonEvent({ distinguishingEvent, question }) {
  * @param {ReplayStatistics['question']} question
  */
 export function describeQuestion(question) {
-  if (question?.kind === 'violation') return 'a safety violation';
+  if (question?.kind === 'violation') return 'a violated property';
   if (question?.kind === 'unrecovered') return 'keys that could not be written to the end';
   if (question?.kind === 'outage') return `an outage of ${span(question.leastNs)} or longer`;
   return 'failed operations';

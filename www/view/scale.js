@@ -7,6 +7,14 @@
 const ASLEEP_MAX = 0.5;
 
 /**
+ * Whether the application has ranges of keys. Otherwise it is a single group.
+ * @param {Pick<View, 'keySpace'>} view
+ */
+export function hasKeys({ keySpace }) {
+  return keySpace.heat.length > 0;
+}
+
+/**
  * Where a key begins on the bar, 0 to 1.
  * @param {{ keySpace: Pick<View['keySpace'], 'first' | 'last'>, sleepingRanges: View['sleepingRanges'] }} view
  * @param {number} key

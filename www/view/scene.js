@@ -11,7 +11,7 @@ import { KeySpace } from './keyspace.js';
 import { Messages } from './messages.js';
 import { Notes } from './notes.js';
 import { Queues } from './queues.js';
-import { keyAt, partOf } from './scale.js';
+import { hasKeys, keyAt, partOf } from './scale.js';
 
 /** @import { Store } from '../state.js' */
 /** @import { State, View } from '../types.d.ts' */
@@ -134,14 +134,15 @@ export class Scene {
   #fit(view) {
     const { width, height } = this.size;
     const counts = [view.nodes.length, view.shards.length, view.clients.length];
-    const shape = [width, height, ...counts].join();
+    const keyed = hasKeys(view);
+    const shape = [width, height, keyed, ...counts].join();
     if (this.geometry && shape === this.shape) return this.geometry;
     const [nodes = 0, shards = 0, clients = 0] = counts;
     // Replicas glide when a shard is added or removed, but not when the window is resized.
     const resized = this.geometry?.size.width !== width || this.geometry?.size.height !== height;
     this.root.classList.toggle('no-ease', resized);
     this.shape = shape;
-    this.geometry = new Geometry({ width, height, nodes, shards, clients });
+    this.geometry = new Geometry({ width, height, nodes, shards, clients, keyed });
     const { top, nodesBottom, turned, pinsNodes } = this.geometry;
     const [wide, tall] = [Math.round(this.geometry.width), Math.round(this.geometry.height)];
     this.surface.setAttribute('viewBox', `0 0 ${wide} ${tall}`);
@@ -152,6 +153,9 @@ export class Scene {
     this.cover.setAttribute('d', pinsNodes ? cover : '');
     this.root.classList.toggle('wide', wide > width);
     this.root.classList.toggle('turned', turned);
+    // An application without ranges of keys has no bar of them.
+    for (const layer of [this.keys.root, this.keys.flowRoot])
+      layer.toggleAttribute('hidden', !keyed);
     this.#pin();
     return this.geometry;
   }

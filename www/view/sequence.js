@@ -2,17 +2,21 @@
 // and numbers them in the diagram.
 
 import { byId, watchSize } from '../dom.js';
-import { hue } from '../format.js';
+import { clock, count, hue, span } from '../format.js';
 import { html, nothing, render, repeat, svg } from '../vendor/lit-html.js';
-import { drawCauses, RecentTime } from './recent.js';
+import { drawCauses, LoadedMoment } from './recent.js';
+import { ticks } from './scale.js';
+import { TimeWindow } from './time-window.js';
 
 /** @import { Session } from '../session.js' */
-/** @import { Cause, EventView, MessageHistory, SentMessage, State } from '../types.d.ts' */
+/** @import { Activity, Cause, EventView, MessageDiagram, SentMessage, State } from '../types.d.ts' */
 
-/** The choices of the time shown, and the first one. */
-const [SPANS_NS, SPAN_NS] = [[5e6, 10e6, 20e6, 50e6, 200e6], 20e6];
+/** The least time that is shown before and after an activity. */
+const MARGIN_NS = 5e6;
+/** Room for the name of an activity, and for a time on the axis. */
+const [NAME_WIDTH, TICK_WIDTH] = [56, 90];
 /** Room on the right for names, and above and below the lines. */
-const [RIGHT, ABOVE, BELOW] = [44, 16, 18];
+const [RIGHT, ABOVE, BELOW] = [44, 20, 24];
 /** If two numbers of causes are nearer than this, only the later one is shown. */
 const NUMBER_WIDTH = 15;
 /** How far a message is drawn, along time and across nodes, and its tip: a lost or travelling one ends between the lines. */
@@ -33,19 +37,23 @@ export class SequenceDiagram {
   constructor(session) {
     this.session = session;
     this.root = byId('panel-messages');
-    /** @type {MessageHistory | null} */
-    this.recent = null;
-    this.nodes = 0;
+    /** @type {MessageDiagram | null} */
+    this.diagram = null;
+    /** The ids of the nodes, from the top down. */
+    /** @type {number[]} */
+    this.nodes = [];
     /** What led to the picked event, the first cause first. */
     /** @type {Cause[]} */
     this.causes = [];
     this.size = { width: 0, height: 0 };
-    this.time = new RecentTime('messages', SPANS_NS, SPAN_NS, async (spanNs) => {
-      this.recent = await session.query('messageHistory', spanNs);
-      this.#draw();
-    });
+    this.moment = new LoadedMoment('messages');
+    this.period = new TimeWindow(() => this.#load());
+    this.isLoading = false;
+    this.isOutdated = false;
     this.#draw();
-    watchSize(/** @type {Element} */ (this.root.querySelector('.sequence')), (size) => {
+    const picture = /** @type {HTMLElement} */ (this.root.querySelector('.sequence'));
+    this.period.attach(picture, () => this.size.width - RIGHT);
+    watchSize(picture, (size) => {
       this.size = size;
       this.#draw();
     });
@@ -53,47 +61,112 @@ export class SequenceDiagram {
 
   /** @param {State} state */
   update(state) {
-    if (!this.time.follow(state)) return;
+    if (!this.moment.follow(state)) return;
     this.causes = [];
-    this.nodes = state.view?.nodes.length ?? 0;
+    this.nodes = state.view?.nodes.map(({ id }) => id) ?? [];
+    this.period.follow(this.moment.timeNs);
+  }
+
+  /** A drag changes the period faster than the engine answers, so only one request is on its way. */
+  async #load() {
+    this.isOutdated = true;
+    if (this.isLoading) return;
+    this.isLoading = true;
+    try {
+      while (this.isOutdated) {
+        this.isOutdated = false;
+        this.diagram = await this.session.query(
+          'messageDiagram',
+          this.period.fromNs,
+          this.period.toNs,
+        );
+        this.#draw();
+      }
+    } finally {
+      this.isLoading = false;
+    }
   }
 
   /** @param {number} event */
   async #explain(event) {
-    const { runId } = this.time;
+    const { runId } = this.moment;
     const causes = await this.session.query('causesOf', event);
-    if (runId !== this.time.runId) return;
+    if (runId !== this.moment.runId) return;
     this.causes = causes.reverse();
     this.#draw();
   }
 
   #draw() {
-    const { recent, size, causes } = this;
-    const hint = recent?.messages.length
-      ? 'Press any line or dot to see what led to it.'
-      : 'Nothing was sent.';
+    const { diagram, size, causes } = this;
     render(
       html`<div class="scroll">
-          ${this.time.draw()}
-          <p class="soft">${recent ? hint : nothing}</p>
+          ${this.period.draw()}
+          ${diagram ? this.#drawNotes(diagram) : nothing}
           ${drawCauses(causes)}
         </div>
         <div class="sequence">
           <svg role="group" aria-label="Messages between nodes" width=${size.width} height=${size.height}>
-            ${recent && size.width > 0 ? this.#drawDiagram(recent) : nothing}
+            ${diagram && size.width > 0 ? this.#drawDiagram(diagram) : nothing}
           </svg>
         </div>`,
       this.root,
     );
   }
 
-  /** @param {MessageHistory} recent */
-  #drawDiagram({ fromNs, toNs, messages, events }) {
+  /** @param {MessageDiagram} diagram */
+  #drawNotes({ history: { fromNs, toNs, messages }, folded, completeFromNs }) {
+    const isComplete = completeFromNs <= fromNs;
+    if (isComplete && messages.length + folded === 0)
+      return html`<p class="soft">Nothing was sent.</p>`;
+    const goBack = () => this.session.seek(toNs < this.period.nowNs ? toNs : completeFromNs);
+    return html`<p class="soft">
+        Press any line or dot to see what led to it, or a name to zoom to it.
+        ${folded > 0 ? `${count(folded)} heartbeats, entries and their replies are folded away.` : nothing}
+      </p>
+      <p class="soft" ?hidden=${isComplete}>
+        Messages before ${clock(completeFromNs)} are not shown.
+        <button type="button" @click=${goBack}>Go back to see them</button>
+      </p>`;
+  }
+
+  /**
+   * Elections, splits and snapshots, as bars on the lines of their nodes.
+   * @param {Activity[]} activities
+   * @param {(ns: number) => number} x
+   * @param {(node: number) => number} y
+   */
+  #drawActivities(activities, x, y) {
+    const { period, size } = this;
+    const right = size.width - RIGHT;
+    /** For each node, where its last name ends. */
+    /** @type {Map<number, number>} */
+    const taken = new Map();
+    return activities.map(({ kind, node, shard, fromNs, toNs }) => {
+      const lengthNs = (toNs ?? period.nowNs) - fromNs;
+      const [start, end] = [Math.max(0, x(fromNs)), Math.min(right, x(fromNs + lengthNs))];
+      const name = `${kind} on n${node}, ${span(lengthNs)}${toNs === null ? ' so far' : ''}`;
+      const nameX = Math.min(start + NUMBER_WIDTH, right - NAME_WIDTH);
+      const hasRoom = nameX >= (taken.get(node) ?? 0);
+      if (hasRoom) taken.set(node, nameX + NAME_WIDTH);
+      const marginNs = Math.max(lengthNs, MARGIN_NS);
+      const zoom = () => period.show(lengthNs + 2 * marginNs, fromNs + lengthNs + marginNs);
+      const press = (/** @type {KeyboardEvent} */ { key }) => key === 'Enter' && zoom();
+      return svg`<g class="activity ${hue(shard)}" role="button" tabindex="0" aria-label=${name} @click=${zoom} @keydown=${press}>
+        <title>${name}</title>
+        <rect x=${start} y=${y(node) - 6} width=${Math.max(3, end - start)} height="12" rx="3"></rect>
+        <text x=${nameX} y=${y(node) - 9}>${hasRoom ? kind : nothing}</text>
+      </g>`;
+    });
+  }
+
+  /** @param {MessageDiagram} diagram */
+  #drawDiagram({ history: { fromNs, toNs, messages, events }, activities, completeFromNs }) {
     const { size, nodes, causes } = this;
     const right = size.width - RIGHT;
-    const step = (size.height - ABOVE - BELOW) / Math.max(1, nodes - 1);
+    const step = (size.height - ABOVE - BELOW) / Math.max(1, nodes.length - 1);
     const x = (/** @type {number} */ ns) => ((ns - fromNs) / Math.max(1, toNs - fromNs)) * right;
-    const y = (/** @type {number | null} */ node) => ABOVE + ((node ?? 1) - 1) * step;
+    const y = (/** @type {number | null} */ node) =>
+      ABOVE + Math.max(0, nodes.indexOf(node ?? 0)) * step;
     const at = (/** @type {{ timeNs: number, node: number | null }} */ { timeNs, node }) =>
       `translate(${x(timeNs)} ${y(node)})`;
     const isCause = new Set(causes.map(({ seq }) => seq));
@@ -103,7 +176,10 @@ export class SequenceDiagram {
       const { seq, arrived, kind, reply, shard, from, to, sentNs, endedNs } = message;
       const { along, across, tip } = endOf(message);
       const [startX, startY] = [x(sentNs), y(from)];
-      const [dx, dy] = [(x(endedNs ?? toNs) - startX) * along, (y(to) - startY) * across];
+      const [dx, dy] = [
+        (x(endedNs ?? this.period.nowNs) - startX) * along,
+        (y(to) - startY) * across,
+      ];
       const d = `M${startX} ${startY}l${dx} ${dy}`;
       const angle = (Math.atan2(dy, dx) * 180) / Math.PI;
       const look = `${reply ? ' reply' : ''}${arrived !== null && isCause.has(arrived) ? ' traced' : ''}`;
@@ -138,9 +214,15 @@ export class SequenceDiagram {
       if (node === null || timeNs < fromNs || timeNs > toNs || isCovered) return nothing;
       return svg`<g transform=${at(cause)}><circle r="10"></circle><text text-anchor="middle" y="4">${i + 1}</text></g>`;
     };
+    const times = ticks(fromNs, toNs, right / TICK_WIDTH).filter(
+      ({ ns }) => x(ns) < right - NUMBER_WIDTH,
+    );
     return svg`
-      <g class="lines">${Array.from({ length: nodes }, (_, i) => line(i + 1))}</g>
-      <g class="ways">${repeat(messages, ({ seq, arrived }) => `${seq} ${arrived}`, message)}</g>
+      <rect class="missing" width=${Math.max(0, Math.min(right, x(completeFromNs)))} height=${size.height}></rect>
+      <g class="times">${times.map(({ ns, text }) => svg`<path d="M${x(ns)} 0V${size.height}"></path><text x=${x(ns) + 3} y=${size.height - 3}>${text}</text>`)}</g>
+      <g class="lines">${nodes.map(line)}</g>
+      <svg class="ways" width=${right}>${repeat(messages, ({ seq, arrived }) => `${seq} ${arrived}`, message)}</svg>
+      ${this.#drawActivities(activities, x, y)}
       <g class="marks">${repeat(events, ({ seq }) => seq, event)}</g>
       <g class="steps">${causes.map(number)}</g>`;
   }

@@ -2,7 +2,8 @@
 // verdict. See headline.js for the text of the captions.
 
 import { buttonById, byId, setAttribute, setReason, setText } from '../dom.js';
-import { hue, plural } from '../format.js';
+import { hasFilm, isOwnApplication, isRecorded } from '../engine/embedded.js';
+import { hue, plural, span } from '../format.js';
 import { html, nothing, render, repeat } from '../vendor/lit-html.js';
 import { captionsOf, headlineIndex } from './headline.js';
 import { remediesFor } from './remedy.js';
@@ -140,8 +141,16 @@ export class Story {
     const current = /** @type {HTMLElement | null} */ (captions.querySelector('[aria-current]'));
     // `scrollIntoView` would scroll the page, too.
     if (!current) return;
+    captions.style.paddingBottom = '0';
+    const { clientHeight, scrollHeight } = captions;
     const middle = current.offsetTop + current.offsetHeight / 2;
-    captions.scrollTop = middle - captions.clientHeight / 2;
+    const least = Math.min(middle - clientHeight / 2, scrollHeight - clientHeight);
+    // The first sentence in sight is a whole one: at the end of the list, that needs some room below.
+    const links = /** @type {HTMLElement[]} */ ([...captions.querySelectorAll('a')]);
+    const first = links.find((link) => link === current || link.offsetTop >= least);
+    const top = least > 0 ? (first?.offsetTop ?? 0) : 0;
+    captions.style.paddingBottom = `${Math.max(0, top + clientHeight - scrollHeight)}px`;
+    captions.scrollTop = top;
   }
 
   /** @param {KeyboardEvent} event */
@@ -157,12 +166,14 @@ export class Story {
    * @param {boolean} isDetailed whether everything is shown
    */
   #drawSafety({ holds, properties, checks, violation }, isDetailed) {
-    const found = violation ? `${violation.id} ${violation.name}: ${violation.text}` : '';
+    const property = violation?.id ? `${violation.id} ${violation.name}: ` : '';
+    const found = violation ? property + violation.text : '';
     const counts = `${plural(properties, 'property', 'properties')} · ${plural(checks, 'check', 'checks')}`;
     const [verdict, detail] = this.safety.children;
     if (!verdict || !detail) return;
     setText(verdict, holds ? 'Safety holds' : 'Violation');
-    setText(detail, holds ? (isDetailed ? counts : 'no saved data lost') : found);
+    const checked = isDetailed ? counts : 'no saved data lost';
+    setText(detail, holds ? (isRecorded() ? 'equal entries, durable logs' : checked) : found);
     setAttribute(this.safety, 'class', `safety ${holds ? 'holds' : 'violated'}`);
     setAttribute(this.safety, 'title', holds ? counts : found);
   }
@@ -204,14 +215,26 @@ export function nextPhaseOf({ phase: { next }, shards }) {
 
 /**
  * The action of the main button: the next phase, or what the running one waits for; after the last one, a crash, or the end of a fault; after a
- * scenario, the gallery.
+ * scenario, the gallery. A film only plays, and so does an application that is about to fail.
  * @param {State} state
- * @returns {{ label: string, about: string, busy: boolean, command?: Command, scenario?: string }}
+ * @returns {{ label: string, about: string, busy: boolean, command?: Command, scenario?: string, plays?: boolean }}
  */
 export function nextAction(state) {
   const { view, isRunningScript, playing } = state;
   if (!view) return { label: 'Next phase', about: '', busy: true };
   const { phase, nodes, scenario } = view;
+  const failure = state.marks.find(
+    ({ name, timeNs }) => name === 'violation' && timeNs > view.timeNs,
+  );
+  if (hasFilm() || (isOwnApplication() && failure)) {
+    const isOver = view.timeNs >= state.headNs;
+    if (isOver) return { label: 'This is the end', about: 'Go back on the timeline', busy: true };
+    if (playing) return { label: 'Pause', about: 'Look at this moment', busy: false, plays: true };
+    const about = failure
+      ? `The test fails ${span(failure.timeNs - view.timeNs)} later`
+      : 'See what happens next';
+    return { label: failure ? 'See it fail' : 'Play on', about, busy: false, plays: true };
+  }
   if (scenario) {
     const busy = isRunningScript && playing;
     return { label: 'What else can happen?', about: 'See the other scenarios', busy, scenario: '' };
@@ -231,7 +254,10 @@ export function nextAction(state) {
       : { label: 'Next phase', about, busy: playing };
   }
   const [remedy] = remedies;
-  const next = nextPhaseOf(view);
+  // Placement splits and moves shards, and a shard without a quorum cannot do so.
+  const statement = captionsOf(state).at(-1)?.statement;
+  const isStuck = statement?.kind === 'notWritable' && statement.obstacle.kind === 'noQuorum';
+  const next = remedy && (view.placementDown || isStuck) ? null : nextPhaseOf(view);
   if (next) return { label: 'Next phase', about: next.about, busy: false };
   if (remedy) return { label: 'Fix it', about: remedy.about, busy: false, command: remedy.command };
   const leader = nodes.find((node) => node.id === view.shards[0]?.leader) ?? nodes[0];

@@ -30,8 +30,8 @@ export class ViolationAlert {
     this.violation = violation;
     const { id, name, text, event } = violation;
     render(
-      html`<p><b>${id} ${name}</b> does not hold. <span>${text}.</span></p>
-        <p class="soft">${clock(event.timeNs)} · event ${event.seq} · ${event.text}</p>
+      html`<p>${id ? html`<b>${id} ${name}</b> does not hold. ` : html`<b>The test fails here.</b> `}<span>${text}.</span></p>
+        <p class="soft">${clock(event.timeNs)} · event ${event.seq}${id ? ` · ${event.text}` : ''}</p>
         <p class="row"><button type="button" @click=${() => this.#show(event)}>Show the event</button></p>`,
       this.root,
     );

@@ -1,11 +1,16 @@
 //! `cargo xtask bench`: runs the benchmarks, a program of `shardscope-tests`.
 
+use std::env::consts::EXE_EXTENSION;
+use std::ffi::OsString;
+use std::path::PathBuf;
+
 use anyhow::Result;
 use duct::cmd;
 
 use crate::cluster;
 use crate::setup::{browsers, npm};
 use crate::swarm;
+use crate::test::EXAMPLE_MANIFEST;
 use xtask::process;
 use xtask::project::Project;
 
@@ -29,6 +34,9 @@ pub(crate) fn run(project: &Project, args: &[String]) -> Result<()> {
         command = command
             .env("SHARDSCOPE_SERVER", cluster::build(project, "published", cluster::SERVER)?);
     }
+    if (is_named("recorder") || all) && !for_help {
+        command = command.env("SHARDSCOPE_BANK", build_bank(project)?);
+    }
     if (IN_A_BROWSER.into_iter().any(is_named) || all) && !for_help {
         npm::set_up(project)?;
         let firefox = browsers::firefox(project)?;
@@ -38,4 +46,13 @@ pub(crate) fn run(project: &Project, args: &[String]) -> Result<()> {
             .env("SHARDSCOPE_GECKODRIVER", firefox.driver);
     }
     process::run(&command, "the benchmark")
+}
+
+/// Builds the example application, and returns its program.
+fn build_bank(project: &Project) -> Result<PathBuf> {
+    let target = project.target.join("example");
+    let build = ["build", "--release", "--manifest-path", EXAMPLE_MANIFEST, "--target-dir"];
+    let build = cmd("cargo", build.map(OsString::from).into_iter().chain([target.clone().into()]));
+    process::run(&build.dir(&project.root), "cargo build")?;
+    Ok(target.join("release").join("bank").with_extension(EXE_EXTENSION))
 }

@@ -11,8 +11,8 @@ use std::time::Duration;
 use clap::Args;
 use shardscope_cli::read_text;
 use shardscope_sim::{
-    Checkpoint, ComparedEvent, Difference, Event, Options, Recording, ReplayPlan, Run, RunOutcome,
-    RunSummary, ScriptFile, Simulation, Time, VERSION,
+    Checkpoint, ComparedEvent, Difference, Event, Options, Recording, ReplayPlan, Report, Run,
+    RunOutcome, RunSummary, ScriptFile, Simulation, Time, VERSION,
 };
 
 use self::printer::Printer;
@@ -43,6 +43,7 @@ Examples:
   {program} run.json --all     also print messages, log entries and operations
   {program} run.json --seed 8  compare with another seed
   {program} run.json --likely  compare with 200 seeds
+  {program} script.txt --report outage.html
   {program} run.json --what-if 'heartbeat_ms = 100; election_timeout_ms = [300, 600]'
   {program} run.json --what-if 'transfer_leader shard_a follower of shard_a'"
     )
@@ -60,7 +61,7 @@ pub struct ReplayArgs {
     #[arg(long)]
     quiet: bool,
     /// Print only the result, as JSON
-    #[arg(long, conflicts_with_all = ["all", "beside", "likely", "decided", "what_if"])]
+    #[arg(long, conflicts_with_all = ["all", "beside", "likely", "decided", "causes", "what_if"])]
     json: bool,
     /// Write every event to a file, for a later `--compare`
     #[arg(long, value_name = "TRACE")]
@@ -80,10 +81,17 @@ pub struct ReplayArgs {
     /// Find the moment after which the outcome no longer depended on chance
     #[arg(long)]
     decided: bool,
+    /// Find the commands that caused an outage or a violation: replay without each of them, with many seeds
+    #[arg(long)]
+    causes: bool,
     /// Replay with many seeds, with and without a change, and compare the outcomes. A change sets options or adds
     /// commands one second before the last fault
     #[arg(long, value_name = "CHANGE")]
     what_if: Option<String>,
+    /// Write a report for people who were not there: impact, causes, and what would have helped. As a page if the name ends with
+    /// `.html`, otherwise as Markdown
+    #[arg(long, value_name = "FILE")]
+    report: Option<PathBuf>,
     /// The number of seeds
     #[arg(long, default_value_t = 200, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     times: u32,
@@ -170,8 +178,8 @@ fn with_seed(recording: &Recording, seed: u64) -> Result<RunSummary, String> {
 
 /// Answers the questions about other seeds. Returns false if there are none.
 fn print_study(args: &ReplayArgs, recording: &Recording) -> Result<bool, String> {
-    let ReplayArgs { likely, decided, what_if, times, .. } = args;
-    if !likely && !decided && what_if.is_none() {
+    let ReplayArgs { likely, decided, causes, what_if, times, .. } = args;
+    if !likely && !decided && !causes && what_if.is_none() {
         return Ok(false);
     }
     let study = ReplayStudy::of(recording, *times)?;
@@ -181,10 +189,25 @@ fn print_study(args: &ReplayArgs, recording: &Recording) -> Result<bool, String>
     if *decided {
         print!("{}", study.decided()?);
     }
+    if *causes {
+        print!("{}", study.causes()?);
+    }
     if let Some(change) = what_if {
         print!("{}", study.what_if(change)?);
     }
     Ok(true)
+}
+
+/// The number of seeds with which a report tries each change.
+const REPORT_SEEDS: u32 = 20;
+
+/// Writes a report as a page if the name of the file ends with `.html`, otherwise as Markdown.
+pub(crate) fn write_report(report: &Report, path: &Path) -> Result<(), String> {
+    let is_page = path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("html"));
+    let text = if is_page { report.to_html() } else { report.to_markdown() };
+    std::fs::write(path, text).map_err(|e| format!("cannot write {}: {e}", path.display()))?;
+    println!("The report is in {}.", path.display());
+    Ok(())
 }
 
 /// Replays the recording. Returns true if the run is the same and has no violations.
@@ -198,6 +221,10 @@ fn run(args: &ReplayArgs) -> Result<bool, String> {
             return Err("--json cannot compare a recording with another seed".into());
         }
         return compare(&recording, &with_seed(&recording, seed)?);
+    }
+    if let Some(path) = &args.report {
+        return write_report(&ReplayStudy::of(&recording, REPORT_SEEDS)?.report()?, path)
+            .map(|()| true);
     }
     if print_study(args, &recording)? {
         return Ok(true);

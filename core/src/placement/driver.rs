@@ -101,9 +101,13 @@ impl Placement {
         }
         let (wake, woken) = channel(0);
         let advanced_at = self.0.runtime.now();
-        let (note, is_leaderless) = Default::default();
+        let note = Default::default();
+        let is_leaderless = Default::default();
         active.drivers.insert(shard, DriverHandle { wake, note, advanced_at, is_leaderless });
-        let (last_attempt, learners, log_history, refused) = Default::default();
+        let last_attempt = Default::default();
+        let learners = Default::default();
+        let log_history = Default::default();
+        let refused = Default::default();
         let placement = self.clone();
         let driver = Driver { placement, shard, last_attempt, learners, log_history, refused };
         self.0.runtime.spawn(OWNER, driver.run(woken));

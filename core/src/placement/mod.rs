@@ -110,7 +110,10 @@ impl Placement {
     ) -> Self {
         let store = Store::open(disk);
         let (up, policy) = (Cell::new(false), Cell::default());
-        let (heartbeats, active, load, backoffs) = Default::default();
+        let heartbeats = Default::default();
+        let active = Default::default();
+        let load = Default::default();
+        let backoffs = Default::default();
         let placement = Self(Rc::new(Inner {
             runtime,
             network,

@@ -24,6 +24,8 @@ pub struct RaftOptions {
     pub heartbeat_ms: u64,
     /// Shortest and longest election timeout.
     pub election_timeout_ms: (u64, u64),
+    /// Whether a replica asks if it could win before it starts an election.
+    pub pre_vote: bool,
     /// A snapshot is taken after this many entries.
     pub snapshot_every: u64,
     /// How many entries before a snapshot stay in the log.
@@ -56,7 +58,7 @@ pub fn raft_config(options: &RaftOptions) -> Result<RaftConfig, String> {
         state_machine_channel_size: Some(STATE_MACHINE_QUEUE),
         // Pauses after a peer has refused a request for now, for example a snapshot whose range it still holds.
         backoff: "10ms 20ms 40ms ..160ms".into(),
-        enable_pre_vote: Some(true),
+        enable_pre_vote: Some(options.pre_vote),
         // A restarted leader needs a new election. In its old term, it could reuse the log id of an entry
         // that it had sent and then lost in the crash. OpenRaft 0.10.0 no longer restores leaders
         // (docs/findings/leader-restore.md).

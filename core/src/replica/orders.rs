@@ -80,7 +80,12 @@ impl Replica {
             key: split.key,
             child: split.child,
         });
-        match raft.propose(Proposal::Split(split), SPLIT_TIMEOUT).await? {
+        let done = raft.propose(Proposal::Split(split), SPLIT_TIMEOUT).await;
+        if matches!(done, Err(WriteError::NotLeader(_))) {
+            let (node, shard) = (self.0.address.node, before.descriptor.shard);
+            self.0.context.trace.record(EventKind::SplitDropped { node, shard });
+        }
+        match done? {
             (_, Applied::Split) => Ok(()),
             (_, Applied::Stale) => Err(WriteError::Stale),
             _ => Err(WriteError::Refused(

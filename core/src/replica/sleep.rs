@@ -15,6 +15,7 @@ use crate::raft::types::{NodeDisk, StoredMembership};
 use crate::raft::{RaftStatus, rows};
 
 /// The state of a replica when it fell asleep.
+#[derive(Clone)]
 pub(crate) struct SleepState {
     /// The shard as the replica had applied it.
     pub(crate) descriptor: Descriptor,

@@ -4,11 +4,11 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use super::{Replica, SleepState, Stage, WAITING_MAX};
-use crate::event::EventKind;
+use crate::event::{EventKind, Role};
 use crate::id::ReplicaAddress;
 use crate::message::{Message, Reply, Request};
 use crate::network::{Envelope, ReplyTo};
-use crate::raft::RaftHandle;
+use crate::raft::{RaftHandle, RaftStatus};
 use crate::runtime::Time;
 
 /// Why a replica wakes.
@@ -48,14 +48,19 @@ impl Replica {
         let lease = (reason != WakeReason::QuorumLost).then(|| self.granted_lease(&state));
         self.0.lease.set(lease);
         self.set_used();
-        let slept = Some(Rc::clone(&state));
-        self.0.stage.replace(Stage::Starting { waiting: Vec::new(), slept });
         let (trace, ReplicaAddress { node, shard, replica }) =
             (&self.0.context.trace, self.0.address);
         trace.record(EventKind::ReplicaWoke { node, shard, replica });
+        let mut slept = Rc::clone(&state);
         if reason == WakeReason::QuorumLost {
             trace.record(EventKind::SteppedDown { node, shard, replica });
+            // It may take long to start, for example on a full disk. It does not lead meanwhile.
+            let (role, term) = (Role::Follower, state.raft.term);
+            let raft = RaftStatus { role, leader: None, ..state.raft.clone() };
+            slept = Rc::new(SleepState { raft, ..(*state).clone() });
+            trace.record(EventKind::RoleChanged { node, shard, replica, role, term });
         }
+        self.0.stage.replace(Stage::Starting { waiting: Vec::new(), slept: Some(slept) });
         Some(state)
     }
 

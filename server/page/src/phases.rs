@@ -24,7 +24,10 @@ pub(crate) struct PhaseTracker {
 
 impl PhaseTracker {
     pub(crate) fn new(plan: PhasePlan) -> Self {
-        let (captions, costs, waiting_for, sent_before) = Default::default();
+        let captions = Default::default();
+        let costs = Default::default();
+        let waiting_for = Default::default();
+        let sent_before = Default::default();
         let (completed, running, can_continue) = (0, None, true);
         Self { plan, completed, running, waiting_for, can_continue, sent_before, captions, costs }
     }

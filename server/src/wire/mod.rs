@@ -66,7 +66,11 @@ struct WireState {
     sent: RefCell<SentTotals>,
     /// For fault tests: messages to these endpoints are dropped.
     cut_off: RefCell<BTreeSet<Endpoint>>,
+    observer: RefCell<MessageObserver>,
 }
+
+/// Sees each message that the process sends or receives. It must not send any.
+type MessageObserver = Box<dyn Fn(&Envelope<Message>)>;
 
 /// A request that placement has received and not answered yet.
 pub struct PendingRequest {
@@ -101,8 +105,18 @@ impl TcpWire {
     /// Creates a wire without connections. It passes incoming messages to `port`.
     #[must_use]
     pub fn new(own: Endpoint, port: RequestHandler<Message>) -> Self {
-        let (links, sent, cut_off) = Default::default();
-        Self(Rc::new(WireState { own, port, links, sent, cut_off }))
+        Self(Rc::new(WireState {
+            own,
+            port,
+            links: RefCell::default(),
+            sent: RefCell::default(),
+            cut_off: RefCell::default(),
+            observer: RefCell::new(Box::new(|_| ())),
+        }))
+    }
+
+    pub(crate) fn set_observer(&self, observer: MessageObserver) {
+        *self.0.observer.borrow_mut() = observer;
     }
 
     /// The messages and bytes sent so far.
@@ -203,6 +217,7 @@ impl TcpWire {
                 if envelope.from != peer {
                     self.0.links.borrow_mut().insert(envelope.from, link.clone());
                 }
+                self.0.observer.borrow()(&envelope);
                 (self.0.port)(envelope);
                 Ok(())
             }
@@ -379,6 +394,7 @@ impl Wire<Message> for TcpWire {
         if to == self.0.own {
             return self.deliver(envelope);
         }
+        self.0.observer.borrow()(&envelope);
         if self.0.cut_off.borrow().contains(&to) {
             return debug!("dropped a message: the link to {to} is cut");
         }

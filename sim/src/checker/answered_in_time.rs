@@ -5,8 +5,9 @@
 //!
 //! Availability follows from the true state of the cluster (`servable_keys`), not from who leads or
 //! whom the client asks. If the quorum is lost while an operation waits, the bound starts again
-//! when the quorum is back. Each part of a scan gets the full bound. Only operations that had a
-//! quorum all the time count as compared.
+//! when the quorum is back. It also starts again when a fault hits the leader, because the shard may
+//! need another election. Each part of a scan gets the full bound. Only operations that had a quorum
+//! all the time count as compared.
 
 use std::time::Duration;
 
@@ -64,7 +65,9 @@ impl AnsweredInTime {
         if queueing.is_some_and(|queueing| queueing > options.timeouts().serve) {
             bound = Duration::MAX;
         }
-        let (servable, waiting, late) = Default::default();
+        let servable = Default::default();
+        let waiting = Default::default();
+        let late = Default::default();
         Self { bound, servable, waiting, late, next_deadline: Time::ZERO, now: Time::ZERO }
     }
 

@@ -39,7 +39,9 @@ pub(crate) struct HotShardsSplit {
 impl HotShardsSplit {
     pub(crate) fn new(options: &Options) -> Self {
         let splits = options.auto_split == AutoSplit::Split;
-        let (keys, since, hot) = Default::default();
+        let keys = Default::default();
+        let since = Default::default();
+        let hot = Default::default();
         Self { splits, keys, since, hot }
     }
 

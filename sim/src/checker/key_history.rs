@@ -32,7 +32,9 @@ pub(super) struct KeyHistory {
 
 impl Default for KeyHistory {
     fn default() -> Self {
-        let (observed, observed_by, reads) = Default::default();
+        let observed = Default::default();
+        let observed_by = Default::default();
+        let reads = Default::default();
         Self { first: 0, values: VecDeque::from([None]), observed, observed_by, reads }
     }
 }

@@ -87,15 +87,6 @@ impl LinearizabilityChecker {
         self.property.check_event(event, &mut self.compared)
     }
 
-    /// The old name of [`Self::check`].
-    ///
-    /// # Errors
-    /// As `check`.
-    #[deprecated(note = "renamed to `check`")]
-    pub fn note(&mut self, event: &Event) -> Result<(), String> {
-        self.check(event)
-    }
-
     /// How many responses were checked.
     #[must_use]
     pub fn compared(&self) -> u64 {

@@ -46,7 +46,11 @@ pub(crate) struct LiveQuorum {
 
 impl LiveQuorum {
     pub(crate) fn new(options: &Options) -> Self {
-        let (down, stuck, created, held, memberships) = Default::default();
+        let down = Default::default();
+        let stuck = Default::default();
+        let created = Default::default();
+        let held = Default::default();
+        let memberships = Default::default();
         let stuck_after = Duration::from_millis(options.election_timeout_ms.1);
         Self { stuck_after, down, stuck, created, held, memberships }
     }

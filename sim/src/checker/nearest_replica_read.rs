@@ -1,5 +1,8 @@
-//! T10, clients read from near replicas: if clients may read from any replica, and the leader of a shard and a client
-//! are in the same site, the client soon stops to read from the other site (tidb#45297).
+//! T10, clients read from near replicas: if clients may read from any replica, and the leader of a shard and most
+//! voters are in the site of a client, the client soon stops to read from the other site (tidb#45297).
+//!
+//! With most voters in the other site, the leader has to ask there before it answers. Each read then takes about as
+//! long, wherever the client sends it.
 
 use std::time::Duration;
 
@@ -11,7 +14,7 @@ use crate::options::Options;
 use shardscope_core::event::{Event, EventKind, Role};
 use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::operation::ReadFrom;
-use shardscope_core::probe::Fact;
+use shardscope_core::probe::{Fact, ShardFact};
 use shardscope_core::runtime::Time;
 use shardscope_core::traffic::{Endpoint, MessageKind};
 
@@ -28,6 +31,7 @@ pub(crate) struct NearestReplicaRead {
     far_nodes: Option<Vec<NodeId>>,
     client_homes: Vec<NodeId>,
     leaders: LiteMap<ShardId, NodeId>,
+    voters: LiteMap<ShardId, Vec<NodeId>>,
     /// For each client and shard: since when it has read only from the other site, and how often.
     distant: LiteMap<(ClientId, ShardId), (Time, u32)>,
     /// Whether a node is sick. Clients may then avoid near nodes.
@@ -39,12 +43,12 @@ impl NearestReplicaRead {
         let near_ns = options.link_latency_ns.1 + options.link_jitter_ns;
         let is_slow = options.far_latency_ns > near_ns * FAR && options.node_capacity == 0;
         let matters = options.read_from == ReadFrom::Nearest && is_slow;
-        let (leaders, distant) = Default::default();
         Self {
             far_nodes: matters.then(|| options.far_nodes.clone()),
             client_homes: options.client_homes.clone(),
-            leaders,
-            distant,
+            leaders: LiteMap::new(),
+            voters: LiteMap::new(),
+            distant: LiteMap::new(),
             has_sick_node: false,
         }
     }
@@ -60,8 +64,12 @@ impl NearestReplicaRead {
         let is_far = |node: &NodeId| far_nodes.contains(node);
         let home = self.client_homes.get(client.position());
         let is_distant = |node: &NodeId| is_far(node) != home.is_some_and(is_far);
-        let leader = self.leaders.get(&shard);
-        if !is_distant(&asked) || leader.is_none_or(is_distant) || self.has_sick_node {
+        let is_leader_near = self.leaders.get(&shard).is_some_and(|node| !is_distant(node));
+        let is_quorum_near = self.voters.get(&shard).is_some_and(|voters| {
+            voters.iter().filter(|node| !is_distant(node)).count() * 2 > voters.len()
+        });
+        let is_fast_here = is_leader_near && is_quorum_near && !self.has_sick_node;
+        if !is_distant(&asked) || !is_fast_here {
             *compared += u64::from(self.distant.remove(&(client, shard)).is_some());
             return Ok(());
         }
@@ -72,7 +80,7 @@ impl NearestReplicaRead {
         }
         self.distant.remove(&(client, shard));
         Err(format!(
-            "{client} has read {shard} only from the other site for {} s, although the leader is near",
+            "{client} has read {shard} only from the other site for {} s, although its leader and most voters are near",
             BOUND.as_secs()
         ))
     }
@@ -109,6 +117,11 @@ impl Property for NearestReplicaRead {
     fn check_fact(&mut self, fact: &Fact, _: &Disks, _: &mut u64) -> Result<(), String> {
         if let Fact::ClusterState(state) = fact {
             self.has_sick_node = !state.sick.is_empty();
+            let voters = |shard: &ShardFact| {
+                let voters = shard.members.iter().filter(|member| member.voter);
+                voters.map(|member| member.node).collect()
+            };
+            self.voters = state.shards.iter().map(|shard| (shard.shard, voters(shard))).collect();
         }
         Ok(())
     }
@@ -125,23 +138,24 @@ mod tests {
         EventKind::MessageSent { id: 1, kind, reply: false, shard, from, to, bytes: 48 }
     }
 
-    /// `n1` is far from the client, and `n4` leads.
-    fn new_checker() -> CheckerTest<NearestReplicaRead> {
+    /// `n4` leads shard_a, which is on `n1` to `n3`.
+    fn new_checker(far_nodes: &[u16]) -> CheckerTest<NearestReplicaRead> {
         let options = Options {
             read_from: ReadFrom::Nearest,
-            far_nodes: vec![NodeId(1)],
+            far_nodes: far_nodes.iter().copied().map(NodeId).collect(),
             far_latency_ns: 40_000_000,
             node_capacity: 0,
             ..Options::default()
         };
         let mut checker = CheckerTest::new(NearestReplicaRead::new(&options));
         checker.accepts(role((4, 1, 4), Role::Leader, 6));
+        checker.accepts_fact(&cluster_state(0, &[], |_| ()));
         checker
     }
 
     #[test]
     fn a_client_must_not_go_on_to_read_from_afar() {
-        let mut checker = new_checker();
+        let mut checker = new_checker(&[1]);
         for seconds in 0..9 {
             checker.at(seconds * 1_000_000);
             checker.accepts(read(1));
@@ -158,7 +172,7 @@ mod tests {
 
     #[test]
     fn it_may_while_the_leader_is_there_or_a_node_is_sick() {
-        let mut checker = new_checker();
+        let mut checker = new_checker(&[1]);
         checker.accepts_fact(&cluster_state(0, &[5], |_| ()));
         for seconds in 0..100 {
             checker.at(seconds * 1_000_000);
@@ -167,6 +181,14 @@ mod tests {
         checker.accepts_fact(&cluster_state(100, &[], |_| ()));
         checker.accepts(role((1, 1, 1), Role::Leader, 7));
         for seconds in 100..200 {
+            checker.at(seconds * 1_000_000);
+            checker.accepts(read(1));
+        }
+    }
+    #[test]
+    fn it_may_while_most_voters_are_there() {
+        let mut checker = new_checker(&[1, 2]);
+        for seconds in 0..100 {
             checker.at(seconds * 1_000_000);
             checker.accepts(read(1));
         }

@@ -54,7 +54,8 @@ impl SleepingShardFailover {
         let crossings = Duration::from_nanos(options.max_latency_ns()) * LINK_CROSSINGS;
         let flushes = Duration::from_nanos(options.flush_latency_ns) * LINK_CROSSINGS;
         let bound = longest * ELECTION_TIMEOUTS + SLACK + crossings + flushes;
-        let (servable, shards) = Default::default();
+        let servable = Default::default();
+        let shards = Default::default();
         Self { bound, servable, shards, next_deadline: Time::MAX }
     }
 

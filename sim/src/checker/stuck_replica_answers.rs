@@ -31,7 +31,8 @@ pub(crate) struct StuckReplicaAnswers {
 impl StuckReplicaAnswers {
     pub(crate) fn new(options: &Options) -> Self {
         let bound = Duration::from_millis(options.election_timeout_ms.1) * ELECTION_TIMEOUTS;
-        let (stuck, sick) = Default::default();
+        let stuck = Default::default();
+        let sick = Default::default();
         Self { bound, flush_latency_ns: options.flush_latency_ns, stuck, sick }
     }
 

@@ -34,7 +34,6 @@ use shardscope_core::raft::types::NodeDisk;
 use shardscope_core::replica::ReplicaStatus;
 use shardscope_core::runtime::{Owner, Runtime};
 use shardscope_core::trace::Trace;
-use shardscope_core::traffic::LinkFaults;
 use shardscope_core::wire::SimulatedWire;
 
 /// The simulated cluster.
@@ -138,25 +137,6 @@ impl Cluster {
             Command::Restart { node } => self.restart(node),
             Command::Pause { node } => self.running_node(node).map(Node::pause),
             Command::Resume { node } => self.resume(node),
-            Command::Isolate { node } => self.isolate(node),
-            Command::Separate { ref groups, one_way } => self.separate(groups, one_way),
-            Command::Cut(traffic) => self.cut(traffic),
-            Command::Hold(traffic) => self.hold(traffic),
-            Command::Release(traffic) => self.release(traffic),
-            Command::HealLink(traffic) => self.heal_link(traffic),
-            Command::SlowLink { from, to, by_ns } => self.slow_link(from, to, by_ns),
-            Command::LossyLink { from, to, loss_permille, duplicate_permille, reorder_ns } => {
-                let lossy = LinkFaults { loss_permille, duplicate_permille, reorder_ns };
-                self.set_lossy_link(from, to, lossy)
-            }
-            Command::CutOff { node, from } => self.cut_off(node, from),
-            Command::Reconnect { node, to } => self.reconnect(node, to),
-            Command::Heal => self.heal(),
-            Command::HealNode { node } => self.heal_node(node),
-            Command::DropMessage { id } => self.drop_message(id),
-            Command::DelayMessage { id, by_ns } => self.delay_message(id, by_ns),
-            Command::DuplicateMessage { id } => self.duplicate_message(id),
-            Command::ReleaseMessage { id } => self.release_message(id),
             Command::Elect { shard, node } => self.elect(shard, node),
             Command::HoldApply { node, shard } => self.hold_apply(node, shard, true),
             Command::ReleaseApply { node, shard } => self.hold_apply(node, shard, false),
@@ -197,6 +177,10 @@ impl Cluster {
                 Ok(())
             }
             Command::Title { .. } | Command::Say { .. } => command.check_text(),
+            _ => {
+                let done = self.wire.carry_out(self.options.nodes, command);
+                done.unwrap_or_else(|| Err(CommandError::not_here()))
+            }
         }
     }
 

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use litemap::LiteMap;
 
+use crate::view::Fault;
 use shardscope_core::event::{Event, EventKind, OperationOutcome};
 use shardscope_core::id::ClientId;
 use shardscope_core::key::Key;
@@ -26,6 +27,8 @@ pub(crate) const OPERATIONS_MAX: usize = 1 << 16;
 pub(crate) struct PhaseLatencies {
     /// When each client's current operation began.
     began: LiteMap<ClientId, Time>,
+    /// How long the slowest operation took.
+    slowest_ns: u64,
     phases: LiteMap<u8, Phase>,
 }
 
@@ -40,6 +43,7 @@ pub(crate) struct ServedOperation {
 
 struct Phase {
     since: Time,
+    /// When the next phase started, or something failed: from then on, the figures say nothing of this phase.
     until: Option<Time>,
     operations: u64,
     /// The operations of its last second.
@@ -87,29 +91,43 @@ impl PhaseLatencies {
                 let began = self.began.remove(&client)?;
                 let took = event.time.since(began).as_nanos();
                 let took_ns = u64::try_from(took).unwrap_or(u64::MAX);
+                self.slowest_ns = self.slowest_ns.max(took_ns);
                 let served = ServedOperation { at: event.time, client, key, took_ns };
                 (outcome == OperationOutcome::Ok).then(|| self.add(served))
             }
             EventKind::PhaseStarted { phase } => {
                 if let Some(before) = self.phases.get_mut(&(phase - 1)) {
-                    before.until = Some(event.time);
+                    before.until.get_or_insert(event.time);
                 }
                 self.phases.insert(phase, Phase::since(event.time));
                 None
             }
-            _ => None,
+            _ => {
+                if Fault::of(&event.kind).is_some()
+                    && let Some((_, phase)) = self.phases.iter_mut().next_back()
+                {
+                    phase.until.get_or_insert(event.time);
+                }
+                None
+            }
         }
     }
 
+    pub(crate) fn longest_wait_ns(&self, now: Time) -> u64 {
+        let pending = self.began.values().map(|began| now.as_nanos() - began.as_nanos());
+        pending.fold(self.slowest_ns, u64::max)
+    }
+
     fn add(&mut self, served: ServedOperation) -> ServedOperation {
-        if let Some((_, phase)) = self.phases.iter_mut().next_back() {
+        let last = self.phases.iter_mut().next_back().map(|(_, phase)| phase);
+        if let Some(phase) = last.filter(|phase| phase.until.is_none()) {
             phase.operations += 1;
             push_recent(&mut phase.last, served);
         }
         served
     }
 
-    /// The figures of a phase: those of its last second, up to the start of the next one or up to now.
+    /// The figures of a phase: those of its last second, up to the start of the next one, the first fault or up to now.
     pub(crate) fn of_phase(&self, phase: u8, now: Time) -> PhaseFigures {
         let Some(phase) = self.phases.get(&phase) else {
             return PhaseFigures::default();

@@ -91,6 +91,11 @@ impl ClusterHistory {
         self.outages.update(now, range);
     }
 
+    /// The longest time that a client has waited for an operation to end, or is still waiting.
+    pub(crate) fn longest_wait_ns(&self, now: Time) -> u64 {
+        self.figures.longest_wait_ns(now)
+    }
+
     /// Tells that the first script of this run has ended: from now on, its last caption can become outdated.
     pub(crate) fn end_script(&mut self, now: Time) {
         self.script_ended.get_or_insert(now);
@@ -105,18 +110,6 @@ impl ClusterHistory {
     /// Callers need this if they learn the state of the cluster later than its events.
     pub fn invalidate(&mut self) {
         self.outages.availability.invalidate();
-    }
-
-    /// The old name of [`update`](Self::update).
-    #[deprecated(note = "renamed to `update`")]
-    pub fn look(&mut self, now: Time, range: impl Fn(NodeId, ShardId) -> Option<KeyRange>) {
-        self.update(now, range);
-    }
-
-    /// The old name of [`invalidate`](Self::invalidate).
-    #[deprecated(note = "renamed to `invalidate`")]
-    pub fn doubt(&mut self) {
-        self.invalidate();
     }
 
     /// Adds the throughput and latency up to now to the cost of a phase.

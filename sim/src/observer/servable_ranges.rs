@@ -10,8 +10,11 @@
 use std::rc::Rc;
 use std::time::Duration;
 
+use litemap::LiteMap;
+
 use crate::cluster::Cluster;
-use shardscope_core::event::{Event, EventKind};
+use crate::view::Fault;
+use shardscope_core::event::{Event, EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::KeyRange;
 use shardscope_core::node::Node;
@@ -24,21 +27,36 @@ use shardscope_core::traffic::ExternalPeer;
 /// The ranges that the cluster can serve.
 pub(crate) struct ServableRanges {
     served: Rc<Vec<KeyRange>>,
-    /// Shards whose leader an operator has just deposed. They count as unavailable until the next update.
+    leaders: LiteMap<ShardId, NodeId>,
+    /// Shards whose leader has just been deposed by an operator, or hit by a fault. They count as unavailable until the
+    /// next update: each time, clients may have to wait for another election.
     disturbed: Vec<ShardId>,
     is_outdated: bool,
 }
 
 impl Default for ServableRanges {
     fn default() -> Self {
-        Self { served: Rc::default(), disturbed: Vec::new(), is_outdated: true }
+        Self {
+            served: Rc::default(),
+            leaders: LiteMap::new(),
+            disturbed: Vec::new(),
+            is_outdated: true,
+        }
     }
 }
 
 impl ServableRanges {
     pub(crate) fn note(&mut self, event: &Event) {
-        if let EventKind::ElectionForced { shard, .. } = event.kind {
-            self.disturbed.push(shard);
+        match event.kind {
+            EventKind::ElectionForced { shard, .. } => self.disturbed.push(shard),
+            EventKind::RoleChanged { node, shard, role: Role::Leader, .. } => {
+                self.leaders.insert(shard, node);
+            }
+            _ => {}
+        }
+        if let Some(fault) = Fault::of(&event.kind) {
+            let hit = self.leaders.iter().filter(|(_, node)| fault.is_at(node.0));
+            self.disturbed.extend(hit.map(|(shard, _)| *shard));
         }
         self.is_outdated |= !matches!(
             event.kind,

@@ -2,17 +2,14 @@
 
 use std::time::Duration;
 
-use super::view::{ClientSnapshot, ClusterSnapshot, nanos};
+use super::view::{ClientSnapshot, ClusterSnapshot};
 use crate::cluster::Cluster;
-use crate::view::{LinkView, MessageView, NodeStatus, NodeView, ReplicaView, View};
+use crate::view::{NodeStatus, NodeView, ReplicaView, View};
 use shardscope_core::id::{ClientId, NodeId};
-use shardscope_core::message::Message;
-use shardscope_core::network::{Envelope, Payload};
 use shardscope_core::node::{self, Node, status};
 use shardscope_core::replica::ReplicaStatus;
-use shardscope_core::runtime::Time;
+use shardscope_core::runtime::{Time, nanos};
 use shardscope_core::traffic::{Endpoint, ExternalPeer, Traffic};
-use shardscope_core::wire::LinkFault;
 
 /// For how long a destroyed replica is still shown.
 const TOMBSTONE_SHOWN: Duration = Duration::from_millis(400);
@@ -29,7 +26,7 @@ pub(super) fn take(cluster: &Cluster, steps: u64, logs: bool) -> ClusterSnapshot
     let destroyed = cluster.nodes.iter().flat_map(|node| node.destroyed_since(since));
     let nodes = cluster.nodes.iter();
     let logs = nodes.clone().filter(|_| logs).flat_map(|node| node.logs(View::LOG_ENTRIES_MAX));
-    let (messages, messages_total) = messages(cluster);
+    let (messages, messages_total) = cluster.wire.message_views();
     let replicas = nodes.clone().flat_map(Node::replica_statuses);
     // A replica whose raft cannot start, because its disk is stuck, has the data that are on the disk.
     let (stopped, replicas): (Vec<ReplicaStatus>, Vec<ReplicaStatus>) =
@@ -58,7 +55,7 @@ pub(super) fn take(cluster: &Cluster, steps: u64, logs: bool) -> ClusterSnapshot
         destroyed: destroyed.map(|(_, address)| address).collect(),
         messages,
         messages_total,
-        links: links(cluster),
+        links: cluster.wire.link_views(),
         clients: cluster.clients.iter().take(CLIENTS_SHOWN).map(|c| client(c, cluster)).collect(),
         placement_note: cluster.placement.note(),
         placement_down: !cluster.placement.is_up(),
@@ -123,43 +120,4 @@ fn node_view(node: &Node, cluster: &Cluster) -> NodeView {
         starts: node.starts(),
         sleepers: 0,
     }
-}
-
-fn messages(cluster: &Cluster) -> (Vec<MessageView>, u64) {
-    cluster.wire.in_flight(|messages| {
-        let total = messages.len() as u64;
-        (messages.take(View::MESSAGES_MAX).map(message_view).collect(), total)
-    })
-}
-
-fn message_view((e, held): (&Envelope<Message>, bool)) -> MessageView {
-    MessageView {
-        id: e.id,
-        kind: e.payload.kind(),
-        reply: e.in_reply_to.is_some(),
-        ok: e.payload.ok(),
-        shard: e.shard.map(|s| s.0),
-        from: e.from.to_string(),
-        to: e.to.to_string(),
-        sent_ns: e.sent.as_nanos(),
-        due_ns: (!held).then_some(e.due.as_nanos()),
-        bytes: e.payload.bytes(),
-        summary: e.payload.summary(),
-    }
-}
-
-fn links(cluster: &Cluster) -> Vec<LinkView> {
-    let view = |LinkFault { traffic, cut, held, slow_ns, lossy }: LinkFault| LinkView {
-        from: traffic.from.0,
-        to: traffic.to.0,
-        shard: traffic.shard.map(|s| s.0),
-        kind: traffic.kind,
-        cut,
-        held,
-        slow_ns,
-        loss_permille: lossy.loss_permille,
-        duplicate_permille: lossy.duplicate_permille,
-        reorder_ns: lossy.reorder_ns,
-    };
-    cluster.wire.link_faults().into_iter().map(view).collect()
 }

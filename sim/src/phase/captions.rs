@@ -6,6 +6,7 @@
 
 use super::plan::PhasePlan;
 use crate::view::CaptionView;
+use openraft_simulator_base::statements::leaders_text;
 use shardscope_core::event::{EventKind, Origin, PlacementStep, Role};
 use shardscope_core::id::ShardId;
 use shardscope_core::key::KeyRange;
@@ -90,21 +91,6 @@ impl Caption {
 /// The caption of a phase with this id.
 pub(crate) fn phase_caption(id: &str) -> Option<&'static Caption> {
     CAPTIONS.iter().find(|caption| caption.id == id)
-}
-
-/// Who leads, in a sentence.
-pub(crate) fn leaders_text(leaders: &[u16], keys: u64) -> String {
-    let names: Vec<String> = leaders.iter().map(|node| format!("**n{node}**")).collect();
-    match &names[..] {
-        [] => "**No machine** leads.".into(),
-        [name] => {
-            format!("{name} answers for all {keys} keys, so everybody waits in **one line**.")
-        }
-        [names @ .., last] if names.len() < 3 => {
-            format!("{} and {last} **share** the work now.", names.join(", "))
-        }
-        _ => format!("**{} machines** share the work now.", names.len()),
-    }
 }
 
 const SHARD_B: ShardId = ShardId(2);

@@ -5,5 +5,5 @@ mod plan;
 
 #[cfg(test)]
 pub(crate) use captions::CAPTIONS;
-pub(crate) use captions::{Caption, leaders_text, phase_caption};
+pub(crate) use captions::{Caption, phase_caption};
 pub use plan::{CaptionTimes, ExpectedReplica, ObservedReplica, PhasePlan, PlacementMismatch};

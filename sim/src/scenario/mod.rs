@@ -1,13 +1,10 @@
-//! Scenarios: the four phases, the built-in scenarios with their scripts and captions, and the
-//! captions of people's own scripts.
+//! Scenarios: the four phases, and the built-in scenarios with their scripts and captions.
 
 mod builtin_scenarios;
-mod own_captions;
 mod phases;
 
 pub use builtin_scenarios::{SCENARIOS, Scenario};
 
-pub(crate) use own_captions::add_own_captions;
 pub(crate) use phases::Phases;
 
 #[cfg(test)]

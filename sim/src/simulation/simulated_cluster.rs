@@ -1,6 +1,6 @@
 //! What runs, branches, replays and exports need of the sharded cluster.
 
-use openraft_simulator_base::cluster::{RunLog, RunOptions, SimulatedCluster};
+use openraft_simulator_base::cluster::{ElectionSettings, RunLog, RunOptions, SimulatedCluster};
 use openraft_simulator_base::history::OutageHistory;
 use shardscope_core::event::{EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
@@ -18,7 +18,7 @@ use crate::observer::Violation;
 use crate::options::Options;
 use crate::scenario::Scenario;
 use crate::version;
-use crate::view::{OutcomeView, ScenarioView, View};
+use crate::view::{OperationsView, OutcomeView, ScenarioView, View};
 
 impl RunOptions for Options {
     type Cluster = Simulation;
@@ -48,6 +48,11 @@ impl RunOptions for Options {
 
     fn nodes(&self) -> u16 {
         self.nodes
+    }
+
+    fn elections(&self) -> Option<ElectionSettings> {
+        let Self { heartbeat_ms, election_timeout_ms, pre_vote, .. } = *self;
+        Some(ElectionSettings { heartbeat_ms, election_timeout_ms, pre_vote })
     }
 
     fn scenario(&self) -> Option<ScenarioView> {
@@ -127,6 +132,14 @@ impl SimulatedCluster for Simulation {
 
     fn is_in_phase(&self) -> bool {
         self.phases.is_running()
+    }
+
+    fn operations(&self, span_ns: u64) -> OperationsView {
+        self.operations(span_ns)
+    }
+
+    fn longest_wait_ns(&self) -> u64 {
+        self.observer.history.longest_wait_ns(self.time())
     }
 
     fn end_script(&mut self) {

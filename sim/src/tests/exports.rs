@@ -56,6 +56,9 @@ fn an_export_is_complete() {
         let listed = text.lines().filter(|line| line.contains("  c")).count();
         assert!(done.count() == listed && listed > 600, "{listed}");
         assert!(text.contains("n1 crashed"), "{text}");
+        let diagram = Export::Mermaid.render(&run, 0..=end);
+        assert!(diagram.contains("n1 crashed") && diagram.contains("left out: "), "{diagram}");
+        assert!(diagram.lines().count() < 400, "{diagram}");
     }
 }
 

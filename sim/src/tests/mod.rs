@@ -2,8 +2,10 @@
 
 mod causes;
 mod command_reference;
+mod explanations;
 mod exports;
 mod message_history;
+mod own_captions;
 mod replays;
 mod script_files;
 mod scripts;

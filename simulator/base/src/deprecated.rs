@@ -276,3 +276,16 @@ impl Export {
         self.render(simulation, window)
     }
 }
+
+impl crate::key::KeyRange {
+    #[deprecated(note = "renamed to `intersection`")]
+    #[must_use]
+    pub fn both(&self, other: &Self) -> Option<Self> {
+        self.intersection(other)
+    }
+
+    #[deprecated(note = "renamed to `difference`")]
+    pub fn without(&self, other: &Self) -> impl Iterator<Item = Self> + use<> {
+        self.difference(other)
+    }
+}

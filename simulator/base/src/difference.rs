@@ -22,6 +22,9 @@ pub struct RunSummary {
     pub result: OutcomeView,
     /// Start and end of each period in which some key could not be written.
     pub gaps: Vec<(u64, u64)>,
+    /// First and last key of each outage, and how long it lasted.
+    #[serde(default)]
+    pub outages: Vec<(u64, u64, u64)>,
     /// When the run ended.
     pub end_ns: u64,
 }
@@ -31,11 +34,13 @@ impl RunSummary {
     #[must_use]
     pub fn of(run: &impl SimulatedCluster) -> Self {
         let end_ns = run.log().time().as_nanos();
+        let changes = run.history().availability.changes_since(0);
         Self {
             events: run.log().event_views_since(0),
             outcome: run.outcome(),
             result: run.outcome_view(),
-            gaps: gaps(&run.history().availability.changes_since(0), end_ns),
+            gaps: gaps(&changes, end_ns),
+            outages: outages(&changes, end_ns),
             end_ns,
         }
     }
@@ -77,6 +82,8 @@ pub struct Difference {
 pub struct Comparison {
     /// What users felt in each run.
     pub results: [OutcomeView; 2],
+    /// The keys that could not be written for a time in one of them.
+    pub ranges: Vec<RangeComparison>,
     /// The differences.
     #[serde(flatten)]
     pub difference: Difference,
@@ -87,8 +94,75 @@ impl Comparison {
     #[must_use]
     pub fn between(first: &RunSummary, second: &RunSummary) -> Self {
         let difference = Difference::between(first, second);
-        Self { results: [first.result, second.result], difference }
+        let ranges = compare_ranges([&first.outages, &second.outages]);
+        Self { results: [first.result, second.result], ranges, difference }
     }
+}
+
+/// How long some keys could not be written in two runs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[serde(rename_all = "camelCase")]
+pub struct RangeComparison {
+    /// First key.
+    pub first: u64,
+    /// Last key, inclusive.
+    pub last: u64,
+    /// The sum of their outages in each run.
+    pub unwritable_ns: [u64; 2],
+}
+
+/// Shorter pauses are those of a split or a leader transfer, and nobody notices them.
+const PAUSE_MAX_NS: u64 = 100_000_000;
+
+/// First and last key of each outage up to `end_ns`, and how long it lasted.
+pub(crate) fn outages(changes: &[AvailabilityChange], end_ns: u64) -> Vec<(u64, u64, u64)> {
+    let mut ended: Vec<(u64, u64, u64)> = Vec::new();
+    // The keys that cannot be written, and since when.
+    let mut open: Vec<(u64, u64, u64)> = Vec::new();
+    for AvailabilityChange { time_ns, first, last, availability, .. } in changes {
+        for (from, to, since_ns) in std::mem::take(&mut open) {
+            let [start, end] = [from.max(*first), to.min(*last)];
+            if start > end {
+                open.push((from, to, since_ns));
+                continue;
+            }
+            ended.push((start, end, time_ns - since_ns));
+            let rest = [(from, start.saturating_sub(1)), (end + 1, to)];
+            let rest = rest.into_iter().filter(|(from, to)| from <= to && *to > 0);
+            open.extend(rest.map(|(from, to)| (from, to, since_ns)));
+        }
+        if *availability != Availability::Writable {
+            open.push((*first, *last, *time_ns));
+        }
+    }
+    ended.extend(open.into_iter().map(|(from, to, since)| (from, to, end_ns.max(since) - since)));
+    ended.retain(|(.., ns)| *ns > PAUSE_MAX_NS);
+    ended
+}
+
+/// Adds up the outages of each key, and joins neighbours with the same sums.
+fn compare_ranges(outages: [&[(u64, u64, u64)]; 2]) -> Vec<RangeComparison> {
+    let all = outages.into_iter().flatten();
+    let mut bounds: Vec<u64> = all.flat_map(|(first, last, _)| [*first, last + 1]).collect();
+    bounds.sort_unstable();
+    bounds.dedup();
+    let mut ranges: Vec<RangeComparison> = Vec::new();
+    for pair in bounds.windows(2) {
+        let (first, last) = (pair[0], pair[1] - 1);
+        let unwritable_ns = outages.map(|outages| {
+            let of_range = outages.iter().filter(|(from, to, _)| *from <= first && last <= *to);
+            of_range.map(|(.., ns)| ns).sum::<u64>()
+        });
+        match ranges.last_mut() {
+            Some(before) if before.last + 1 == first && before.unwritable_ns == unwritable_ns => {
+                before.last = last;
+            }
+            _ if unwritable_ns == [0, 0] => {}
+            _ => ranges.push(RangeComparison { first, last, unwritable_ns }),
+        }
+    }
+    ranges
 }
 
 /// An event that happened in both runs, or in one of them.
@@ -213,6 +287,36 @@ mod tests {
     fn rows(a: &[&str], b: &[&str]) -> Vec<[Option<u64>; 2]> {
         let rows = Difference::between(&summary(a), &summary(b)).rows;
         rows.into_iter().map(|row| row.at_ns.map(|at| at.map(|ns| ns / 1_000_000))).collect()
+    }
+
+    /// Given keys of which a part recovers earlier, then each part has an outage of its own.
+    #[test]
+    fn an_outage_ends_for_the_keys_that_can_be_written() {
+        let change = |seconds: u64, first, last, availability| AvailabilityChange {
+            time_ns: seconds * 1_000_000_000,
+            first,
+            last,
+            availability,
+            number: 0,
+            outage_ns: None,
+        };
+        let changes = [
+            change(1, 1, 200, Availability::Unavailable),
+            change(3, 101, 200, Availability::Writable),
+            change(4, 1, 100, Availability::Writable),
+            change(5, 1, 50, Availability::Unavailable),
+        ];
+        let seconds = |ns: u64| ns / 1_000_000_000;
+        let found = outages(&changes, 7_000_000_000).into_iter();
+        let found: Vec<_> = found.map(|(first, last, ns)| (first, last, seconds(ns))).collect();
+        assert_eq!(found, [(101, 200, 2), (1, 100, 3), (1, 50, 2)]);
+    }
+
+    #[test]
+    fn outages_are_compared_by_range_of_keys() {
+        let ranges = compare_ranges([&[(1, 200, 5)], &[(1, 100, 2), (1, 100, 1), (151, 200, 4)]]);
+        let ranges: Vec<_> = ranges.iter().map(|r| (r.first, r.last, r.unwritable_ns)).collect();
+        assert_eq!(ranges, [(1, 100, [5, 3]), (101, 150, [5, 0]), (151, 200, [5, 4])]);
     }
 
     #[test]

@@ -174,6 +174,22 @@ pub enum CommandError {
     TooManyCommands(usize),
 }
 
+impl CommandError {
+    /// Refuses a command that the application does not have.
+    #[must_use]
+    pub fn not_here() -> Self {
+        Self::NotNow("this application has no such command".into())
+    }
+
+    /// Refuses a value above its limit. `what` is the name of the value.
+    ///
+    /// # Errors
+    /// [`TooMuch`](Self::TooMuch).
+    pub fn check(what: &str, value: u64, limit: u64) -> Result<(), Self> {
+        if value <= limit { Ok(()) } else { Err(Self::TooMuch { what: what.into(), value, limit }) }
+    }
+}
+
 /// A mistake in a script.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("line {line}: {reason}")]

@@ -1,5 +1,6 @@
 //! Exports a period of a run to the formats of other tools, and a whole run as a Rust test.
 
+use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use litemap::LiteMap;
@@ -255,14 +256,15 @@ fn perfetto(period: &Period) -> String {
 
 fn mermaid(period: &Period) -> String {
     let messages = period.messages();
-    let mut lines: Vec<(Time, Vec<Endpoint>, String)> = Vec::new();
+    let mut lines: Vec<DiagramLine> = Vec::new();
     for event in &period.events {
         let (id, lost) = match &event.kind {
             EventKind::MessageDelivered { id, .. } => (id, None),
             EventKind::MessageDropped { id, reason } => (id, Some(reason)),
             kind if kind.is_major() => {
                 if let Some(node) = kind.node().map(Endpoint::Node) {
-                    lines.push((event.time, vec![node], format!("Note over {node}: {kind}")));
+                    let text = format!("Note over {node}: {kind}");
+                    lines.push(DiagramLine { message: None, ends: vec![node], text });
                 }
                 continue;
             }
@@ -279,25 +281,13 @@ fn mermaid(period: &Period) -> String {
         };
         let about = shard.map(|shard| format!(" {shard}")).unwrap_or_default();
         let lost = lost.map(|reason| format!(", lost: {reason}")).unwrap_or_default();
-        lines.push((
-            event.time,
-            vec![*from, *to],
-            format!("{from}{arrow}{to}: {kind}{about}{lost}"),
-        ));
+        let text = format!("{from}{arrow}{to}: {kind}{about}{lost}");
+        lines.push(DiagramLine { message: Some(kind.to_string()), ends: vec![*from, *to], text });
     }
-    let is_message = |(_, ends, _): &(Time, Vec<Endpoint>, String)| ends.len() == 2;
-    let of_messages = lines.iter().enumerate().filter(|(_, line)| is_message(line));
-    let shown = of_messages.map(|(at, _)| at).nth(DIAGRAM_MESSAGES_MAX).unwrap_or(lines.len());
-    let left = lines.split_off(shown);
-    let mut ends: Vec<Endpoint> = Vec::new();
-    for end in lines.iter().filter(|line| is_message(line)).flat_map(|(_, ends, _)| ends) {
-        if !ends.contains(end) {
-            ends.push(*end);
-        }
-    }
+    let left_out = leave_out_frequent(&mut lines);
+    let mut ends: Vec<Endpoint> = lines.iter().flat_map(|line| line.ends.clone()).collect();
     insertion_sort::by_key(&mut ends, |end| *end);
-    // Nodes without messages are left out.
-    lines.retain(|(_, of, _)| of.iter().all(|end| ends.contains(end)));
+    ends.dedup();
     let mut text = String::from("sequenceDiagram\n");
     let mut write = |line: &str| {
         // In Mermaid, `;` ends a statement and `#` starts an entity.
@@ -306,16 +296,51 @@ fn mermaid(period: &Period) -> String {
     for end in &ends {
         write(&format!("participant {end}"));
     }
-    for (_, _, line) in &lines {
-        write(line);
-    }
-    if let (Some((from, ..)), Some((to, ..)), Some(first)) =
-        (left.first(), left.last(), ends.first())
-    {
-        let messages = left.iter().filter(|line| is_message(line)).count();
+    if let (Some(first), false) = (ends.first(), left_out.is_empty()) {
+        let kinds: Vec<String> =
+            left_out.iter().map(|(kind, count)| format!("{count} {kind}")).collect();
         write(&format!(
-            "Note over {first}: {messages} more messages from {from} to {to} are left out, choose a shorter period"
+            "Note over {first}: left out: {} messages, choose a shorter period to see them",
+            kinds.join(", ")
         ));
     }
+    for line in &lines {
+        write(&line.text);
+    }
     text
+}
+
+/// A line of a sequence diagram.
+struct DiagramLine {
+    /// The kind of its message; `None` for a note.
+    message: Option<String>,
+    ends: Vec<Endpoint>,
+    text: String,
+}
+
+/// Leaves out the most frequent kinds of messages until the diagram can be read: rare ones, such as votes, say more.
+/// Returns these kinds, each with its count.
+fn leave_out_frequent(lines: &mut Vec<DiagramLine>) -> Vec<(String, usize)> {
+    let mut left_out = Vec::new();
+    loop {
+        let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+        for kind in lines.iter().filter_map(|line| line.message.clone()) {
+            *counts.entry(kind).or_default() += 1;
+        }
+        let most = counts.iter().max_by_key(|(_, count)| **count);
+        let Some((kind, count)) =
+            most.filter(|_| counts.values().sum::<usize>() > DIAGRAM_MESSAGES_MAX)
+        else {
+            return left_out;
+        };
+        if *count == lines.len() {
+            // Without them, the diagram would be empty.
+            let older = count - DIAGRAM_MESSAGES_MAX;
+            lines.drain(..older);
+            left_out.push((format!("earlier {kind}"), older));
+            return left_out;
+        }
+        lines.retain(|line| line.message.as_ref() != Some(kind));
+        left_out.push((kind.clone(), *count));
+    }
 }

@@ -70,13 +70,31 @@ impl Hash for ClientId {
 #[serde(transparent)]
 pub struct ShardId(pub u64);
 
+impl ShardId {
+    /// The only raft group of an application without shards.
+    pub const GROUP: Self = Self((1 << 32) + 1);
+}
+
 impl fmt::Display for ShardId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if *self == Self::GROUP {
+            return f.write_str("the group");
+        }
         match u8::try_from(self.0) {
             Ok(n @ 1..=26) => write!(f, "shard_{}", char::from(b'a' + n - 1)),
             _ => write!(f, "shard_{}", self.0),
         }
     }
+}
+
+/// A term in which several nodes can lead, as in OpenRaft's default leader ids. The checkers know a term by its number, so
+/// each leader has its own: the term, and then the node.
+pub const LEADERS_PER_TERM: u64 = 1 << 32;
+
+/// The term in the number of a term, as people know it.
+#[must_use]
+pub fn term_of(number: u64) -> u64 {
+    if number < LEADERS_PER_TERM { number } else { number / LEADERS_PER_TERM }
 }
 
 impl From<u64> for ReplicaId {
@@ -105,5 +123,6 @@ mod tests {
         let names = format!("{} {} {} {}", NodeId(4), ShardId(2), ReplicaId(9), ClientId(1));
         assert_eq!(names, "n4 shard_b r9 c1");
         assert_eq!(ShardId(27).to_string(), "shard_27");
+        assert_eq!(ShardId::GROUP.to_string(), "the group");
     }
 }

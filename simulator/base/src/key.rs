@@ -151,22 +151,6 @@ impl fmt::Display for Descriptor {
     }
 }
 
-/// The names of earlier versions.
-impl KeyRange {
-    /// The keys that both ranges have.
-    #[deprecated(note = "renamed to `intersection`")]
-    #[must_use]
-    pub fn both(&self, other: &Self) -> Option<Self> {
-        self.intersection(other)
-    }
-
-    /// The keys of this range that the other does not have.
-    #[deprecated(note = "renamed to `difference`")]
-    pub fn without(&self, other: &Self) -> impl Iterator<Item = Self> + use<> {
-        self.difference(other)
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Recording, RunOptions, SimulatedCluster};
 use crate::command::Command;
-use crate::difference::{Comparison, Difference, RunSummary, gaps};
+use crate::difference::{Comparison, Difference, RunSummary, gaps, outages};
 use crate::error::{CommandError, Error};
 use crate::moment::{Moment, RunOutcome, SeekTarget};
 use crate::replay::{ReplayOutcome, ReplayPlan, message_by_id};
@@ -84,6 +84,26 @@ pub struct Timeline {
     pub changes: Vec<AvailabilityChange>,
 }
 
+/// Where a run is, and why it stopped there.
+#[derive(Clone, Copy, Debug, Serialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[serde(rename_all = "camelCase")]
+pub struct Position {
+    #[serde(flatten)]
+    /// Its moment.
+    pub moment: Moment,
+    /// Why the run stopped there.
+    pub stop: StopReason,
+    /// The end of the current branch.
+    pub head_ns: u64,
+    /// Whether the current branch continues after this moment.
+    pub is_in_past: bool,
+    /// Whether a script is running.
+    pub is_running_script: bool,
+    /// When the run began to differ from its recording; `null` if it does not.
+    pub diverged_ns: Option<u64>,
+}
+
 const FIRST_BRANCH_NAME: &str = "Original run";
 
 fn summarize(branch: &Branch) -> RunSummary {
@@ -92,6 +112,7 @@ fn summarize(branch: &Branch) -> RunSummary {
         outcome: branch.outcome,
         result: branch.result,
         gaps: gaps(&branch.changes, branch.head.time_ns),
+        outages: outages(&branch.changes, branch.head.time_ns),
         end_ns: branch.head.time_ns,
     }
 }
@@ -198,6 +219,19 @@ impl<C: SimulatedCluster> Session<C> {
         self.tree.current().head
     }
 
+    /// Where the run is. `stop` is why it stopped there.
+    #[must_use]
+    pub fn position(&self, stop: StopReason) -> Position {
+        Position {
+            moment: self.run.simulation().log().moment(),
+            stop,
+            head_ns: self.head().time_ns,
+            is_in_past: self.is_in_past(),
+            is_running_script: self.run.is_running_script(),
+            diverged_ns: self.run.diverged_after_ns(),
+        }
+    }
+
     /// Whether the run stands before the head of its branch. It then repeats what was done there.
     #[must_use]
     pub fn is_in_past(&self) -> bool {
@@ -231,7 +265,12 @@ impl<C: SimulatedCluster> Session<C> {
     /// [`branch_without_later_commands`](Self::branch_without_later_commands).
     #[must_use]
     pub fn before_last_command(&self) -> Option<SeekTarget> {
-        let now = self.run.simulation().log().moment();
+        self.last_command_before(self.run.simulation().log().moment())
+    }
+
+    /// The same, seen from a moment of the current branch.
+    #[must_use]
+    pub fn last_command_before(&self, now: Moment) -> Option<SeekTarget> {
         let Branch { given, scripts, .. } = self.tree.current();
         let mut given = given.iter().take(now.commands).enumerate();
         let command = given.rfind(|(_, given)| is_manual(given)).map(|(commands, given)| {
@@ -393,12 +432,21 @@ impl<C: SimulatedCluster> Session<C> {
     /// # Errors
     /// [`Error::NoSuchBranch`], and those of [`Run::advance`].
     pub fn rerun_to(&mut self, branch: u32, target: SeekTarget) -> Result<StopReason, Error> {
+        self.rerun(branch)?;
+        self.run.advance(target, StopConditions::default(), || true)
+    }
+
+    /// Goes back to the start of a branch. What was done on it is repeated then.
+    ///
+    /// # Errors
+    /// [`Error::NoSuchBranch`].
+    pub fn rerun(&mut self, branch: u32) -> Result<(), Error> {
         self.tree.record_timeline(&self.run);
         if !self.tree.switch(branch) {
             return Err(Error::NoSuchBranch(branch));
         }
         self.run = self.run.restarted(self.tree.current())?;
-        self.run.advance(target, StopConditions::default(), || true)
+        Ok(())
     }
 
     /// The branches and keyframes.
@@ -465,6 +513,21 @@ impl<C: SimulatedCluster> Session<C> {
     pub fn compare_results(&self, with: u32) -> Result<Comparison, Error> {
         let other = self.tree.branch(with).ok_or(Error::NoSuchBranch(with))?;
         Ok(self.compare_results_with(&summarize(other)))
+    }
+
+    /// Compares two branches, as [`compare_results`](Self::compare_results) does.
+    ///
+    /// # Errors
+    /// [`Error::NoSuchBranch`].
+    pub fn compare_branches(&self, branch: u32, with: u32) -> Result<Comparison, Error> {
+        if branch == self.tree.current().id {
+            return self.compare_results(with);
+        }
+        let found = self.tree.branch(branch).ok_or(Error::NoSuchBranch(branch))?;
+        let other = self.tree.branch(with).ok_or(Error::NoSuchBranch(with))?;
+        let is_current = with == self.tree.current().id;
+        let other = if is_current { self.summary() } else { summarize(other) };
+        Ok(Comparison::between(&summarize(found), &other))
     }
 
     /// Compares the current branch with any other run, and what users felt.

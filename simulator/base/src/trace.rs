@@ -57,6 +57,8 @@ struct Inner {
     major: VecDeque<Event>,
     /// Sequence number of the last event that the observer has read; `None` without an observer.
     observed: Option<u64>,
+    /// Whether nobody but the observer reads the events. Then there is no digest, and no list of major events.
+    only_observed: bool,
     bytes: LittleEndian,
 }
 
@@ -64,6 +66,12 @@ impl Trace {
     /// A trace with an observer: no event is dropped before [`observe`](Self::observe) has read it.
     pub fn observed() -> Self {
         Self(Rc::new(RefCell::new(Inner { observed: Some(0), ..Inner::default() })))
+    }
+
+    /// A trace for an observer alone, which is faster: it has neither a digest nor major events.
+    pub fn only_observed() -> Self {
+        let inner = Inner { observed: Some(0), only_observed: true, ..Inner::default() };
+        Self(Rc::new(RefCell::new(inner)))
     }
 
     /// Sets the time of the events that are recorded next.
@@ -76,13 +84,15 @@ impl Trace {
         let mut inner = self.0.borrow_mut();
         let inner = &mut *inner;
         inner.seq += 1;
-        inner.bytes.0.clear();
-        inner.time.as_nanos().hash(&mut inner.bytes);
-        kind.hash(&mut inner.bytes);
-        inner.digest = Digest(xxh3_64_with_seed(&inner.bytes.0, inner.digest.0));
         let event = Event { seq: inner.seq, time: inner.time, kind };
-        if event.kind.is_major() {
-            keep(&mut inner.major, MAJOR_EVENTS_KEPT, u64::MAX, event.clone());
+        if !inner.only_observed {
+            inner.bytes.0.clear();
+            inner.time.as_nanos().hash(&mut inner.bytes);
+            event.kind.hash(&mut inner.bytes);
+            inner.digest = Digest(xxh3_64_with_seed(&inner.bytes.0, inner.digest.0));
+            if event.kind.is_major() {
+                keep(&mut inner.major, MAJOR_EVENTS_KEPT, u64::MAX, event.clone());
+            }
         }
         keep(&mut inner.kept, EVENTS_KEPT, inner.observed.unwrap_or(u64::MAX), event);
     }

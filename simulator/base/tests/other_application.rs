@@ -269,7 +269,7 @@ impl SimulatedCluster for Group {
                 shared.runtime.reseed(salt);
                 Ok(())
             }
-            _ => Err(CommandError::NotNow("this application has no such command".into())),
+            _ => Err(CommandError::not_here()),
         })?;
         self.events.read(&self.shared);
         Ok(())

@@ -4,6 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+pub mod network;
 pub mod store;
 
 openraft::declare_raft_types!(pub TypeConfig: D = Request, R = Response);

@@ -29,6 +29,8 @@ pub(crate) struct Threads {
     running: Mutex<Vec<Thread>>,
     /// For stores that call `tokio::task::spawn_blocking`.
     tokio: OnceLock<Runtime>,
+    /// Whether the application has run since all threads were last idle, so that they may have got work.
+    pub(crate) have_work: AtomicBool,
     /// Whether a thread has completed a call after it had seemed idle, for example because it waited for a lock.
     pub(crate) was_late: AtomicBool,
 }
@@ -94,6 +96,9 @@ impl Threads {
 
     /// Waits until all threads are idle.
     pub(crate) fn wait(&self) {
+        if !self.have_work.swap(false, Ordering::SeqCst) {
+            return;
+        }
         let start = Instant::now();
         while !self.are_idle(start.elapsed()) {
             std::thread::yield_now();
@@ -319,6 +324,7 @@ mod tests {
             // Meanwhile, its processor becomes idle.
             std::thread::sleep(Duration::from_micros(300));
             sender.send(round).expect("the thread listens");
+            entered.threads.have_work.store(true, Ordering::SeqCst);
             entered.threads.wait();
             assert_eq!(done.load(Ordering::SeqCst), round);
         }

@@ -80,6 +80,8 @@ pub(crate) enum Variant {
     PurgedTooMuch,
     /// Entries are removed one by one, beginning with the first.
     TruncatedInSteps,
+    /// One entry too many stays.
+    TruncatedTooLittle,
     /// Entries are removed in memory, and stay on the disk.
     TruncatedInMemory,
     /// A read returns fewer entries while the log is long.
@@ -316,7 +318,8 @@ impl RaftLogStorage<Types> for LogStore {
 
     async fn truncate_after(&mut self, last: Option<LogIdOf<Types>>) -> Result<(), io::Error> {
         self.write_rest();
-        let from = last.map_or(0, |last| last.index() + 1);
+        let more = u64::from(self.variant == Variant::TruncatedTooLittle);
+        let from = last.map_or(0, |last| last.index() + 1) + more;
         match self.variant {
             Variant::TruncatedInSteps => {
                 let indices: Vec<u64> =

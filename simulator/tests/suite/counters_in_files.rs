@@ -35,6 +35,8 @@ pub(crate) enum Files {
     TruncationNotFlushed,
     /// Entries stay in a buffer until the next call. The destructor writes it.
     Buffered,
+    /// A write to the log that fails, for example on a full disk, counts as done.
+    WriteErrorsIgnored,
     /// If the log cannot be read, it counts as empty.
     ErrorsAsEmptyLog,
     /// A snapshot is installed in two steps: first its index, then its data.
@@ -46,7 +48,9 @@ pub(crate) struct Disk(TempDir);
 
 impl Default for Disk {
     fn default() -> Self {
-        Self(TempDir::new().expect("the system has a temporary folder"))
+        // Where Linux keeps files in memory, thousands of small ones take less than half of the time.
+        let in_memory = TempDir::new_in("/dev/shm");
+        Self(in_memory.or_else(|_| TempDir::new()).expect("the system has a temporary folder"))
     }
 }
 
@@ -106,15 +110,18 @@ impl Store {
     fn open(folder: &Path, files: Files) -> io::Result<Self> {
         let path = folder.join("log");
         let file = OpenOptions::new().create(true).append(true).read(true).open(&path)?;
-        let log = match read_log(&path) {
+        let mut log = match read_log(&path) {
             Err(_) if files == Files::ErrorsAsEmptyLog => BTreeMap::new(),
             log => log?,
         };
+        // A crash can leave entries that were about to be purged.
+        let purged: Option<LogIdOf<Types>> = read(folder, "purged")?.flatten();
+        log = log.split_off(&purged.map_or(0, |purged| purged.index() + 1));
         let mut inner = Inner {
             folder: folder.to_owned(),
             files,
             vote: read(folder, "vote")?.flatten(),
-            purged: read(folder, "purged")?.flatten(),
+            purged,
             log,
             log_file: io::BufWriter::new(file),
             machine: read(folder, "machine")?.unwrap_or_default(),
@@ -207,7 +214,11 @@ impl RaftLogStorage<Types> for Store {
         for entry in entries {
             let mut line = serde_json::to_vec(&entry)?;
             line.push(b'\n');
-            inner.log_file.write_all(&line)?;
+            if inner.files == Files::WriteErrorsIgnored {
+                drop(inner.log_file.get_mut().write_all(&line));
+            } else {
+                inner.log_file.write_all(&line)?;
+            }
             inner.log.insert(entry.index(), entry);
         }
         if inner.files != Files::Buffered {

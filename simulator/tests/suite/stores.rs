@@ -80,6 +80,11 @@ fn a_truncation_in_the_wrong_order_is_found() {
 }
 
 #[test]
+fn an_entry_that_stays_too_long_is_found() {
+    is_found(Variant::TruncatedTooLittle, &["after it had to remove all entries from"]);
+}
+
+#[test]
 fn a_truncation_that_is_not_written_is_found() {
     is_found(Variant::TruncatedInMemory, &["which its log store should have removed"]);
 }
@@ -101,7 +106,9 @@ fn a_state_that_is_written_before_its_index_is_found() {
 
 #[test]
 fn a_state_that_depends_on_the_order_of_a_map_is_found() {
-    is_found(Variant::OrderOfAMap, &["two runs with seed 1 differ"]);
+    // The order is random, so either two runs differ or two nodes of the first run.
+    let differ = ["two runs with seed 1 differ", "has another state than others"];
+    is_found(Variant::OrderOfAMap, &differ);
 }
 
 #[test]

@@ -38,6 +38,13 @@ fn a_buffer_that_only_the_destructor_writes_is_found() {
 }
 
 #[test]
+#[ignore = "takes a minute"]
+fn a_write_that_fails_on_a_full_disk_and_counts_as_done_is_found() {
+    let report = report(Files::WriteErrorsIgnored, false);
+    assert!(report.contains("which its log store had acknowledged"), "{report}");
+}
+
+#[test]
 fn a_read_error_that_looks_like_an_empty_log_is_found() {
     let report = report(Files::ErrorsAsEmptyLog, false);
     assert!(report.contains("which its log store had acknowledged"), "{report}");

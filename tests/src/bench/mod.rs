@@ -19,6 +19,7 @@ mod page;
 mod phases;
 mod processes;
 mod real_split;
+mod recorder;
 mod report;
 mod sizes;
 mod split;
@@ -70,6 +71,8 @@ enum Section {
     Processes,
     /// Operations per second on real processes, compared with etcd
     Etcd,
+    /// Writes per second with a flight recorder, compared with those without one
+    Recorder,
     /// Share of the checkers in the run time
     Checkers,
     /// Memory after ten virtual minutes of load
@@ -95,11 +98,12 @@ enum Section {
 }
 
 impl Section {
-    const ALL: [Section; 15] = [
+    const ALL: [Section; 16] = [
         Section::Writes,
         Section::Idle,
         Section::Processes,
         Section::Etcd,
+        Section::Recorder,
         Section::Checkers,
         Section::Memory,
         Section::Phases,
@@ -120,6 +124,7 @@ impl Section {
             Section::Idle => Measured::all([idle::measure(runs)]),
             Section::Processes => Measured::default().and(processes::measure(runs)),
             Section::Etcd => Measured::default().and(etcd::measure(runs)),
+            Section::Recorder => Measured::default().and(recorder::measure(runs)),
             Section::Checkers => Measured::all([checkers::measure(runs)]),
             Section::Memory => {
                 let native = memory::measure_native();

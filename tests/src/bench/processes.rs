@@ -89,7 +89,7 @@ async fn all_sleep(addresses: &Addresses, node: NodeId) {
 }
 
 /// The total CPU time of the processes.
-fn cpu_time(pids: &[u32]) -> Result<Duration, Box<dyn Error>> {
+pub(super) fn cpu_time(pids: &[u32]) -> Result<Duration, Box<dyn Error>> {
     let mut cpu_time = Duration::ZERO;
     for pid in pids {
         let schedstat = fs::read_to_string(format!("/proc/{pid}/schedstat"))

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use shardscope_sim::view::{
-    Availability, CaptionView, Fault, MissingVoter, NodeStatus, Obstacle, ReplicaView, ShardView,
-    Statement, Trouble, View,
+    Availability, CaptionView, Fault, MissingVoter, NodeStatus, Obstacle, ReplicaView, RoleView,
+    ShardView, Statement, Trouble, View,
 };
 use shardscope_sim::{Role, Time};
 
@@ -27,7 +27,11 @@ pub(super) struct Claims<'a> {
 pub(super) fn contradictions(view: &View, ledger: &Ledger) -> Vec<String> {
     let mut claims = Claims { view, ledger, found: Vec::new() };
     claims.check_nodes();
-    claims.check_shards();
+    claims.check_leaders();
+    // A recording knows nothing of clients.
+    if view.has_keys() {
+        claims.check_load();
+    }
     claims.check_headline();
     claims.check_explanations();
     claims.check_incidents();
@@ -63,9 +67,11 @@ impl Claims<'_> {
         }
         let held = self.view.replicas.iter().filter(|r| r.keys == 0 && r.range.is_some());
         for replica in held {
-            // Replicas that have applied the same entries have the same keys. One that has applied none may lack the first data.
+            // Replicas that have applied the same entries have the same keys. One that has applied none may lack the first
+            // data, and a learner may be installing a newer snapshot.
             let has_keys = |r: &&ReplicaView| {
                 r.shard == replica.shard
+                    && r.role != RoleView::Learner
                     && r.keys > 0
                     && r.applied == replica.applied
                     && r.applied > 0
@@ -75,7 +81,20 @@ impl Claims<'_> {
         }
     }
 
-    fn check_shards(&mut self) {
+    fn check_leaders(&mut self) {
+        for row in &self.view.placement {
+            let is_whole = row.cells.len() == self.view.nodes.len();
+            self.expect(is_whole, || format!("{} has the cells {:?}", row.name, row.cells));
+        }
+        for shard in &self.view.shards {
+            if let Some(leader) = shard.leader {
+                let leads = self.ledger.leads(leader, Some(shard.id));
+                self.expect(leads, || format!("n{leader} leads {}", shard.name));
+            }
+        }
+    }
+
+    fn check_load(&mut self) {
         let now_ns = self.view.time_ns;
         for shard in &self.view.shards {
             let name = &shard.name;
@@ -94,10 +113,6 @@ impl Claims<'_> {
             self.expect(shard.latency_ns == median, || {
                 format!("{name} answers within {} ns, and half took {median}", shard.latency_ns)
             });
-            if let Some(leader) = shard.leader {
-                let leads = self.ledger.leads(leader, Some(shard.id));
-                self.expect(leads, || format!("n{leader} leads {name}"));
-            }
             self.check_answers(shard);
         }
     }

@@ -54,8 +54,10 @@ impl Ledger {
             self.disturbed = event.time;
         }
         match event.kind {
-            EventKind::NodeStarted { node, .. } => self.node(node).is_down = false,
-            EventKind::NodeCrashed { node, .. } => {
+            EventKind::NodeStarted { node, .. } | EventKind::ProcessStarted { node } => {
+                self.node(node).is_down = false;
+            }
+            EventKind::NodeCrashed { node, .. } | EventKind::ProcessEnded { node } => {
                 let facts = self.node(node);
                 (facts.is_down, facts.is_paused) = (true, false);
                 self.roles.retain(|(on, _), _| *on != node);
@@ -64,8 +66,12 @@ impl Ledger {
             EventKind::NodeResumed { node } => self.node(node).is_paused = false,
             EventKind::DiskFilled { node } => self.node(node).has_full_disk = true,
             EventKind::DiskFreed { node } => self.node(node).has_full_disk = false,
-            EventKind::DiskHeld { node } => self.node(node).has_stuck_disk = true,
-            EventKind::DiskReleased { node } => self.node(node).has_stuck_disk = false,
+            EventKind::DiskHeld { node } | EventKind::StoreStuck { node } => {
+                self.node(node).has_stuck_disk = true;
+            }
+            EventKind::DiskReleased { node } | EventKind::StoreReleased { node } => {
+                self.node(node).has_stuck_disk = false;
+            }
             EventKind::NodeCutOff { node, from: ExternalPeer::Clients } => {
                 self.node(node).is_hidden = true;
             }
@@ -167,6 +173,7 @@ fn is_disturbance(event: &EventKind) -> bool {
             | EventKind::LinkHeld { .. }
             | EventKind::LinkHealed { .. }
             | EventKind::LinkReleased { .. }
+            | EventKind::MessageReleased { .. }
             | EventKind::LinksHealed {}
             | EventKind::DiskHeld { .. }
             | EventKind::DiskReleased { .. }

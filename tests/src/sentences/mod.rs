@@ -4,6 +4,7 @@
 mod claims;
 mod ledger;
 
+use shardscope_incident::Incident;
 use shardscope_sim::{Recording, Run, SeekTarget, StopConditions};
 
 use ledger::Ledger;
@@ -28,7 +29,12 @@ pub fn contradictions(recording: &Recording, looks: u64) -> Vec<String> {
             }
             loop {
                 let events = run.simulation().events_since(seen);
-                let Some(last) = events.last() else { break };
+                let (Some(first), Some(last)) = (events.first(), events.last()) else { break };
+                // A replica that applies thousands of entries at one moment overruns the trace. What follows cannot be
+                // checked without the lost events.
+                if first.seq > seen + 1 {
+                    return found;
+                }
                 seen = last.seq;
                 events.iter().for_each(|event| ledger.note(event));
             }
@@ -38,5 +44,28 @@ pub fn contradictions(recording: &Recording, looks: u64) -> Vec<String> {
         let new = claims::contradictions(&view, &ledger);
         found.extend(new.into_iter().map(|claim| format!("{at}: {claim}")));
     }
+    found
+}
+
+/// The same for the flight recordings of real nodes, after each major event and each [`SLICE_NS`].
+#[must_use]
+pub fn contradictions_in_flights(recordings: Vec<openraft_recorder::Recording>) -> Vec<String> {
+    let mut ledger = Ledger::default();
+    let (mut seen, mut next_ns, mut found) = (0, 0, Vec::new());
+    let incident = Incident::with_observer(recordings, |run| {
+        let (log, at) = (run.log(), run.log().time());
+        let is_due = log.has_major_event_since(seen) || at.as_nanos() >= next_ns;
+        log.trace().for_each_since(seen, |event| ledger.note(event));
+        seen = log.trace().seq();
+        if is_due {
+            let view = run.view();
+            view.nodes.iter().for_each(|node| _ = ledger.nodes.entry(node.id).or_default());
+            let new = claims::contradictions(&view, &ledger).into_iter();
+            let violation = view.safety.violation.map(|violation| violation.text);
+            found.extend(new.chain(violation).map(|claim| format!("{at}: {claim}")));
+            next_ns = at.as_nanos() + SLICE_NS;
+        }
+    });
+    found.extend(incident.err());
     found
 }

@@ -11,8 +11,8 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use clap::Parser;
-use shardscope::replay_study::ReplayStudy;
-use shardscope_sim::{Plant, Recording};
+use shardscope::replay_study::{LOCAL_PAGE, ReplayStudy};
+use shardscope_sim::{Plant, Recording, ReplayFindings, Report, Run};
 
 use super::coverage::Coverage;
 use super::guard::silence_panics_of_runs;
@@ -326,8 +326,16 @@ fn report(run: &SwarmRun, minimised: Option<&(RunScript, Recording)>, cli: &Cli)
         None if cli.minimise > 0 => println!("  its commands alone do not reproduce the failure"),
         None => {}
     }
+    let recording = minimised.map_or(&run.recording, |(_, recording)| recording);
+    // A run that has panicked would panic again.
+    if !matches!(run.verdict, Verdict::Crash { .. }) {
+        let path = name("").with_extension("html");
+        match write_report(&path, &run.verdict, recording) {
+            Ok(()) => println!("  report: {}", path.display()),
+            Err(why) => println!("  cannot write the report to {}: {why}", path.display()),
+        }
+    }
     if let Verdict::Safety { .. } = run.verdict {
-        let recording = minimised.map_or(&run.recording, |(_, recording)| recording);
         match ReplayStudy::of(recording, 0).and_then(|study| study.decided()) {
             Ok(decided) => print!("  {}", decided.trim_end().replace('\n', "\n  ") + "\n"),
             Err(why) => println!("  cannot find out when the outcome was decided: {why}"),
@@ -335,9 +343,20 @@ fn report(run: &SwarmRun, minimised: Option<&(RunScript, Recording)>, cli: &Cli)
     }
     // The page is built without planted bugs, so it cannot show such a run.
     if !planted {
-        let recording = minimised.map_or(&run.recording, |(_, recording)| recording);
         println!("  view it: run `cargo xtask serve` and open {}", link(recording));
     }
+}
+
+/// Writes the report of a failed run. It has no replays with other seeds, which would take minutes for each failure.
+fn write_report(path: &Path, verdict: &Verdict, recording: &Recording) -> Result<(), String> {
+    let run = Run::replay(recording).map_err(|e| e.to_string())?;
+    let page = recording.options.plant.is_none().then_some(LOCAL_PAGE);
+    let mut report = Report::of(run.simulation(), &ReplayFindings::default(), page);
+    // Only the swarm knows of other failures.
+    if !matches!(verdict, Verdict::Safety { .. }) {
+        report.title = verdict.to_string();
+    }
+    fs::write(path, report.to_html()).map_err(|e| e.to_string())
 }
 
 /// Writes a recording, and prints the command that replays it.

@@ -17,6 +17,9 @@ use super::playwright;
 use super::tally::Tally;
 use crate::package;
 
+/// How the names of our own crates begin.
+const OWN_CRATES: [&str; 3] = ["shardscope", "openraft-simulator", "openraft-recorder"];
+
 /// The one test that runs all phases.
 const FOUR_PHASES: &str = "Next phase runs each phase to its end";
 
@@ -29,6 +32,7 @@ pub(super) fn test(project: &Project) -> Result<Tally> {
 }
 
 fn test_in(project: &Project, folder: &Path) -> Result<Tally> {
+    forget_program(project)?;
     let address = format!("file://{}", project.root.display());
     let from_git = install(project, folder, "git", &["--git", &address, "shardscope"])?;
     let tally = four_phases(project, &from_git)?;
@@ -40,6 +44,23 @@ fn test_in(project: &Project, folder: &Path) -> Result<Tally> {
     let path = format!("{archive}/{}", package::FOLDER);
     let from_package = install(project, folder, "package", &["--path", &path])?;
     Ok(tally + four_phases(project, &from_package)?)
+}
+
+/// Removes what earlier tests have built of our own crates. To cargo, those of the checkout, of the package and of other commits are the same,
+/// so the program would contain what is gone.
+fn forget_program(project: &Project) -> Result<()> {
+    for folder in ["build", ".fingerprint"] {
+        let folder = project.target.join("installation/debug").join(folder);
+        let Ok(built) = fs::read_dir(folder) else { continue };
+        for entry in built {
+            let entry = entry?;
+            let name = entry.file_name();
+            if OWN_CRATES.iter().any(|own| name.to_string_lossy().starts_with(own)) {
+                step::remove_folder(&entry.path())?;
+            }
+        }
+    }
+    Ok(())
 }
 
 /// Runs `cargo install` in `folder`, and returns the installed program.

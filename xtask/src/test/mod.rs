@@ -115,10 +115,7 @@ pub(crate) fn run(project: &Project, selection: Selection) -> Result<ExitCode> {
     if selection.has(Selection::Native) {
         // Built alone, so without OpenRaft's feature `single-threaded`.
         suite("other applications", &|| {
-            // OpenRaft's checks of its whole state would take half of the time.
-            let unchecked = ["--config", "profile.dev.package.validit.debug-assertions=false"];
-            let package = [&["--package", "openraft-simulator"][..], &unchecked].concat();
-            cargo_test(project, PROFILE, Long::Included, &package)
+            cargo_test(project, PROFILE, Long::Included, &["--package", "openraft-simulator"])
         });
         suite("an application with files", &|| {
             cargo_test(project, PROFILE, Long::Included, &EXAMPLE)
@@ -214,6 +211,9 @@ fn four_phases(project: &Project) -> Result<Tally> {
 
 fn whole_page(project: &Project) -> Result<Tally> {
     build_programs(project)?;
+    // The page also shows an application of one's own: tests/page/application.spec.js.
+    let application = ["test", "--no-run", "--package", "openraft-simulator", "--test", "suite"];
+    process::run(&cmd("cargo", application).dir(&project.root), "cargo test --no-run")?;
     rust::set_up_wasm()?;
     thread::scope(|scope| {
         // The linker uses only one processor for the published engine.

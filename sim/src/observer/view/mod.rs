@@ -2,13 +2,8 @@
 //! real processes.
 
 mod headline;
-mod obstacle;
 mod replicas;
 mod sleeping_ranges;
-mod why;
-mod wording;
-
-use std::time::Duration;
 
 use replicas::{log_views, placement_row, replica_views};
 
@@ -16,11 +11,12 @@ use super::history::ClusterHistory;
 use crate::checker::Violation;
 use crate::version::OPENRAFT_VERSION;
 use crate::view::{
-    Availability, CaptionView, ClientView, EventView, KeySpaceView, LinkView, MessageView,
-    NodeStatus, NodeView, OriginView, PhaseView, ReplicaView, RoleView, RouteView, SafetyView,
-    ScenarioView, ShardView, SleepingRangeView, TrafficView, View, ViolationView,
+    Availability, CaptionView, ClientView, KeySpaceView, LinkView, MessageView, NodeStatus,
+    NodeView, OriginView, PhaseView, ReplicaView, RoleView, RouteView, SafetyView, ScenarioView,
+    ShardView, SleepingRangeView, TrafficView, View,
 };
 use openraft_simulator_base::history::Segment;
+use openraft_simulator_base::statements::explanations;
 use shardscope_core::client::ClientStatus;
 use shardscope_core::id::{ClientId, NodeId, ReplicaAddress, ShardId};
 use shardscope_core::key::{Descriptor, KeyRange};
@@ -28,7 +24,7 @@ use shardscope_core::node::status;
 use shardscope_core::raft::bootstrap::INITIAL_INDEX;
 use shardscope_core::replica::{LogTail, ReplicaStatus};
 use shardscope_core::router::Route;
-use shardscope_core::runtime::Time;
+use shardscope_core::runtime::{Time, nanos};
 
 /// The state of a cluster at one moment.
 pub struct ClusterSnapshot {
@@ -103,24 +99,11 @@ pub struct Narration {
 pub struct CheckerSummary(SafetyView);
 
 impl CheckerSummary {
-    /// The old name of [`new`](Self::new).
-    #[must_use]
-    #[deprecated(note = "renamed to `new`")]
-    pub fn of(compared: impl Iterator<Item = u64>, violation: Option<&Violation>) -> Self {
-        Self::new(compared, violation)
-    }
-
     /// From the number of comparisons of each property, and the first violation.
     #[must_use]
     pub fn new(compared: impl Iterator<Item = u64>, violation: Option<&Violation>) -> Self {
         let (properties, checks) = compared.fold((0, 0), |(n, sum), more| (n + 1, sum + more));
-        let violation = violation.map(|v| ViolationView {
-            id: v.id.into(),
-            name: v.name.into(),
-            text: v.text.clone(),
-            event: EventView::from(&v.event),
-        });
-        Self(SafetyView { holds: violation.is_none(), properties, checks, violation })
+        Self(SafetyView::new(properties, checks, violation))
     }
 }
 
@@ -196,7 +179,7 @@ impl ClusterHistory {
             shard.starved_by = awaited.clone().filter(|name| *name != shard.name);
         }
         headline::add_headline(&mut view, self);
-        view.whys = why::explanations(&view);
+        view.whys = explanations(&view);
         view
     }
 
@@ -260,10 +243,6 @@ impl ClusterHistory {
             unknown: activity.unknown,
         }
     }
-}
-
-pub(super) fn nanos(d: Duration) -> u64 {
-    u64::try_from(d.as_nanos()).unwrap_or(u64::MAX)
 }
 
 /// Marks the empty replicas whose node still has their data in the shard that was split.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use super::{ClusterSnapshot, nanos};
+use super::ClusterSnapshot;
 use crate::view::{
     LogEntryKind, LogEntryView, LogView, NodeView, PlacementRow, ProgressView, ReplicaView,
     RoleView,
@@ -15,6 +15,7 @@ use shardscope_core::key::Descriptor;
 use shardscope_core::placement::LEARNER_LAG_MAX;
 use shardscope_core::raft::RaftStatus;
 use shardscope_core::replica::{LogTail, ReplicaStatus};
+use shardscope_core::runtime::nanos;
 
 /// All live replicas, those on nodes that are down, and those destroyed a moment ago, by shard and node.
 pub(super) fn replica_views(snapshot: &ClusterSnapshot, votes: &VoteCounts) -> Vec<ReplicaView> {
@@ -137,6 +138,7 @@ fn log_view(LogTail { address, purged, entries }: LogTail) -> LogView {
             EntryKind::Split => LogEntryKind::Split,
             EntryKind::Blank => LogEntryKind::Blank,
         },
+        text: String::new(),
     };
     LogView {
         replica: address.replica.0,

@@ -20,7 +20,7 @@ use crate::id::{NodeId, ShardId};
 use crate::runtime::Time;
 use crate::trace::EVENTS_KEPT;
 use crate::traffic::{Endpoint, MessageKind};
-use crate::view::CauseView;
+use crate::view::{CauseView, Fault};
 
 /// Longest chain of causes.
 pub const CAUSES_MAX: usize = 64;
@@ -168,6 +168,12 @@ impl RunLog {
             let text = format!("{to} got {}", describe_message(kind, reply, from, to));
             return Cause::after(text, self.sending_event(id, first.seq));
         }
+        let is_ordered = matches!(start.trigger, Trigger::Start | Trigger::Command(_));
+        if is_from_outside(&first.kind) && !is_ordered {
+            // Nobody knows what ended a real process.
+            let text = if self.is_recorded { "" } else { "the test had planned it" };
+            return Cause::first(text.into());
+        }
         let actor = actor(&first.kind);
         let (mut step, mut until) = (start, first.time);
         // Steps without events only pass work on.
@@ -179,7 +185,10 @@ impl RunLog {
                 Trigger::Work(timer) => (timer, false),
             };
             let Some(before) = self.starts.with_timer(timer) else {
-                return Cause::first(format!("a timer of {actor} fired"));
+                return match self.is_recorded {
+                    true => self.timeout(first, effect, Duration::ZERO),
+                    false => Cause::first(format!("a timer of {actor} fired")),
+                };
             };
             if is_sleep && until.since(before.time) > WORK_MAX {
                 return self.timeout(first, effect, until.since(before.time));
@@ -350,6 +359,7 @@ impl RunLog {
             E::MessageSent { kind: MessageKind::Placement, reply: false, from, .. } => {
                 Cause::first(format!("the next report of {from} was due"))
             }
+            _ if self.is_recorded => Cause::first(String::new()),
             _ => Cause::first(format!(
                 "{} had waited for {} ms",
                 actor(&first.kind),
@@ -410,8 +420,10 @@ impl RunLog {
         let is_from = |node: &NodeId| from.map_or(*node != to, |(from, _)| *node == from);
         let fault = self.last_event(first.seq, |kind| match kind {
             E::NodeCrashed { node, .. }
+            | E::ProcessEnded { node }
             | E::NodePaused { node }
             | E::DiskHeld { node }
+            | E::StoreStuck { node }
             | E::DiskFilled { node } => is_from(node),
             E::SteppedDown { node, .. } => from.is_some() && is_from(node),
             E::LinkCut { traffic } | E::LinkHeld { traffic } => {
@@ -507,6 +519,27 @@ fn format_duration(duration: Duration) -> String {
     } else {
         format!("{}.{} ms", micros / 1000, micros % 1000 / 100)
     }
+}
+
+/// Whether nothing in the cluster causes such an event, but somebody who tests it, or the world around it.
+fn is_from_outside(kind: &EventKind) -> bool {
+    use EventKind as E;
+    let is_end = matches!(
+        kind,
+        E::NodeStarted { .. }
+            | E::ProcessStarted { .. }
+            | E::NodeResumed { .. }
+            | E::NodeReconnected { .. }
+            | E::LinkHealed { .. }
+            | E::LinkReleased { .. }
+            | E::LinksHealed {}
+            | E::DiskReleased { .. }
+            | E::StoreReleased { .. }
+            | E::DiskFreed { .. }
+            | E::ApplyReleased { .. }
+            | E::Noted { .. }
+    );
+    is_end || Fault::of(kind).is_some()
 }
 
 /// The node or client that caused an event.

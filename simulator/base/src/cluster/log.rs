@@ -25,6 +25,8 @@ pub struct RunLog {
     /// Timers fired that recorded an event.
     steps: u64,
     pub(super) starts: StepStarts,
+    /// Whether its events come from real processes. Then not everything has a known cause.
+    pub(super) is_recorded: bool,
 }
 
 impl RunLog {
@@ -41,7 +43,22 @@ impl RunLog {
             created: (0, runtime.registered_timers()),
         });
         let checkpoints = Checkpoints::default();
-        Self { runtime, trace, commands: Vec::new(), checkpoints, fired: 0, steps: 0, starts }
+        Self {
+            runtime,
+            trace,
+            commands: Vec::new(),
+            checkpoints,
+            fired: 0,
+            steps: 0,
+            starts,
+            is_recorded: false,
+        }
+    }
+
+    /// The log of real processes, whose events are repeated.
+    #[must_use]
+    pub fn start_recorded(runtime: Runtime, trace: Trace) -> Self {
+        Self { is_recorded: true, ..Self::start(runtime, trace) }
     }
 
     /// Carries out a command with `apply`, records it, and runs everything that follows at this instant.
@@ -76,6 +93,16 @@ impl RunLog {
     /// Fires the next timer if it is due at or before `limit`, and calls `observe` if it recorded an event. Otherwise
     /// moves the clock to `limit` and returns `None`.
     pub fn fire(&mut self, limit: Time, observe: impl FnOnce()) -> Option<Time> {
+        self.fire_and(limit, || (), observe)
+    }
+
+    /// Like [`fire`](Self::fire), but `complete` ends the step: what it does belongs to the timer too.
+    pub fn fire_and(
+        &mut self,
+        limit: Time,
+        complete: impl FnOnce(),
+        observe: impl FnOnce(),
+    ) -> Option<Time> {
         let seq = self.trace.seq();
         // The trace stamps events with this time, so it must be set before the timer fires.
         if let Some(due) = self.runtime.next_due().filter(|due| *due <= limit) {
@@ -83,6 +110,7 @@ impl RunLog {
         }
         let (next, created_before) = (self.runtime.next_timer(), self.runtime.registered_timers());
         let fired = self.runtime.fire_next(limit)?;
+        complete();
         self.fired += 1;
         let has_events = self.trace.seq() > seq;
         if let Some((timer, is_sleep)) = next {

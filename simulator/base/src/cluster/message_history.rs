@@ -1,16 +1,76 @@
 //! The messages between nodes in a period, as a space-time diagram shows them: sender, receiver,
 //! and both times.
 
+use std::ops::RangeInclusive;
+
 use litemap::LiteMap;
 
 use super::RunLog;
-use crate::event::EventKind;
-use crate::traffic::Endpoint;
-use crate::view::{EventView, MessageHistoryView, SentMessageView};
+use crate::event::{Event, EventKind};
+use crate::history::Activities;
+use crate::traffic::{Endpoint, MessageKind};
+use crate::view::{EventView, MessageDiagram, MessageHistoryView, SentMessageView};
 
 /// Maximum number of messages and events in one diagram. The latest ones are kept.
 const MESSAGES_MAX: usize = 600;
-const EVENTS_MAX: usize = 80;
+const EVENTS_MAX: usize = 300;
+/// More messages than this cannot be told apart in a diagram.
+const UNFOLDED_MAX: usize = 300;
+
+/// The messages between nodes, in the order in which they were sent.
+#[derive(Default)]
+pub(crate) struct SentMessages {
+    pub(crate) list: Vec<SentMessageView>,
+    /// For each message in flight, its position in the list.
+    in_flight: LiteMap<u64, usize>,
+}
+
+impl SentMessages {
+    /// Adds the next event. Returns the position of the message that it adds or changes.
+    pub(crate) fn note(&mut self, event: &Event) -> Option<usize> {
+        let time_ns = event.time.as_nanos();
+        let last = self.list.len();
+        match event.kind {
+            EventKind::MessageSent {
+                id,
+                kind,
+                reply,
+                shard,
+                from: Endpoint::Node(from),
+                to: Endpoint::Node(to),
+                ..
+            } => {
+                self.in_flight.insert(id, last);
+                self.list.push(SentMessageView {
+                    seq: event.seq,
+                    kind,
+                    reply,
+                    shard: shard.map(|shard| shard.0),
+                    from: from.0,
+                    to: to.0,
+                    sent_ns: time_ns,
+                    ended_ns: None,
+                    arrived: None,
+                });
+                Some(last)
+            }
+            EventKind::MessageDuplicated { id, copy } => {
+                let original = self.list[*self.in_flight.get(&id)?].clone();
+                self.in_flight.insert(copy, last);
+                self.list.push(original);
+                Some(last)
+            }
+            EventKind::MessageDelivered { id, .. } | EventKind::MessageDropped { id, .. } => {
+                let at = self.in_flight.remove(&id)?;
+                let is_delivered = matches!(event.kind, EventKind::MessageDelivered { .. });
+                self.list[at].ended_ns = Some(time_ns);
+                self.list[at].arrived = is_delivered.then_some(event.seq);
+                Some(at)
+            }
+            _ => None,
+        }
+    }
+}
 
 impl RunLog {
     /// The messages that were in flight between nodes during the last `span_ns` nanoseconds, as far
@@ -18,59 +78,58 @@ impl RunLog {
     #[must_use]
     pub fn message_history(&self, span_ns: u64) -> MessageHistoryView {
         let to_ns = self.time().as_nanos();
-        let from_ns = to_ns.saturating_sub(span_ns);
-        let mut messages: Vec<SentMessageView> = Vec::new();
-        // Message id → index in `messages`.
-        let mut indices: LiteMap<u64, usize> = LiteMap::new();
-        let mut events = Vec::new();
-        self.trace.for_each_since(0, |event| {
-            let time_ns = event.time.as_nanos();
-            match event.kind {
-                EventKind::MessageSent {
-                    id,
-                    kind,
-                    reply,
-                    shard,
-                    from: Endpoint::Node(from),
-                    to: Endpoint::Node(to),
-                    ..
-                } => {
-                    indices.insert(id, messages.len());
-                    messages.push(SentMessageView {
-                        seq: event.seq,
-                        kind,
-                        reply,
-                        shard: shard.map(|shard| shard.0),
-                        from: from.0,
-                        to: to.0,
-                        sent_ns: time_ns,
-                        ended_ns: None,
-                        arrived: None,
-                    });
-                }
-                EventKind::MessageDuplicated { id, copy } => {
-                    if let Some(original) = indices.get(&id).and_then(|at| messages.get(*at)) {
-                        let copied = original.clone();
-                        indices.insert(copy, messages.len());
-                        messages.push(copied);
-                    }
-                }
-                EventKind::MessageDelivered { id, .. } | EventKind::MessageDropped { id, .. } => {
-                    if let Some(message) = indices.get(&id).and_then(|at| messages.get_mut(*at)) {
-                        let is_delivered = matches!(event.kind, EventKind::MessageDelivered { .. });
-                        message.ended_ns = Some(time_ns);
-                        message.arrived = is_delivered.then_some(event.seq);
-                    }
-                }
-                ref kind if kind.is_major() && kind.node().is_some() && time_ns >= from_ns => {
-                    events.push(EventView::from(event));
-                }
-                _ => {}
-            }
-        });
-        messages.retain(|message| message.ended_ns.is_none_or(|ended| ended >= from_ns));
-        messages.drain(..messages.len().saturating_sub(MESSAGES_MAX));
-        events.drain(..events.len().saturating_sub(EVENTS_MAX));
-        MessageHistoryView { from_ns, to_ns, crossings: messages, events }
+        let mut history = self.messages_in(&(to_ns.saturating_sub(span_ns)..=to_ns));
+        history.crossings.drain(..history.crossings.len().saturating_sub(MESSAGES_MAX));
+        history
     }
+
+    /// The messages of a period, in nanoseconds. If there are many, only the rare kinds are listed. `www/engine/film.js` does the
+    /// same with a film.
+    #[must_use]
+    pub fn message_diagram(
+        &self,
+        period: &RangeInclusive<u64>,
+        activities: &Activities,
+    ) -> MessageDiagram {
+        let mut history = self.messages_in(period);
+        let messages = &mut history.crossings;
+        let all = messages.len();
+        if all > UNFOLDED_MAX {
+            messages.retain(|message| {
+                !matches!(
+                    message.kind,
+                    MessageKind::Append | MessageKind::Heartbeat | MessageKind::ReadIndex
+                )
+            });
+        }
+        let folded = all - messages.len();
+        let dropped = messages.drain(..messages.len().saturating_sub(MESSAGES_MAX)).next_back();
+        let oldest = self.trace.since(0, 1).pop().filter(|oldest| oldest.seq > 1);
+        let complete_from_ns =
+            dropped.map(|last| last.sent_ns).or(oldest.map(|e| e.time.as_nanos())).unwrap_or(0);
+        let activities =
+            activities.iter().filter(|one| overlaps(period, one.from_ns, one.to_ns)).collect();
+        MessageDiagram { history, folded, complete_from_ns, activities }
+    }
+
+    fn messages_in(&self, period: &RangeInclusive<u64>) -> MessageHistoryView {
+        let mut sent = SentMessages::default();
+        self.trace.for_each_since(0, |event| _ = sent.note(event));
+        sent.list.retain(|message| overlaps(period, message.sent_ns, message.ended_ns));
+        let mut events = self.trace.major_since(0, usize::MAX);
+        events
+            .retain(|event| event.kind.node().is_some() && period.contains(&event.time.as_nanos()));
+        let events =
+            events[events.len().saturating_sub(EVENTS_MAX)..].iter().map(EventView::from).collect();
+        MessageHistoryView {
+            from_ns: *period.start(),
+            to_ns: *period.end(),
+            crossings: sent.list,
+            events,
+        }
+    }
+}
+
+fn overlaps(period: &RangeInclusive<u64>, from_ns: u64, to_ns: Option<u64>) -> bool {
+    from_ns <= *period.end() && to_ns.is_none_or(|ns| ns >= *period.start())
 }

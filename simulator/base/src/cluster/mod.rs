@@ -5,6 +5,7 @@
 //! `tests/other_application.rs` is a small example.
 
 mod causes;
+mod film;
 mod log;
 mod message_history;
 mod recording;
@@ -15,6 +16,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 pub use causes::CAUSES_MAX;
+pub use film::{Film, Filmed};
 pub use log::{EVENTS_MAX, RunLog};
 pub use recording::{Checkpoint, Recording, TimedCommand};
 
@@ -27,7 +29,7 @@ use crate::id::{NodeId, ShardId};
 use crate::moment::RunOutcome;
 use crate::runtime::Time;
 use crate::traffic::{Endpoint, MessageKind};
-use crate::view::{OutcomeView, ScenarioView, View};
+use crate::view::{OperationsView, OutcomeView, ScenarioView, View};
 
 /// The options of a run. With the same options and commands, each run is the same.
 pub trait RunOptions:
@@ -68,6 +70,43 @@ pub trait RunOptions:
     /// The built-in scenario whose script the run follows.
     fn scenario(&self) -> Option<ScenarioView> {
         None
+    }
+
+    /// How leaders are elected; `None` if the options cannot change that.
+    fn elections(&self) -> Option<ElectionSettings> {
+        None
+    }
+
+    /// The faults that happen without a command: the time of each in nanoseconds, and its text.
+    fn planned_faults(&self) -> Vec<(u64, String)> {
+        Vec::new()
+    }
+
+    /// Removes the fault at this position of [`planned_faults`](Self::planned_faults).
+    fn remove_planned_fault(&mut self, _position: usize) {}
+
+    /// The source of a test that repeats the planned faults; `None` if there are none.
+    fn test_of_planned_faults(&self) -> Option<String> {
+        None
+    }
+}
+
+/// How leaders are elected. The fields have the names of the options that set them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub struct ElectionSettings {
+    /// Interval between a leader's heartbeats.
+    pub heartbeat_ms: u64,
+    /// Shortest and longest election timeout.
+    pub election_timeout_ms: (u64, u64),
+    /// Whether a node asks if it could win, before it raises its term.
+    pub pre_vote: bool,
+}
+
+impl ElectionSettings {
+    /// For how long a follower votes for nobody after a message of its leader. In OpenRaft, that is the longest election timeout.
+    #[must_use]
+    pub fn lease_ns(&self) -> u64 {
+        self.election_timeout_ms.1.saturating_mul(1_000_000)
     }
 }
 
@@ -126,6 +165,18 @@ pub trait SimulatedCluster: Sized {
     /// Whether a phase is running.
     fn is_in_phase(&self) -> bool {
         false
+    }
+
+    /// The clients' operations in the last `span_ns` nanoseconds.
+    fn operations(&self, span_ns: u64) -> OperationsView {
+        let to_ns = self.log().time().as_nanos();
+        let from_ns = to_ns.saturating_sub(span_ns);
+        OperationsView { from_ns, to_ns, clients: 0, operations: Vec::new() }
+    }
+
+    /// The longest time that a client has waited for an operation to end, or is still waiting.
+    fn longest_wait_ns(&self) -> u64 {
+        0
     }
 
     /// Tells that a script has ended now.

@@ -371,6 +371,16 @@ impl Command {
         }
     }
 
+    /// Whether the command breaks a node, a link or a clock.
+    pub(crate) fn is_fault(&self) -> bool {
+        self.harmed_node().is_some()
+            || self.inverse().is_some()
+            || matches!(
+                self,
+                Self::Separate { .. } | Self::LossyLink { .. } | Self::SetClock { .. }
+            )
+    }
+
     /// Whether the command only tells people something, and changes nothing in the cluster.
     pub fn is_narration(&self) -> bool {
         matches!(self, Self::Title { .. } | Self::Say { .. })

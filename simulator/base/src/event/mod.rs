@@ -91,6 +91,8 @@ pub enum OperationOutcome {
 }
 
 /// The kind of an event, with its data.
+///
+/// New kinds come last: the digests of saved runs depend on the order.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(tag = "name", rename_all = "snake_case")]
 #[allow(missing_docs, reason = "the names of the fields say what they hold")]
@@ -292,6 +294,18 @@ pub enum EventKind {
     /// A sleeping replica was woken by a request, or because it lost its leader. It restarts from
     /// its disk.
     ReplicaWoke { node: NodeId, shard: ShardId, replica: ReplicaId },
+    /// The node that was to split a shard has not done so: it does not lead, or no quorum has answered it lately.
+    SplitDropped { node: NodeId, shard: ShardId },
+    /// Something that only this application knows, in its words.
+    Noted { text: String },
+    /// The process of a node started. Only a recording of real processes has this event, and the next ones.
+    ProcessStarted { node: NodeId },
+    /// The process of a node ended, whatever ended it.
+    ProcessEnded { node: NodeId },
+    /// A log store does not get on.
+    StoreStuck { node: NodeId },
+    /// It works again.
+    StoreReleased { node: NodeId },
 }
 
 /// A single change that placement orders.

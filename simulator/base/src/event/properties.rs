@@ -31,6 +31,10 @@ impl EventKind {
     pub fn node(&self) -> Option<NodeId> {
         match self {
             Self::NodeStarted { node, .. }
+            | Self::ProcessStarted { node }
+            | Self::ProcessEnded { node }
+            | Self::StoreStuck { node }
+            | Self::StoreReleased { node }
             | Self::NodeCrashed { node, .. }
             | Self::NodePaused { node }
             | Self::NodeResumed { node }
@@ -42,6 +46,7 @@ impl EventKind {
             | Self::WriteApplied { node, .. }
             | Self::StaleRefused { node, .. }
             | Self::SplitProposed { node, .. }
+            | Self::SplitDropped { node, .. }
             | Self::TransferStarted { node, .. }
             | Self::SplitApplied { node, .. }
             | Self::MembershipApplied { node, .. }
@@ -87,6 +92,7 @@ impl EventKind {
             | Self::WriteApplied { shard, .. }
             | Self::StaleRefused { shard, .. }
             | Self::SplitProposed { shard, .. }
+            | Self::SplitDropped { shard, .. }
             | Self::TransferStarted { shard, .. }
             | Self::SnapshotTaken { shard, .. }
             | Self::SnapshotInstalled { shard, .. }
@@ -151,6 +157,7 @@ names! {
     WriteApplied: "write_applied",
     StaleRefused: "stale_refused",
     SplitProposed: "split_proposed",
+    SplitDropped: "split_dropped",
     TransferStarted: "transfer_started",
     SplitApplied: "split_applied",
     MembershipApplied: "membership_applied",
@@ -192,6 +199,11 @@ names! {
     PlacementRestarted: "placement_restarted",
     ReplicaSlept: "replica_slept",
     ReplicaWoke: "replica_woke",
+    Noted: "noted",
+    ProcessStarted: "process_started",
+    ProcessEnded: "process_ended",
+    StoreStuck: "store_stuck",
+    StoreReleased: "store_released",
 }
 
 #[cfg(test)]

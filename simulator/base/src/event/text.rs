@@ -3,7 +3,7 @@
 use std::fmt::{self, Display, Formatter};
 
 use super::{DropReason, EventKind, Origin, PlacementStep, Refusal, Role};
-use crate::id::NodeId;
+use crate::id::{NodeId, ShardId, term_of};
 use crate::key::KeyRange;
 use crate::operation::WriteAnswer;
 use crate::traffic::LinkFaults;
@@ -37,6 +37,11 @@ fn world(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
         E::NodeCrashed { node, unflushed } => {
             write!(f, "{node} crashed, {} lost", counted(*unflushed, "unflushed batch"))
         }
+        E::Noted { text } => f.write_str(text),
+        E::ProcessStarted { node } => write!(f, "a process of {node} is recorded from here on"),
+        E::ProcessEnded { node } => write!(f, "the process of {node} ended"),
+        E::StoreStuck { node } => write!(f, "the log store of {node} is stuck"),
+        E::StoreReleased { node } => write!(f, "the log store of {node} works again"),
         E::NodePaused { node } => write!(f, "{node} paused"),
         E::NodeResumed { node } => write!(f, "{node} resumed"),
         E::PlacementStep { shard, step } => write!(f, "placement, {shard}: {step}"),
@@ -66,6 +71,11 @@ fn world(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
 fn replica(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
     use EventKind as E;
     Some(match event {
+        E::ReplicaStarted { node, shard: ShardId::GROUP, origin, .. } => match origin {
+            Origin::Bootstrap => write!(f, "{node} is a member of the new group"),
+            Origin::Restart => write!(f, "{node} has read its stores"),
+            Origin::Message | Origin::Split => write!(f, "{node} joins the group, still empty"),
+        },
         E::ReplicaStarted { node, shard, replica, origin, range, .. } => {
             let (verb, detail) = match origin {
                 Origin::Bootstrap => ("created", " for the new cluster"),
@@ -90,14 +100,20 @@ fn replica(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
             Role::Follower => write!(f, "{node} is a follower of {shard}"),
             Role::Learner => write!(f, "{node} is a learner of {shard}"),
         },
-        E::RoleChanged { node, shard, role, term, .. } => match role {
-            Role::Leader => write!(f, "{node} leads {shard} in term {term}"),
-            Role::Candidate => write!(f, "{node} campaigns for {shard} in term {term}"),
-            Role::Follower => write!(f, "{node} is a follower of {shard} in term {term}"),
-            Role::Learner => write!(f, "{node} is a learner of {shard} in term {term}"),
-        },
+        E::RoleChanged { node, shard, role, term, .. } => {
+            let does = match role {
+                Role::Leader => "leads",
+                Role::Candidate => "campaigns for",
+                Role::Follower => "is a follower of",
+                Role::Learner => "is a learner of",
+            };
+            write!(f, "{node} {does} {shard} in term {}", term_of(*term))
+        }
         E::SnapshotTaken { node, shard, index, .. } => {
             write!(f, "{node} took a snapshot of {shard} at entry {index}")
+        }
+        E::SnapshotInstalled { node, shard: ShardId::GROUP, index, .. } => {
+            write!(f, "{node} installed a snapshot up to entry {index}")
         }
         E::SnapshotInstalled { node, shard, index, keys, .. } => {
             write!(f, "{node} installed the snapshot of {shard} at entry {index}: {keys} keys")
@@ -110,6 +126,9 @@ fn replica(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
         }
         E::SplitProposed { node, shard, key, child } => {
             write!(f, "{node} proposes to split {shard} at {key} into {child}")
+        }
+        E::SplitDropped { node, shard } => {
+            write!(f, "{node} does not split {shard}: it does not lead, or has lost its quorum")
         }
         E::TransferStarted { node, shard, to } => {
             write!(f, "{node} transfers the leadership of {shard} to {to}")
@@ -204,12 +223,16 @@ fn fault(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
                  on"
             )
         }
-        E::ClockSet { node, offset_ns, drift_ppm } => write!(
-            f,
-            "{node}'s clock set {} {}, drifting {drift_ppm} ppm",
-            milliseconds(offset_ns.unsigned_abs()),
-            if *offset_ns < 0 { "behind" } else { "ahead" }
-        ),
+        E::ClockSet { node, offset_ns: 0, drift_ppm: 0 } => write!(f, "{node}'s clock set right"),
+        E::ClockSet { node, offset_ns, drift_ppm } => {
+            let side = if *offset_ns < 0 { "behind" } else { "ahead" };
+            let offset = milliseconds(offset_ns.unsigned_abs());
+            match (offset_ns, drift_ppm) {
+                (_, 0) => write!(f, "{node}'s clock set {offset} {side}"),
+                (0, _) => write!(f, "{node}'s clock drifts by {drift_ppm} ppm"),
+                _ => write!(f, "{node}'s clock set {offset} {side}, drifting by {drift_ppm} ppm"),
+            }
+        }
         E::ElectionForced { node, shard, .. } => {
             write!(f, "a command made {node} campaign for {shard}")
         }

@@ -24,8 +24,10 @@ pub struct Availability {
     /// Leaders that have committed an entry in their own term, with that term.
     ready: LiteMap<(NodeId, ShardId), u64>,
     leaders: LiteMap<(NodeId, ShardId), u64>,
-    /// The last node that asked for votes in each shard, with its term.
-    candidates: LiteMap<ShardId, (NodeId, u64)>,
+    /// The last node that asked for votes in each shard.
+    candidates: LiteMap<ShardId, Candidate>,
+    /// The node that was last ordered to ask for votes in each shard, and when, until it does.
+    ordered: LiteMap<ShardId, (NodeId, Time)>,
     splitting: BTreeSet<(NodeId, ShardId)>,
     transferring: BTreeSet<(NodeId, ShardId)>,
     /// The term of leaders that were never elected, if there are such.
@@ -37,12 +39,22 @@ pub struct Availability {
     dropped: u64,
     /// The last outages that are over, in the order of their ends.
     ended: VecDeque<Outage>,
+    first_false_election: Option<Time>,
 }
 
 /// Maximum number of changes that are kept: more than a screen can show.
 const CHANGES_MAX: usize = 4_096;
 /// Maximum number of past outages that are kept.
 const OUTAGES_MAX: usize = 256;
+
+/// A node that asks for votes.
+#[derive(Clone, Copy, Debug)]
+struct Candidate {
+    node: NodeId,
+    term: u64,
+    /// When somebody ordered that.
+    ordered: Option<Time>,
+}
 
 /// Adjacent keys with the same history.
 #[derive(Clone, Copy, Debug)]
@@ -65,8 +77,8 @@ pub struct Segment {
     handover: Option<Handover>,
     /// When a replica first campaigned in the current outage.
     campaign: Option<Time>,
-    /// The node whose higher term ended the last leadership.
-    deposed_by: Option<NodeId>,
+    /// The candidate whose higher term ended the last leadership.
+    deposed_by: Option<Candidate>,
     /// The longest period since the start in which the keys could not be written, without the current one.
     pub longest_ns: u64,
     /// The longest such period since the last call of `forget_gaps`.
@@ -113,7 +125,8 @@ impl Segment {
             campaign_ns: self.campaign.map(Time::as_nanos),
             leader_before: self.leader.map(|node| node.0),
             leader_after: None,
-            deposed_by: self.deposed_by.map(|node| node.0),
+            deposed_by: self.deposed_by.map(|by| by.node.0),
+            ordered_ns: self.deposed_by.and_then(|by| by.ordered).map(Time::as_nanos),
         })
     }
 }
@@ -124,6 +137,7 @@ struct ReadyLeader {
     range: KeyRange,
     shard: ShardId,
     node: NodeId,
+    term: u64,
     /// Why it takes no writes.
     handover: Option<Handover>,
 }
@@ -151,6 +165,7 @@ impl Availability {
             ready: LiteMap::new(),
             leaders: LiteMap::new(),
             candidates: LiteMap::new(),
+            ordered: LiteMap::new(),
             splitting: BTreeSet::new(),
             transferring: BTreeSet::new(),
             initial_term,
@@ -158,6 +173,7 @@ impl Availability {
             changes: VecDeque::new(),
             dropped: 0,
             ended: VecDeque::new(),
+            first_false_election: None,
         }
     }
 
@@ -166,8 +182,7 @@ impl Availability {
         match event.kind {
             EventKind::RoleChanged { node, shard, role, term, .. } => {
                 if role == Role::Candidate {
-                    self.note_campaign(shard, event.time);
-                    self.candidates.insert(shard, (node, term));
+                    self.note_campaign(node, shard, term, event.time);
                 } else if role == Role::Follower {
                     self.note_deposed(node, shard, term);
                 }
@@ -188,27 +203,27 @@ impl Availability {
                 self.ready.insert(at, term);
             }
             EventKind::SplitProposed { node, shard, .. } => {
-                // At the start of its term, a leader refuses it: no quorum has answered yet.
-                if self.ready.contains_key(&(node, shard)) {
-                    self.splitting.insert((node, shard));
-                }
+                self.splitting.insert((node, shard));
             }
             EventKind::SplitApplied { node, ref parent, .. } => {
                 self.splitting.remove(&(node, parent.shard));
             }
-            EventKind::StaleRefused { node, shard, .. } => {
+            EventKind::StaleRefused { node, shard, .. }
+            | EventKind::SplitDropped { node, shard } => {
                 self.splitting.remove(&(node, shard));
             }
             EventKind::TransferStarted { node, shard, .. } => {
                 self.transferring.insert((node, shard));
             }
+            EventKind::ElectionForced { node, shard, .. } => {
+                self.ordered.insert(shard, (node, event.time));
+            }
             EventKind::ReplicaDestroyed { node, shard, .. } => self.forget(node, shard),
-            EventKind::NodeCrashed { node, .. } => {
-                let shards: Vec<ShardId> =
-                    self.leaders.keys().filter(|(n, _)| *n == node).map(|(_, s)| *s).collect();
-                shards.into_iter().for_each(|shard| self.forget(node, shard));
+            EventKind::NodeCrashed { node, .. } | EventKind::ProcessEnded { node } => {
+                self.forget_node(node);
             }
             EventKind::NodeStarted { .. }
+            | EventKind::ProcessStarted { .. }
             | EventKind::NodePaused { .. }
             | EventKind::NodeResumed { .. }
             | EventKind::LinkCut { .. }
@@ -217,6 +232,8 @@ impl Availability {
             | EventKind::LinkReleased { .. }
             | EventKind::LinksHealed {}
             | EventKind::DiskHeld { .. }
+            | EventKind::StoreStuck { .. }
+            | EventKind::StoreReleased { .. }
             | EventKind::DiskReleased { .. }
             | EventKind::DiskFilled { .. }
             | EventKind::DiskFreed { .. }
@@ -231,8 +248,14 @@ impl Availability {
         self.is_outdated = true;
     }
 
-    /// Remembers when a replica of a shard without a leader first asked for votes.
-    fn note_campaign(&mut self, shard: ShardId, at: Time) {
+    /// Remembers a candidate, and when a replica of a shard without a leader first asked for votes.
+    fn note_campaign(&mut self, node: NodeId, shard: ShardId, term: u64, at: Time) {
+        let ordered = self.ordered.remove(&shard).filter(|(by, _)| *by == node).map(|(_, at)| at);
+        self.candidates.insert(shard, Candidate { node, term, ordered });
+        let is_led = self.segments.iter().any(|s| s.writable && s.shard == Some(shard));
+        if is_led && ordered.is_none() {
+            self.first_false_election.get_or_insert(at);
+        }
         for segment in self.segments.iter_mut().filter(|s| !s.writable && s.shard == Some(shard)) {
             segment.campaign.get_or_insert(at);
         }
@@ -243,11 +266,19 @@ impl Availability {
         if self.leaders.get(&(node, shard)).is_none_or(|led| term <= *led) {
             return;
         }
-        let by = self.candidates.get(&shard).filter(|(by, at)| *at == term && *by != node);
-        let by = by.map(|(by, _)| *by);
-        for segment in self.segments.iter_mut().filter(|s| s.writable && s.shard == Some(shard)) {
+        let by = self.candidates.get(&shard).filter(|by| by.term == term && by.node != node);
+        let by = by.copied();
+        // A node that led before can hear of the next term long after another one has taken over.
+        let is_deposed =
+            |s: &&mut Segment| s.writable && s.shard == Some(shard) && s.leader == Some(node);
+        for segment in self.segments.iter_mut().filter(is_deposed) {
             segment.deposed_by = by;
         }
+    }
+
+    fn forget_node(&mut self, node: NodeId) {
+        let led = self.leaders.keys().filter(|(of, _)| *of == node).map(|(_, shard)| *shard);
+        led.collect::<Vec<_>>().into_iter().for_each(|shard| self.forget(node, shard));
     }
 
     fn forget(&mut self, node: NodeId, shard: ShardId) {
@@ -256,6 +287,14 @@ impl Availability {
         self.ready.remove(&at);
         self.splitting.remove(&at);
         self.transferring.remove(&at);
+    }
+
+    /// The leader on a node can take writes once it reaches a quorum, although no event says that it has applied an entry.
+    pub fn trust_leader(&mut self, node: NodeId, shard: ShardId) {
+        if let Some(term) = self.leaders.get(&(node, shard)).copied() {
+            self.ready.insert((node, shard), term);
+        }
+        self.is_outdated = true;
     }
 
     /// Makes the next `update` compute everything again.
@@ -275,9 +314,18 @@ impl Availability {
             let transfer = self.transferring.contains(at).then_some(Handover::Transfer);
             let (node, shard) = *at;
             let handover = split.or(transfer);
-            Some(ReadyLeader { range: range(node, shard)?, shard, node, handover })
+            let term = self.leaders.get(at).copied().unwrap_or_default();
+            Some(ReadyLeader { range: range(node, shard)?, shard, node, term, handover })
         });
-        let leaders: Vec<ReadyLeader> = leaders.collect();
+        let mut leaders: Vec<ReadyLeader> = leaders.collect();
+        // A leader that was away may not have heard of its successor yet.
+        let mut newest: LiteMap<ShardId, u64> = LiteMap::new();
+        for ReadyLeader { shard, term, .. } in &leaders {
+            if newest.get(shard).is_none_or(|known| known < term) {
+                newest.insert(*shard, *term);
+            }
+        }
+        leaders.retain(|leader| newest.get(&leader.shard) == Some(&leader.term));
         self.divide(&leaders);
         for i in 0..self.segments.len() {
             let segment = &mut self.segments[i];
@@ -373,6 +421,12 @@ impl Availability {
         outages
     }
 
+    /// When a node first started an election by itself, although the leader of its shard took writes.
+    #[must_use]
+    pub fn first_false_election(&self) -> Option<Time> {
+        self.first_false_election
+    }
+
     /// The kept changes from number `from` on, oldest first.
     pub fn changes_since(&self, from: u64) -> Vec<AvailabilityChange> {
         self.changes.iter().filter(|change| change.number >= from).cloned().collect()
@@ -429,5 +483,83 @@ impl Availability {
     #[must_use]
     pub fn unwritable(&self) -> Option<KeyRange> {
         self.segments.iter().find(|s| !s.writable).map(|s| s.range)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::checker::test_events::role;
+    use crate::event::EntryKind;
+    use crate::id::ReplicaId;
+    use crate::key::Key;
+
+    /// The last outage after n1, which leads, was replaced by n2, and n2 crashed. `between` happens before n1 follows n2, and `reaches`
+    /// says at which events n1 reaches a quorum.
+    fn crash_of_successor(between: Option<EventKind>, reaches: impl Fn(u64) -> bool) -> Outage {
+        let keys = KeyRange::inclusive(1, 200);
+        let mut availability = Availability::new(keys, Some(5));
+        let applied = |node: u16, term| EventKind::Applied {
+            node: NodeId(node),
+            shard: ShardId(1),
+            replica: ReplicaId(node.into()),
+            index: term,
+            term,
+            kind: EntryKind::Blank,
+            digest: 0,
+        };
+        let replaced = [
+            role((1, 1, 1), Role::Leader, 5),
+            role((2, 1, 2), Role::Candidate, 6),
+            role((2, 1, 2), Role::Leader, 6),
+            applied(2, 6),
+        ];
+        let crashed = [
+            role((1, 1, 1), Role::Follower, 6),
+            EventKind::NodeCrashed { node: NodeId(2), unflushed: 0 },
+        ];
+        for (seq, kind) in (1..).zip(replaced.into_iter().chain(between).chain(crashed)) {
+            let time = Time::from_nanos(seq);
+            availability.note(&Event { seq, time, kind });
+            availability
+                .update(time, |node, _| (node != NodeId(1) || reaches(seq)).then_some(keys));
+        }
+        availability.outages().pop().expect("nobody leads")
+    }
+
+    /// Given a new leader that crashes, after the old one has heard of its term, then nobody deposed the new one.
+    #[test]
+    fn an_old_leader_that_steps_down_late_deposes_nobody() {
+        // The first leader is cut off as soon as another node asks for votes.
+        let last = crash_of_successor(None, |seq| seq < 2);
+        assert_eq!((last.leader_before, last.deposed_by), (Some(2), None));
+    }
+
+    /// Given a paused leader that is replaced and returns, when its successor crashes, then nobody deposed the successor.
+    #[test]
+    fn a_leader_that_returns_does_not_take_the_writes_of_its_successor() {
+        let resumed = EventKind::NodeResumed { node: NodeId(1) };
+        let last = crash_of_successor(Some(resumed), |seq| !(2..=4).contains(&seq));
+        assert_eq!((last.leader_before, last.deposed_by), (Some(2), None));
+    }
+
+    /// Given a leader that refuses a split, because no quorum has answered it lately, then nothing waits for the split.
+    #[test]
+    fn keys_are_writable_again_once_a_split_is_dropped() {
+        let keys = KeyRange::inclusive(1, 200);
+        let mut availability = Availability::new(keys, Some(5));
+        let (node, shard, key, child) = (NodeId(1), ShardId(1), Key(101), ShardId(2));
+        let steps = [
+            (role((1, 1, 1), Role::Leader, 5), true),
+            (EventKind::SplitProposed { node, shard, key, child }, false),
+            (EventKind::SplitDropped { node, shard }, true),
+        ];
+        for (seq, (kind, is_writable)) in (1..).zip(steps) {
+            let time = Time::from_nanos(seq);
+            availability.note(&Event { seq, time, kind });
+            availability.update(time, |_, _| Some(keys));
+            assert_eq!(availability.unwritable().is_none(), is_writable, "event {seq}");
+        }
+        assert_eq!(availability.outages().len(), 1);
     }
 }

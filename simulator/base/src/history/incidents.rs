@@ -1,21 +1,19 @@
 //! The faults of a run: what failed, whether it still lasts, and which outages it caused.
 //!
 //! An outage belongs to the last fault before it began that can have caused it: one of the node that led these keys,
-//! or else of a node with a copy. Nothing here depends on what clients happen to try.
+//! or else of a node with a copy. If several faults together leave a shard without a majority, it belongs to all of
+//! them, also if the last of them came during the outage. Nothing here depends on what clients happen to try.
 
 use std::collections::{BTreeSet, VecDeque};
 
 use crate::event::{Event, EventKind};
 use crate::id::{NodeId, ShardId};
 use crate::runtime::Time;
-use crate::traffic::{ExternalPeer, LinkFaults, Traffic};
-use crate::view::{DiskFault, Fault, IncidentView, Outage};
+use crate::traffic::Traffic;
+use crate::view::{DiskFault, Fault, HANDOVER_MAX_NS, IncidentView, Outage};
 
 /// Maximum number of incidents that are kept.
-const INCIDENTS_MAX: usize = 12;
-
-/// A disk that flushes within this time is not slow.
-const FLUSH_NS: u64 = 10_000_000;
+pub(crate) const INCIDENTS_MAX: usize = 12;
 
 /// How long after its end a fault can still cause an outage: a node that returns may ask for votes.
 const AFTERMATH_NS: u64 = 5_000_000_000;
@@ -39,14 +37,28 @@ struct Incident {
     ended: Option<Time>,
     /// The shards with a copy where it happened. It can stop only their writes.
     shards: BTreeSet<ShardId>,
+    /// Those of them that had no majority left once it had happened.
+    stranded: BTreeSet<ShardId>,
 }
 
 impl Incidents {
     /// Adds the next event.
     pub fn note(&mut self, event: &Event) {
+        self.note_end(event);
+        if let Some(fault) = Fault::of(&event.kind) {
+            self.begin(fault, event);
+            let stranded = self.stranded();
+            if let Some(last) = self.last.back_mut() {
+                last.stranded = stranded;
+            }
+        }
+    }
+
+    /// Ends the faults that are over with this event.
+    fn note_end(&mut self, event: &Event) {
         let at = event.time;
         match event.kind {
-            EventKind::NodeStarted { node, .. } => {
+            EventKind::NodeStarted { node, .. } | EventKind::ProcessStarted { node } => {
                 self.nodes.insert(node);
                 self.end(at, |fault| {
                     let lost = Fault::Disk { node: node.0, state: DiskFault::Lost };
@@ -57,12 +69,14 @@ impl Incidents {
                 self.end(at, |fault| *fault == Fault::Pause { node: node.0 });
             }
             // A node that crashes is no longer paused, and applies entries again after its restart.
-            EventKind::NodeCrashed { node, .. } => self.end(at, |fault| match fault {
-                Fault::Pause { node: failed } | Fault::Apply { node: failed, .. } => {
-                    *failed == node.0
-                }
-                _ => false,
-            }),
+            EventKind::NodeCrashed { node, .. } | EventKind::ProcessEnded { node } => {
+                self.end(at, |fault| match fault {
+                    Fault::Pause { node: failed } | Fault::Apply { node: failed, .. } => {
+                        *failed == node.0
+                    }
+                    _ => false,
+                });
+            }
             EventKind::LinkReleased { traffic } => self.heal(at, |link| *link == traffic),
             EventKind::LinkHealed { traffic } => {
                 let is_whole = traffic.is_whole();
@@ -85,7 +99,9 @@ impl Incidents {
             }
             // It has another speed now, and may be slow again.
             EventKind::DiskSlowed { node, .. } => self.end_disk(at, node, DiskFault::Slow),
-            EventKind::DiskReleased { node } => self.end_disk(at, node, DiskFault::Stuck),
+            EventKind::DiskReleased { node } | EventKind::StoreReleased { node } => {
+                self.end_disk(at, node, DiskFault::Stuck);
+            }
             EventKind::DiskFreed { node } => self.end_disk(at, node, DiskFault::Full),
             EventKind::ApplyReleased { node, shard, .. } => {
                 self.end(at, |fault| *fault == Fault::Apply { node: node.0, shard: shard.0 });
@@ -99,7 +115,7 @@ impl Incidents {
                 self.end(at, |fault| *fault == Fault::Apply { node: node.0, shard: shard.0 });
             }
             EventKind::NodeReconnected { node, to } => {
-                self.end(at, |fault| *fault == cut_off(node, to));
+                self.end(at, |fault| *fault == Fault::cut_off(node, to));
             }
             EventKind::PlacementRestarted {} => {
                 self.end(at, |fault| *fault == Fault::PlacementDown);
@@ -109,9 +125,21 @@ impl Incidents {
             }
             _ => {}
         }
-        if let Some(fault) = fault_of(&event.kind) {
-            self.begin(fault, event);
-        }
+    }
+
+    /// The shards that the last fault, with others that still last, has left without a majority.
+    fn stranded(&self) -> BTreeSet<ShardId> {
+        let Some(last) = self.last.back().filter(|last| last.fault.stops_node()) else {
+            return BTreeSet::new();
+        };
+        let is_stopped =
+            |node: &NodeId| self.last.iter().any(|i| i.stops_at(last.at) && i.fault.is_at(node.0));
+        let is_stranded = |shard: &&ShardId| {
+            let copies = self.copies.iter().filter(|(of, _)| of == *shard).map(|(_, node)| node);
+            let (all, stopped) = (copies.clone().count(), copies.filter(|n| is_stopped(n)).count());
+            stopped * 2 >= all
+        };
+        last.shards.iter().filter(is_stranded).copied().collect()
     }
 
     fn begin(&mut self, fault: Fault, event: &Event) {
@@ -144,7 +172,8 @@ impl Incidents {
         let fault = if links.is_empty() { fault } else { link_fault(&links, &self.nodes) };
         let what = event.kind.to_string();
         let shards = shards_hit(&fault, &self.copies);
-        self.last.push_back(Incident { what, fault, links, at: event.time, ended: None, shards });
+        let (at, ended, stranded) = (event.time, None, BTreeSet::new());
+        self.last.push_back(Incident { what, fault, links, at, ended, shards, stranded });
     }
 
     fn end(&mut self, at: Time, is_over: impl Fn(&Fault) -> bool) {
@@ -170,15 +199,35 @@ impl Incidents {
 
     /// The incidents with their effect on the `outages` of the run.
     pub fn views(&self, outages: &[Outage], now: Time) -> Vec<IncidentView> {
-        let failures = outages.iter().filter(|outage| !outage.is_handover(now.as_nanos()));
+        let now_ns = now.as_nanos();
+        let is_failure = |o: &&Outage| !o.is_handover(now_ns) && !o.is_ordered_election(now_ns);
+        let failures = outages.iter().filter(is_failure);
         let caused: Vec<(&Outage, Vec<usize>)> =
             failures.map(|outage| (outage, self.causes(outage))).collect();
         let of = |i: usize| caused.iter().filter(move |(_, by)| by.contains(&i)).map(|(o, _)| *o);
         self.last.iter().enumerate().map(|(i, incident)| incident.view(&of(i).collect())).collect()
     }
 
-    /// The incidents that caused an outage: more than one only if they happened at the same moment.
+    /// The incidents that caused an outage.
     fn causes(&self, outage: &Outage) -> Vec<usize> {
+        let first = self.first_causes(outage);
+        let shard = ShardId(outage.shard.unwrap_or_default());
+        let during = outage.from_ns..outage.to_ns.unwrap_or(u64::MAX);
+        let strands = |(i, incident): &(usize, &Incident)| {
+            let is_cause = first.contains(i) || during.contains(&incident.at.as_nanos());
+            is_cause && incident.stranded.contains(&shard)
+        };
+        let stranded_at: Vec<Time> =
+            self.last.iter().enumerate().filter(strands).map(|(_, i)| i.at).collect();
+        let has_part = |(i, incident): &(usize, &Incident)| {
+            let helps = |at: &Time| incident.stops_at(*at) && incident.shards.contains(&shard);
+            first.contains(i) || stranded_at.iter().any(helps)
+        };
+        self.last.iter().enumerate().filter(has_part).map(|(i, _)| i).collect()
+    }
+
+    /// What an outage began with: more than one incident only if they happened at the same moment.
+    fn first_causes(&self, outage: &Outage) -> Vec<usize> {
         let can_cause = |(_, incident): &(usize, &Incident)| incident.can_cause(outage);
         let possible: Vec<(usize, &Incident)> =
             self.last.iter().enumerate().filter(can_cause).collect();
@@ -207,9 +256,22 @@ impl Incident {
         }
     }
 
+    /// Whether it stops a node at that time.
+    fn stops_at(&self, at: Time) -> bool {
+        self.fault.stops_node() && self.at <= at && self.ended.is_none_or(|ended| ended > at)
+    }
+
     fn can_cause(&self, outage: &Outage) -> bool {
         let ended_ns = self.ended.map_or(u64::MAX, Time::as_nanos);
-        self.at.as_nanos() <= outage.from_ns
+        // Only a fault of that time can delay an election that somebody ordered, and a wrong clock does not.
+        let is_clock = matches!(self.fault, Fault::Clock { .. });
+        if outage.ordered_ns.is_some_and(|ordered_ns| is_clock || ended_ns < ordered_ns) {
+            return false;
+        }
+        // A split or a leader transfer stops writes for a moment. A fault in this moment makes an outage of it.
+        let moment_ns = if outage.handover.is_some() { HANDOVER_MAX_NS } else { 0 };
+        let until_ns = outage.from_ns + moment_ns;
+        self.at.as_nanos() <= until_ns
             && outage.from_ns <= ended_ns.saturating_add(AFTERMATH_NS)
             && outage.shard.is_none_or(|shard| self.shards.contains(&ShardId(shard)))
     }
@@ -230,7 +292,10 @@ impl Incident {
             at_ns,
             ended_ns: self.ended.map(Time::as_nanos),
             hit: caused.first().map(|outage| (outage.first, outage.last)),
-            noticed_ns: caused.iter().find_map(|o| Some(o.campaign_ns? - o.from_ns)),
+            noticed_ns: caused
+                .iter()
+                .filter(|outage| at_ns <= outage.from_ns)
+                .find_map(|outage| Some(outage.campaign_ns? - outage.from_ns)),
             recovered_ns: last.map(|ns| ns - at_ns),
             outage_ns: caused.iter().filter_map(|o| o.length_ns()).max().filter(|_| is_over),
             elected,
@@ -253,44 +318,6 @@ fn shards_hit(fault: &Fault, copies: &BTreeSet<(ShardId, NodeId)>) -> BTreeSet<S
     copies.iter().filter(|(shard, node)| is_hit(*shard, node.0)).map(|(shard, _)| *shard).collect()
 }
 
-/// The fault that an event reports, if it is one.
-fn fault_of(event: &EventKind) -> Option<Fault> {
-    let disk = |node: NodeId, state| Fault::Disk { node: node.0, state };
-    Some(match *event {
-        EventKind::NodeCrashed { node, .. } => Fault::Crash { node: node.0 },
-        EventKind::NodePaused { node } => Fault::Pause { node: node.0 },
-        EventKind::LinkCut { traffic } | EventKind::LinkHeld { traffic } => {
-            Fault::Links { links: vec![(traffic.from.0, traffic.to.0)] }
-        }
-        EventKind::LinkSlowed { from, to, by_ns } if by_ns > 0 => {
-            Fault::SlowLink { from: from.0, to: to.0 }
-        }
-        EventKind::LinkSpoiled { from, to, lossy } if lossy != LinkFaults::default() => {
-            Fault::SlowLink { from: from.0, to: to.0 }
-        }
-        EventKind::DiskHeld { node } => disk(node, DiskFault::Stuck),
-        EventKind::DiskFilled { node } => disk(node, DiskFault::Full),
-        EventKind::DiskLost { node } => disk(node, DiskFault::Lost),
-        EventKind::DiskSlowed { node, flush_latency_ns } if flush_latency_ns > FLUSH_NS => {
-            disk(node, DiskFault::Slow)
-        }
-        EventKind::ApplyHeld { node, shard, .. } => Fault::Apply { node: node.0, shard: shard.0 },
-        EventKind::ClockSet { node, offset_ns, drift_ppm } if (offset_ns, drift_ppm) != (0, 0) => {
-            Fault::Clock { node: node.0 }
-        }
-        EventKind::NodeCutOff { node, from } => cut_off(node, from),
-        EventKind::PlacementCrashed { .. } => Fault::PlacementDown,
-        _ => return None,
-    })
-}
-
-fn cut_off(node: NodeId, from: ExternalPeer) -> Fault {
-    match from {
-        ExternalPeer::Clients => Fault::NoClients { node: node.0 },
-        ExternalPeer::Placement => Fault::NoPlacement { node: node.0 },
-    }
-}
-
 fn is_slow_link(fault: &Fault, traffic: Traffic) -> bool {
     *fault == Fault::SlowLink { from: traffic.from.0, to: traffic.to.0 }
 }
@@ -304,7 +331,10 @@ fn link_fault(links: &[Traffic], nodes: &BTreeSet<NodeId>) -> Fault {
             && others.all(|other| is_broken(**node, *other) && is_broken(*other, **node))
     };
     match nodes.iter().find(is_alone) {
-        Some(node) if links.len() == 2 * (nodes.len() - 1) => Fault::Isolation { node: node.0 },
+        // Also if some of its links lead to nodes that have not started yet.
+        Some(node) if links.iter().all(|link| [link.from, link.to].contains(node)) => {
+            Fault::Isolation { node: node.0 }
+        }
         _ => Fault::Links { links: links.iter().map(|link| (link.from.0, link.to.0)).collect() },
     }
 }

@@ -1,12 +1,16 @@
 //! What follows from the events of a cluster, simulated or real: which keys can be written, faults and the outages that
 //! they caused, votes, and traffic.
 
+mod activities;
 mod availability;
+mod faults;
 mod incidents;
 mod traffic;
 mod votes;
 
+pub use activities::Activities;
 pub use availability::{Availability, Segment};
+pub(crate) use incidents::INCIDENTS_MAX;
 pub use incidents::Incidents;
 pub use traffic::TrafficCounts;
 pub use votes::VoteCounts;
@@ -21,6 +25,8 @@ use crate::view::{IncidentView, OutcomeView};
 pub struct OutageHistory {
     /// Which keys could be written, and when.
     pub availability: Availability,
+    /// The elections, splits and snapshots.
+    pub activities: Activities,
     faults: Incidents,
 }
 
@@ -30,12 +36,13 @@ impl OutageHistory {
     #[must_use]
     pub fn new(space: KeyRange, initial_term: Option<u64>) -> Self {
         let availability = Availability::new(space, initial_term);
-        Self { availability, faults: Incidents::default() }
+        Self { availability, activities: Activities::default(), faults: Incidents::default() }
     }
 
     /// Adds the next event.
     pub fn note(&mut self, event: &Event) {
         self.availability.note(event);
+        self.activities.note(event);
         self.faults.note(event);
     }
 

@@ -23,7 +23,9 @@ impl VoteCounts {
             }
             EventKind::RoleChanged { node, shard, .. }
             | EventKind::ReplicaDestroyed { node, shard, .. } => _ = self.0.remove(&(node, shard)),
-            EventKind::NodeCrashed { node, .. } => self.0.retain(|(at, _), _| *at != node),
+            EventKind::NodeCrashed { node, .. } | EventKind::ProcessEnded { node } => {
+                self.0.retain(|(at, _), _| *at != node);
+            }
             EventKind::MessageDelivered {
                 kind: MessageKind::Vote,
                 reply: true,

@@ -1,23 +1,14 @@
-//! Experiments: what if one thing had been different? A change to a replay plan is text, with one
-//! option or command a line. Commands are given one second before the last fault.
-//!
-//! ```text
-//! election_timeout_ms = [300, 600]
-//! transfer_leader shard_a follower of shard_a
-//! ```
+//! Experiments: what if one thing had been different? Each is a change that fits the options and the faults of a run.
 
 use std::borrow::Cow;
 
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
-use crate::cluster::RunOptions;
-use crate::error::{Error, ScriptError};
-use crate::id::{NodeId, ShardId};
-use crate::script::{Script, ScriptStep};
-
-/// How long before the last fault the commands of a change are given.
-pub(super) const LEAD_TIME_NS: u64 = 1_000_000_000;
+use super::ReplayPlan;
+use super::change::{CATCH_UP, DRAIN, FIRST};
+use crate::cluster::{ElectionSettings, RunOptions};
+use crate::command::Command;
+use crate::script::option_text;
 
 /// A change that the page offers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -32,123 +23,155 @@ pub struct Experiment {
     pub change: Cow<'static, str>,
 }
 
-/// `NODE` stands for the leader that the last fault hit, `FIRST` and `SECOND` for two of its
-/// followers. A change with `SHARD` is repeated for each shard that the leader led.
-const fn experiment(name: &'static str, asks: &'static str, change: &'static str) -> Experiment {
-    let [name, asks, change] = [Cow::Borrowed(name), Cow::Borrowed(asks), Cow::Borrowed(change)];
-    Experiment { name, asks, change }
+/// A change that can prevent a failure.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+pub struct Countermeasure {
+    /// Its short name.
+    pub name: String,
+    /// The change, as [`ReplayPlan::with_change`] reads it.
+    pub change: String,
+    /// What it costs.
+    pub cost: String,
 }
 
-/// Experiments whose results surprise people who operate such clusters.
-pub(super) const EXPERIMENTS: &[Experiment] = &[
-    experiment(
-        "a slow link",
-        "the link between FIRST and SECOND were 40 ms slower?",
-        "slow_link from=FIRST to=SECOND by_ns=40ms; slow_link from=SECOND to=FIRST by_ns=40ms",
-    ),
-    experiment("five replicas", "there had been five replicas?", "move SHARD n1 n2 n3 n4 n5"),
-    experiment(
-        "a leader transfer first",
-        "each leader had handed over its shards one second before it stopped?",
-        "drain",
-    ),
-    experiment(
+impl Countermeasure {
+    /// Whether it is possible only if somebody stops the node on purpose.
+    pub(crate) fn needs_planned_work(&self) -> bool {
+        [DRAIN, CATCH_UP].contains(&self.change.as_str())
+    }
+}
+
+/// Experiments, each with what it costs if it is kept; '' if it prevents nothing.
+#[derive(Default)]
+struct Candidates(Vec<(Experiment, &'static str)>);
+
+impl Candidates {
+    fn add(&mut self, name: &'static str, asks: &str, change: &str, cost: &'static str) {
+        let [asks, change] = [asks, change].map(|text| Cow::Owned(text.to_owned()));
+        self.0.push((Experiment { name: name.into(), asks, change }, cost));
+    }
+}
+
+impl<O: RunOptions> ReplayPlan<O> {
+    /// The experiments that fit this run, each with its change.
+    #[must_use]
+    pub fn experiments(&self) -> Vec<Experiment> {
+        self.candidates().map(|(experiment, _)| experiment).collect()
+    }
+
+    /// The changes that could have prevented a failure of this run.
+    #[must_use]
+    pub fn countermeasures(&self) -> Vec<Countermeasure> {
+        // Nobody plans a partition or a stuck disk.
+        let stops_leader = self.commands.iter().any(|planned| {
+            let stops =
+                matches!(planned.command, Some(Command::Crash { .. } | Command::Pause { .. }));
+            stops && !planned.led.is_empty()
+        });
+        self.candidates()
+            .filter(|(tried, cost)| !cost.is_empty() && (stops_leader || tried.change != DRAIN))
+            .map(|(Experiment { name, change, .. }, cost)| Countermeasure {
+                name: name.into(),
+                change: change.into(),
+                cost: cost.into(),
+            })
+            .collect()
+    }
+
+    /// Changes that remove a cause come before those that only change the timing.
+    fn candidates(&self) -> impl Iterator<Item = (Experiment, &'static str)> {
+        let mut all = Candidates::default();
+        all.add(
+            "reads that ask a majority",
+            "each read had asked a majority first?",
+            "read_policy = read_index",
+            "a round trip for each read",
+        );
+        if let Some(settings) = self.options.elections() {
+            add_elections(&mut all, settings);
+        }
+        self.add_machines(&mut all);
+        all.add(
+            "a leader transfer first",
+            "each leader had handed over its shards one second before it stopped?",
+            DRAIN,
+            "a short pause each time, and it helps only before planned work",
+        );
+        all.add(
+            "waiting for all copies",
+            "no further machine had been stopped until all copies had caught up?",
+            CATCH_UP,
+            "planned work takes longer, and is given up if a copy does not catch up",
+        );
+        if let Some([a, b, ..]) = self.failed_leader.as_ref().map(|failed| &failed.followers[..]) {
+            all.add(
+                "a slow link",
+                &format!("the link between {a} and {b} were 40 ms slower?"),
+                &format!(
+                    "slow_link from={a} to={b} by_ns=40ms; slow_link from={b} to={a} by_ns=40ms"
+                ),
+                "",
+            );
+        }
+        all.0.into_iter().filter(|(experiment, _)| {
+            self.with_change(&experiment.change).is_ok_and(|changed| changed != *self)
+        })
+    }
+
+    fn add_machines(&self, all: &mut Candidates) {
+        if self.options.nodes() >= 5 {
+            let moves =
+                self.small_shards.iter().map(|shard| format!("{FIRST}move {shard} n1 n2 n3 n4 n5"));
+            all.add(
+                "five replicas",
+                "there had been five replicas before the first fault?",
+                &moves.collect::<Vec<_>>().join("; "),
+                "more copies to send and to store",
+            );
+        }
+        all.add(
+            "new copies after 3 s",
+            "placement replaced the copies on a dead machine after three seconds?",
+            "replace_after_ms = 3000",
+            "much data is sent when a machine is down for a moment",
+        );
+        let capacity = option_text(&self.options, "node_capacity");
+        if let Some(capacity) = capacity.and_then(|text| text.parse::<u64>().ok()) {
+            all.add(
+                "twice the capacity",
+                "each machine could serve twice as many operations?",
+                &format!("node_capacity = {}", 2 * capacity),
+                "larger machines",
+            );
+        }
+    }
+}
+
+fn add_elections(all: &mut Candidates, settings: ElectionSettings) {
+    let ElectionSettings { heartbeat_ms, election_timeout_ms: (low, high), pre_vote } = settings;
+    if !pre_vote {
+        all.add(
+            "pre-vote",
+            "each node had asked whether it could win, before it started an election?",
+            "pre_vote = on",
+            "one more round trip in each election",
+        );
+    }
+    let scaled = |scale: fn(u64) -> u64| {
+        let [heartbeat_ms, low, high] = [heartbeat_ms, low, high].map(scale);
+        format!("heartbeat_ms = {heartbeat_ms}; election_timeout_ms = {low}, {high}")
+    };
+    all.add(
         "shorter timeouts",
         "all timeouts were half as long?",
-        "heartbeat_ms = 100; election_timeout_ms = [300, 600]",
-    ),
-];
-
-/// A leader that a fault hit.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct FailedLeader {
-    pub(super) node: NodeId,
-    /// The shards that it led.
-    pub(super) led: Vec<ShardId>,
-    /// Its followers in the first of these shards.
-    pub(super) followers: Vec<NodeId>,
-}
-
-impl Experiment {
-    /// Fills in the nodes and shards of a run; `None` if the run lacks one of them.
-    pub(super) fn for_run(&self, failed: Option<&FailedLeader>) -> Option<Self> {
-        let followers = failed.map_or(&[][..], |failed| &failed.followers);
-        let placeholders = [
-            ("NODE", failed.map(|failed| failed.node)),
-            ("FIRST", followers.first().copied()),
-            ("SECOND", followers.get(1).copied()),
-        ];
-        let fill = |text: &str| {
-            placeholders.iter().try_fold(text.to_owned(), |text, (name, node)| match node {
-                _ if !text.contains(name) => Some(text),
-                Some(node) => Some(text.replace(name, &node.to_string())),
-                None => None,
-            })
-        };
-        let mut change = fill(&self.change)?;
-        if change.contains("SHARD") {
-            let line = |shard: &ShardId| change.replace("SHARD", &shard.to_string());
-            let lines: Vec<String> = failed?.led.iter().map(line).collect();
-            change = lines.join("; ");
-        }
-        let (name, asks) = (self.name.clone(), fill(&self.asks)?.into());
-        Some(Self { name, asks, change: change.into() })
-    }
-}
-
-/// Before a leader stops, it hands over the shards that it leads.
-const DRAIN: &str = "drain";
-
-/// A change of a plan.
-pub(super) struct Change<O> {
-    /// The options with the change.
-    pub(super) options: O,
-    /// Commands to give before the last faults.
-    pub(super) commands: Vec<ScriptStep>,
-    /// Whether each leader hands over its shards before it stops.
-    pub(super) drains: bool,
-}
-
-/// The commands with which a leader hands over these shards.
-pub(super) fn hand_over(led: &[ShardId]) -> Result<Vec<ScriptStep>, Error> {
-    let line = |shard: &ShardId| format!("transfer_leader {shard} follower of {shard}");
-    Ok(Script::parse(&led.iter().map(line).collect::<Vec<_>>().join("\n"))?.steps)
-}
-
-impl<O: RunOptions> Change<O> {
-    /// Reads a change of these options.
-    pub(super) fn parse(change: &str, options: &O) -> Result<Self, Error> {
-        let (mut commands, mut drains) = (Vec::new(), false);
-        // Recordings hold options as text. Reading them the same way here keeps the page's module
-        // small.
-        let text = serde_json::to_string(options).expect("options are plain data");
-        let mut fields: Value = serde_json::from_str(&text).expect("it was just written");
-        for (line, text) in (1..).zip(change.split(['\n', ';']).map(str::trim)) {
-            let error = |reason: String| Error::from(ScriptError { line, reason });
-            if text == DRAIN {
-                drains = true;
-                continue;
-            }
-            // In a command such as `slow_link from=n1`, the command's name comes before the field's.
-            let option = text.split_once('=').map(|(name, value)| (name.trim(), value.trim()));
-            if let Some((name, value)) = option.filter(|(name, _)| !name.contains(' ')) {
-                let value: Value = serde_json::from_str(value)
-                    .map_err(|e| error(format!("\"{value}\" is not a valid option value: {e}")))?;
-                fields[name] = value;
-                continue;
-            }
-            for step in Script::parse(text).map_err(|e| error(e.reason))?.steps {
-                if step.after_ns > 0 || step.at_ns.is_some() || step.when.is_some() {
-                    let reason =
-                        "a change cannot wait: remove \"after\", \"at\", \"when\" or \"wait\"";
-                    return Err(error(reason.into()));
-                }
-                commands.push(step);
-            }
-        }
-        let options: O =
-            serde_json::from_str(&fields.to_string()).map_err(|e| Error::Options(e.to_string()))?;
-        options.validate()?;
-        Ok(Self { options, commands, drains })
-    }
+        &scaled(|ms| ms / 2),
+        "twice as many heartbeats, and elections when a machine or a link is merely slow",
+    );
+    all.add(
+        "longer timeouts",
+        "all timeouts were twice as long?",
+        &scaled(|ms| ms.saturating_mul(2)),
+        "a dead leader is replaced later",
+    );
 }

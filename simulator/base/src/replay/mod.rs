@@ -7,19 +7,37 @@
 //! the two groups of replays apart. Nothing here starts threads: the caller spreads the replays
 //! over its cores.
 
+mod cause_search;
+mod change;
 mod confidence;
 mod decision_search;
+mod decision_view;
 mod distinguishing_event;
 mod experiment;
+mod measured;
+mod outcome;
 mod plan;
+mod removal;
+mod settings;
+mod statistics;
 mod summary;
 
+pub use cause_search::{
+    CauseSearch, CauseSearchView, ChangedReplay, ChangedReplays, RemovedCommand, ReplayCount,
+};
 pub use confidence::ConfidenceInterval;
 pub use decision_search::{DecisionPoint, DecisionSearch, ReplayRequest};
+pub use decision_view::{DecisionSearchView, ReplayFrom};
 pub use distinguishing_event::DistinguishingEvent;
-pub use experiment::Experiment;
+pub use experiment::{Countermeasure, Experiment};
+pub(crate) use measured::SLOW_OPERATION_NS;
+pub use measured::{MeasuredReplay, Symptom};
+pub use outcome::{ReplayEvent, ReplayOutcome};
+pub use plan::ReplayPlan;
 pub(crate) use plan::message_by_id;
-pub use plan::{ReplayEvent, ReplayOutcome, ReplayPlan};
+pub use removal::Removal;
+pub use settings::{ForeignSetting, Setting};
+pub use statistics::ReplayStatistics;
 pub use summary::{ReplayComparison, ReplaySummary};
 
 use serde::{Deserialize, Serialize};

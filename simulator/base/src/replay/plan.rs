@@ -10,7 +10,7 @@ use std::time::Duration;
 use litemap::LiteMap;
 use serde::{Deserialize, Serialize};
 
-use super::experiment::{self, Change, EXPERIMENTS, Experiment, FailedLeader};
+use super::{MeasuredReplay, ReplayOutcome};
 use crate::cluster::{RunOptions, SimulatedCluster, TimedCommand};
 use crate::command::Command;
 use crate::difference::RunSummary;
@@ -19,13 +19,14 @@ use crate::event::{Event, EventKind, Role};
 use crate::id::{NodeId, ShardId};
 use crate::moment::Moment;
 use crate::runtime::Time;
-use crate::script::{EventMatcher, MessageMatcher, NodeBinding, RoleSelector, Script, ScriptStep};
-use crate::view::Outage;
+use crate::script::{
+    CAUGHT_UP, EventMatcher, MessageMatcher, NodeBinding, RoleSelector, Script, ScriptStep,
+};
 
 /// How long a replay waits for a phase or an event.
 const WAIT_LIMIT: Duration = Duration::from_secs(30);
-/// How long a replay runs after its last command. After a crash a shard recovers within two to four
-/// seconds, so a shard that is still unavailable then counts as not recovered.
+/// How long a replay runs after its last command. With the default timeouts, a shard recovers from a
+/// crash within two to four seconds.
 const RUN_ON: Duration = Duration::from_secs(5);
 /// A replay ends earlier if the cluster recovered from the last fault this long ago: waiting
 /// clients have been answered by then.
@@ -38,11 +39,11 @@ const PHASE_END: &str = "phase_completed";
 /// The commands of a run, to be replayed with other random choices.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReplayPlan<O> {
-    options: O,
+    pub(super) options: O,
     #[serde(rename = "acts")]
-    commands: Vec<PlannedCommand>,
+    pub(super) commands: Vec<PlannedCommand>,
     /// When phases ended.
-    phase_ends: Vec<u64>,
+    pub(super) phase_ends: Vec<u64>,
     /// How long the run went on after its last command.
     #[serde(rename = "rest_ns")]
     run_on_ns: u64,
@@ -51,57 +52,38 @@ pub struct ReplayPlan<O> {
     eventful_ns: u64,
     /// The leader that the last fault hit.
     #[serde(rename = "hit")]
-    failed_leader: Option<FailedLeader>,
+    pub(super) failed_leader: Option<FailedLeader>,
+    /// The shards that had fewer than five voters at the first fault.
+    #[serde(default)]
+    pub(super) small_shards: Vec<ShardId>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct PlannedCommand {
-    time_ns: u64,
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct PlannedCommand {
+    pub(super) time_ns: u64,
     /// The role of the node that the command is about, if it led.
     #[serde(rename = "cast")]
-    binding: Option<NodeBinding>,
+    pub(super) binding: Option<NodeBinding>,
     /// The message that the command is about.
-    message: Option<MessageMatcher>,
-    /// `None` if only the binding counts.
-    command: Option<Command>,
+    pub(super) message: Option<MessageMatcher>,
+    /// `None` if only the binding and the time count.
+    pub(super) command: Option<Command>,
     /// The shards that the node led, if the command harmed a leader.
     #[serde(default)]
-    led: Vec<ShardId>,
+    pub(super) led: Vec<ShardId>,
+    /// Whether the next command waits until all copies have caught up.
+    #[serde(default)]
+    pub(super) waits: bool,
 }
 
-/// The outcome of one replay.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "types", derive(ts_rs::TS))]
-#[serde(rename_all = "camelCase")]
-pub struct ReplayOutcome {
-    /// The longest time in which some key could not be written. If `is_over` is false, it has no length yet: this is how
-    /// long it lasted until the replay ended.
-    pub outage_ns: u64,
-    /// Whether every key can be written again.
-    #[serde(rename = "isRecovered")]
-    pub is_over: bool,
-    /// How many violations the checkers found.
-    pub violations: usize,
-    /// Operations that failed or whose outcome is unknown.
-    #[serde(rename = "failedOperations")]
-    pub not_done: u64,
-    /// Whether a command was refused. The replay is not comparable then.
-    pub is_refused: bool,
-    /// The major events, in order.
-    #[serde(rename = "events")]
-    pub happened: Vec<ReplayEvent>,
-}
-
-/// An event of a replay. Its text leaves out terms and counts, so that the same event has the same text
-/// in every replay.
+/// A leader that a fault hit.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "types", derive(ts_rs::TS))]
-#[serde(rename_all = "camelCase")]
-pub struct ReplayEvent {
-    /// When it happened.
-    pub time_ns: u64,
-    /// Its text.
-    pub text: String,
+pub(super) struct FailedLeader {
+    node: NodeId,
+    /// The shards that it led.
+    led: Vec<ShardId>,
+    /// Its followers in the first of these shards.
+    pub(super) followers: Vec<NodeId>,
 }
 
 impl<O: RunOptions> ReplayPlan<O> {
@@ -121,14 +103,17 @@ impl<O: RunOptions> ReplayPlan<O> {
             failed_leader = failed.or(failed_leader.take());
             let (time_ns, mut command) = (timed.time_ns, timed.command.clone());
             let message = command.message_mut().and_then(|id| message_by_id(run, *id, time_ns));
-            PlannedCommand { time_ns, binding, message, command: Some(command), led }
+            PlannedCommand { time_ns, binding, message, command: Some(command), led, waits: false }
         };
         let commands: Vec<PlannedCommand> = run.log().commands().iter().map(plan).collect();
         let last = commands.last().map_or(0, |command| command.time_ns);
         let run_on_ns = run.log().time().as_nanos() - last;
         let eventful_ns = last_finding_ns(run).saturating_sub(last);
         let options = run.options().clone();
-        Self { options, commands, phase_ends, run_on_ns, eventful_ns, failed_leader }
+        let first_fault = run.log().commands().iter().find(|timed| timed.command.is_fault());
+        let small_shards =
+            first_fault.map_or_else(Vec::new, |fault| small_shards(fault.time_ns, &events));
+        Self { options, commands, phase_ends, run_on_ns, eventful_ns, failed_leader, small_shards }
     }
 
     /// The plan as text, on one line.
@@ -145,79 +130,14 @@ impl<O: RunOptions> ReplayPlan<O> {
         serde_json::from_str(text).map_err(|e| Error::Recording(e.to_string()))
     }
 
-    /// The same plan with a change, written as in
-    /// [`Experiment::change`](super::Experiment::change): one option or command a line. The
-    /// commands are given one second before the last fault, or before the first of several faults
-    /// that follow each other within a second. The line `drain` stands for what a careful operator
-    /// does each time before a leader is stopped: the leader hands over its shards, one second
-    /// earlier.
-    ///
-    /// # Errors
-    /// [`Error::Script`] names the line that is wrong, [`Error::Options`] an option that is out of
-    /// range.
-    pub fn with_change(&self, change: &str) -> Result<Self, Error> {
-        let Change { options, commands, drains } = Change::parse(change, &self.options)?;
-        let mut changed = Self { options, ..self.clone() };
-        if !commands.is_empty() {
-            let is_fault = |planned: &PlannedCommand| {
-                planned.command.as_ref().is_some_and(|command| command.harmed_node().is_some())
-            };
-            let last_fault =
-                self.commands.iter().rposition(is_fault).or(self.commands.len().checked_sub(1));
-            let first_fault = last_fault.map(|last| {
-                let since_ns = self.commands[last].time_ns.saturating_sub(experiment::LEAD_TIME_NS);
-                let is_close = |planned: &PlannedCommand| planned.time_ns >= since_ns;
-                let mut commands = self.commands[..last].iter();
-                commands.position(|planned| is_close(planned) && is_fault(planned)).unwrap_or(last)
-            });
-            if let Some(at) = first_fault {
-                changed.insert_before(at, commands);
-            }
-        }
-        if drains {
-            // From the last one on, so that the positions of the others stay.
-            for at in (0..changed.commands.len()).rev() {
-                let led = changed.commands[at].led.clone();
-                if !led.is_empty() {
-                    changed.insert_before(at, experiment::hand_over(&led)?);
-                }
-            }
-        }
-        Ok(changed)
-    }
-
-    /// Inserts commands one second before another one, which comes that much later.
-    fn insert_before(&mut self, at: usize, added: Vec<ScriptStep>) {
-        let time_ns = self.commands[at].time_ns;
-        // Bind the node before the added commands: the fault must hit that node even if it no
-        // longer leads.
-        let binding = self.commands[at].binding.take();
-        let binding =
-            PlannedCommand { time_ns, binding, message: None, command: None, led: Vec::new() };
-        let later = self.commands[at..].iter_mut().map(|planned| &mut planned.time_ns);
-        let ends = self.phase_ends.iter_mut().filter(|end| **end > time_ns);
-        later.chain(ends).for_each(|time_ns| *time_ns += experiment::LEAD_TIME_NS);
-        let plan = |step: ScriptStep| {
-            let ScriptStep { cast: binding, message, command, .. } = step;
-            PlannedCommand { time_ns, binding, message, command, led: Vec::new() }
-        };
-        let added = added.into_iter().map(plan);
-        self.commands.splice(at..at, std::iter::once(binding).chain(added));
-    }
-
-    /// The experiments that fit this run, each with its change.
-    #[must_use]
-    pub fn experiments(&self) -> Vec<Experiment> {
-        let fill = |experiment: &Experiment| experiment.for_run(self.failed_leader.as_ref());
-        EXPERIMENTS.iter().filter_map(fill).collect()
-    }
-
     /// The commands after a moment of the run, as a script that starts there.
     #[must_use]
     pub fn remaining_script(&self, moment: &Moment) -> Script {
         let mut before = moment.time_ns;
-        // The phases before the moment have ended: the script need not wait for them.
-        let (mut is_phase, mut is_first) = (false, moment.commands > 0);
+        let mut is_phase = false;
+        // The last end of a phase that the script need not wait for any more: it was before the moment, or the script has
+        // waited for it already.
+        let mut done = (moment.commands > 0).then_some(before);
         let mut steps = Vec::new();
         for (line, planned) in (1..).zip(&self.commands).skip(moment.commands) {
             // Its author wrote a caption about this run. With another seed, it may be wrong.
@@ -226,9 +146,9 @@ impl<O: RunOptions> ReplayPlan<O> {
             }
             let now = planned.time_ns;
             // The last phase that ended since the command before.
-            let is_later = |end: &u64| if is_first { *end > before } else { *end >= before };
+            let is_new = |end: &u64| *end >= before && done.is_none_or(|done| *end > done);
             let mut ends = self.phase_ends.iter().copied().filter(|end| *end <= now && *end > 0);
-            let end = ends.rfind(is_later);
+            let end = ends.rfind(is_new);
             let mut step = ScriptStep {
                 line,
                 after_ns: now - end.unwrap_or(before),
@@ -248,8 +168,12 @@ impl<O: RunOptions> ReplayPlan<O> {
                 None => {}
             }
             is_phase = matches!(planned.command, Some(Command::NextPhase | Command::Phase { .. }));
-            (before, is_first) = (now, false);
-            steps.push(step);
+            (before, done) = (now, end.or(done));
+            steps.push(step.clone());
+            if planned.waits {
+                let when = Some(EventMatcher { name: CAUGHT_UP.into(), node: None });
+                steps.push(ScriptStep { after_ns: 0, at_ns: None, when, ..step });
+            }
         }
         Script { steps }
     }
@@ -283,6 +207,17 @@ impl<O: RunOptions> ReplayPlan<O> {
         Ok(self.finish(&mut options.start()?, &script, Moment::default()))
     }
 
+    /// Like [`replay`](Self::replay), but also measures what clients felt.
+    ///
+    /// # Errors
+    /// Those of [`RunOptions::start`]; none if this build made the plan.
+    pub fn measure(&self, seed: u64) -> Result<MeasuredReplay, Error> {
+        let (options, script) = self.for_seed(seed);
+        let mut run = options.start()?;
+        let outcome = self.finish(&mut run, &script, Moment::default());
+        Ok(MeasuredReplay::of(&run, outcome))
+    }
+
     /// Replays the rest of the plan in `run`, which stands at a moment of the original run. Each
     /// `salt` gives other random choices from there on; 0 keeps the original ones.
     ///
@@ -304,11 +239,21 @@ impl<O: RunOptions> ReplayPlan<O> {
     /// Runs the script, goes on for as long as the run itself had something to show, and waits for the cluster to
     /// recover. The outcome covers the time since `from`.
     fn finish(&self, run: &mut O::Cluster, script: &Script, from: Moment) -> ReplayOutcome {
-        let is_refused = script.run(run, WAIT_LIMIT).is_err();
+        // A lease has to end, and then a few election timeouts may pass.
+        let lease_ns = self.options.elections().map_or(0, |settings| settings.lease_ns());
+        let recovery = RUN_ON.max(Duration::from_nanos(lease_ns) * 4);
+        let is_refused = script.run(run, WAIT_LIMIT.max(recovery)).is_err();
+        let last_command = run.log().time();
         let eventful = Duration::from_nanos(self.eventful_ns).min(WAIT_LIMIT) + RECOVERED_FOR;
         let (least, end) = (run.log().time() + eventful, run.log().time() + RUN_ON.max(eventful));
         while run.log().time() < end && (run.log().time() < least || !has_recovered(run)) {
             run.advance_to(end.min(run.log().time() + CHECK_INTERVAL));
+        }
+        if let Some(since_ns) = run.history().outcome().unwritable_since_ns {
+            let end = last_command.max(Time::from_nanos(since_ns)) + recovery;
+            while run.log().time() < end && !has_recovered(run) {
+                run.advance_to(end.min(run.log().time() + CHECK_INTERVAL));
+            }
         }
         ReplayOutcome { is_refused, ..ReplayOutcome::since(run, from) }
     }
@@ -361,9 +306,8 @@ pub(crate) fn message_by_id(
     Some(MessageMatcher { before, ..found })
 }
 
-/// The leader that a command harmed, if it harmed one.
-fn leader_hit_by(command: &Command, time_ns: u64, events: &[Event]) -> Option<FailedLeader> {
-    let harmed = command.harmed_node()?;
+/// The role of each running replica before this time.
+fn roles_before(time_ns: u64, events: &[Event]) -> LiteMap<(ShardId, NodeId), Role> {
     let mut roles: LiteMap<(ShardId, NodeId), Role> = LiteMap::new();
     for event in events.iter().take_while(|event| event.time.as_nanos() < time_ns) {
         match event.kind {
@@ -381,6 +325,21 @@ fn leader_hit_by(command: &Command, time_ns: u64, events: &[Event]) -> Option<Fa
             _ => {}
         }
     }
+    roles
+}
+
+/// The shards with fewer than five voters before this time.
+fn small_shards(time_ns: u64, events: &[Event]) -> Vec<ShardId> {
+    let roles = roles_before(time_ns, events);
+    let voters = roles.iter().filter(|(_, role)| **role != Role::Learner);
+    let shards: Vec<ShardId> = voters.map(|((shard, _), _)| *shard).collect();
+    shards.chunk_by(ShardId::eq).filter(|voters| voters.len() < 5).map(|voters| voters[0]).collect()
+}
+
+/// The leader that a command harmed, if it harmed one.
+fn leader_hit_by(command: &Command, time_ns: u64, events: &[Event]) -> Option<FailedLeader> {
+    let harmed = command.harmed_node()?;
+    let roles = roles_before(time_ns, events);
     let with_role = |role: Role| {
         let found = roles.iter().filter(move |(_, is)| **is == role);
         found.map(|((shard, node), _)| (*shard, *node))
@@ -391,35 +350,4 @@ fn leader_hit_by(command: &Command, time_ns: u64, events: &[Event]) -> Option<Fa
     let followers = with_role(Role::Follower).filter(|(shard, _)| *shard == first);
     let followers = followers.map(|(_, node)| node).collect();
     Some(FailedLeader { node: harmed, led, followers })
-}
-
-impl ReplayOutcome {
-    /// The outcome of a run so far, with the major events after number `from`.
-    #[must_use]
-    pub fn of(run: &impl SimulatedCluster, from: u64) -> Self {
-        let events = run.log().major_events_since(from);
-        let time_ns = events.first().filter(|_| from > 0).map_or(0, |e| e.time.as_nanos());
-        Self::since(run, Moment { time_ns, event: from, ..Moment::default() })
-    }
-
-    /// The outcome of a run from a moment on.
-    fn since(run: &impl SimulatedCluster, from: Moment) -> Self {
-        let (outcome, now_ns) = (run.outcome(), run.log().time().as_nanos());
-        let is_later = |outage: &Outage| outage.to_ns.is_none_or(|to_ns| to_ns > from.time_ns);
-        let outages: Vec<Outage> =
-            run.history().availability.outages().into_iter().filter(is_later).collect();
-        let lasted = |outage: &Outage| outage.to_ns.unwrap_or(now_ns) - outage.from_ns;
-        let event = |event: &Event| ReplayEvent {
-            time_ns: event.time.as_nanos(),
-            text: format!("{:#}", event.kind),
-        };
-        Self {
-            outage_ns: outages.iter().map(lasted).max().unwrap_or(0),
-            is_over: outages.iter().all(|o| o.to_ns.is_some() || o.is_handover(now_ns)),
-            violations: outcome.violations,
-            not_done: outcome.not_done,
-            is_refused: false,
-            happened: run.log().major_events_since(from.event).iter().map(event).collect(),
-        }
-    }
 }

@@ -18,6 +18,12 @@ const MILLION: i128 = 1_000_000;
 /// ppm. Up to this limit, every clock still runs forwards.
 pub const DRIFT_PPM_MAX: i32 = 900_000;
 
+/// A duration in whole nanoseconds.
+#[must_use]
+pub fn nanos(duration: Duration) -> u64 {
+    u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
+}
+
 /// A point in global time: nanoseconds since the start of the run.
 #[derive(
     Copy, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize,

@@ -47,6 +47,7 @@ use std::time::Duration;
 pub use clock::Clock;
 pub use clock::DRIFT_PPM_MAX;
 pub use clock::Time;
+pub use clock::nanos;
 pub use context::Owner;
 pub use executor::WakeOrder;
 pub use on_thread::{FutureOnThread, OnThread, on_thread};

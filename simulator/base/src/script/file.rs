@@ -108,11 +108,11 @@ impl<O: RunOptions> ScriptFile<O> {
     /// [`ScriptError`] names the first option that differs, or a node that the cluster does not have.
     pub fn check_run(&self, options: &O) -> Result<(), ScriptError> {
         let fields = fields_of(options);
-        let defaults = fields_of(&O::default());
         for OptionLine { line, name, value } in &self.options {
-            let own = fields.get(name).or_else(|| defaults.get(name));
-            if own.map_or_else(|| !is_empty(value), |own| own != value) {
-                let own = own.map_or_else(|| "none".into(), |own| format_value(name, own));
+            let mut changed = fields.clone();
+            changed.insert(name.clone(), value.clone());
+            if read_fields::<O>(&changed).as_ref() != Ok(options) {
+                let own = option_text(options, name).unwrap_or_else(|| "none".into());
                 let needed = format_value(name, value);
                 let reason = format!(
                     "the script needs {name} = {needed}, and this run has {own}: run the script from the \
@@ -178,8 +178,12 @@ fn names<O: DeserializeOwned>() -> Vec<String> {
     error.split('`').skip(3).step_by(2).map(Into::into).collect()
 }
 
-fn is_empty(value: &Value) -> bool {
-    value.as_array().is_some_and(Vec::is_empty) || value.as_str() == Some("")
+/// The value of an option as a script has it; `None` if it has none.
+pub(crate) fn option_text(options: &impl RunOptions, name: &str) -> Option<String> {
+    let mut fields = fields_of(options);
+    // The JSON form can leave these out.
+    fields.extend(options.elections().iter().flat_map(fields_of));
+    fields.get(name).map(|value| format_value(name, value))
 }
 
 /// The text after the keyword if the line sets an option.
@@ -225,9 +229,9 @@ fn parse_option<O: RunOptions>(
 }
 
 /// Reads a value as people write it: `lease`, `on`, `5 ms`, `500, 2400` or `[500, 2400]`, `n4, n5`.
-fn parse_value<O: RunOptions>(name: &str, text: &str) -> Result<Value, String> {
+pub(crate) fn parse_value<O: RunOptions>(name: &str, text: &str) -> Result<Value, String> {
     let example = || {
-        let default = fields_of(&O::default()).get(name).map(|value| format_value(name, value));
+        let default = option_text(&O::default(), name);
         let is_node_list = NODE_LISTS.contains(&name);
         let default = default.unwrap_or_else(|| if is_node_list { "n4, n5" } else { "0" }.into());
         format!("write, for example: option {name} = {default}")
@@ -287,13 +291,17 @@ fn parse_word(word: &str) -> Value {
     word.parse().ok().or_else(node).map_or_else(|| word.into(), Value::from)
 }
 
+fn is_composite(value: &Value) -> bool {
+    value.is_array() || value.is_object()
+}
+
 /// Writes a value so that [`parse_value`] reads it back.
 fn format_value(name: &str, value: &Value) -> String {
     let is_time = name.ends_with("_ns");
     match value {
         Value::Bool(on) => if *on { "on" } else { "off" }.into(),
         Value::String(text) => text.clone(),
-        Value::Array(list) if !list.is_empty() && !list.iter().any(Value::is_array) => {
+        Value::Array(list) if !list.is_empty() && !list.iter().any(is_composite) => {
             let parts: Vec<String> = list.iter().map(|value| format_value(name, value)).collect();
             parts.join(", ")
         }

@@ -37,9 +37,10 @@ mod words;
 use std::time::Duration;
 
 pub use file::ScriptFile;
+pub(crate) use file::{option_text, parse_value};
 pub(crate) use format::ScriptWriter;
 pub use reference::CommandReference;
-pub(crate) use runner::{NextStep, ScriptRunner};
+pub(crate) use runner::{CAUGHT_UP, NextStep, ScriptRunner};
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Recording, RunOptions, SimulatedCluster};
@@ -258,6 +259,12 @@ impl Script {
             since = simulation.log().time();
         }
     }
+}
+
+/// A command as a line of a script. `message` describes the message that it is about.
+pub(crate) fn command_text(command: &Command, message: Option<&MessageMatcher>) -> String {
+    let text = syntax::format(command);
+    message.and_then(|message| syntax::with_message(&text, message)).unwrap_or(text)
 }
 
 /// Moves the title to the beginning: the page shows it until the first caption.

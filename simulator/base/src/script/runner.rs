@@ -10,6 +10,15 @@ use crate::error::ScriptError;
 use crate::id::NodeId;
 use crate::runtime::Time;
 use crate::traffic::Endpoint;
+use crate::view::View;
+
+/// In place of an event's name: the step waits until every copy of every shard has caught up. If that takes longer than
+/// [`CATCH_UP_MAX`], the script ends, as an operator would stop the work.
+pub(crate) const CAUGHT_UP: &str = "caught_up";
+const CATCH_UP_MAX: Duration = Duration::from_secs(10);
+const CATCH_UP_INTERVAL: Duration = Duration::from_millis(100);
+/// A copy has caught up if it lacks at most so many entries. Under load, some are always on their way.
+const LAG_MAX: u64 = 16;
 
 /// A script that is running. The caller asks for the next step after each simulation step, so a
 /// command always comes at the same moment, however the caller slices time.
@@ -21,6 +30,8 @@ pub(crate) struct ScriptRunner {
     seen: u64,
     /// Whether the event of the next step has happened.
     has_matched: bool,
+    /// For how long the next step has waited for copies to catch up.
+    waited: Duration,
     /// Whether the last step was a phase. The next step waits for its end.
     is_in_phase: bool,
     /// Pairs of nodes that were exchanged by a [`NodeBinding`], in order.
@@ -49,6 +60,7 @@ impl ScriptRunner {
             since: simulation.log().time(),
             seen: simulation.log().moment().event,
             has_matched: false,
+            waited: Duration::ZERO,
             is_in_phase: false,
             exchanged: Vec::new(),
         }
@@ -76,6 +88,9 @@ impl ScriptRunner {
                 return NextStep::WaitForEvent;
             }
             (self.is_in_phase, self.since) = (false, simulation.log().time());
+        }
+        if let Some(waits) = self.wait_for_copies(simulation) {
+            return waits;
         }
         let Some(step) = self.steps.front() else { return NextStep::Finished };
         if let Some(matcher) = step.when.as_ref().filter(|_| !self.has_matched) {
@@ -141,6 +156,24 @@ impl ScriptRunner {
         NextStep::Run(step)
     }
 
+    /// What to do while the next step waits for [`CAUGHT_UP`].
+    fn wait_for_copies(&mut self, simulation: &impl SimulatedCluster) -> Option<NextStep> {
+        let step = self.steps.front_mut()?;
+        step.when.as_ref().filter(|event| event.name == CAUGHT_UP)?;
+        while self.waited <= CATCH_UP_MAX {
+            let (at, log) = (self.since + self.waited, simulation.log());
+            if log.time() < at || log.next_due().is_some_and(|due| due <= at) {
+                return Some(NextStep::WaitUntil(at));
+            }
+            if have_caught_up(&simulation.view_with(false)) {
+                (step.when, self.since, self.waited) = (None, at, Duration::ZERO);
+                return None;
+            }
+            self.waited += CATCH_UP_INTERVAL;
+        }
+        Some(NextStep::Finished)
+    }
+
     /// Finds the node that has a role now, and exchanges it for the one that the script names. Returns what to do
     /// instead if there is none.
     fn bind(
@@ -194,6 +227,20 @@ impl ScriptRunner {
             node => node,
         })
     }
+}
+
+/// Whether each shard has a leader, and all its members run and have applied what the leader has committed.
+fn have_caught_up(view: &View) -> bool {
+    view.shards.iter().all(|shard| {
+        let on = |node: u16| {
+            view.nodes.iter().find(|other| other.id == node && other.is_up())?;
+            view.replicas.iter().find(|replica| (replica.shard, replica.node) == (shard.id, node))
+        };
+        shard.leader.and_then(on).is_some_and(|leader| {
+            let mut copies = shard.voters.iter().chain(&shard.learners).map(|node| on(*node));
+            copies.all(|copy| copy.is_some_and(|copy| copy.applied + LAG_MAX >= leader.committed))
+        })
+    })
 }
 
 /// The phase that must run before the phase of this step; `None` if there is none.

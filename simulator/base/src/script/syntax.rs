@@ -421,13 +421,29 @@ pub(super) fn format(command: &Command) -> String {
             }
         }
     }
-    let is_written = |name: &str| name == "type" || fields.iter().any(|(field, _)| *field == name);
+    let mut written: Vec<&str> = fields.iter().map(|(field, _)| *field).chain(["type"]).collect();
+    if fields.is_empty() {
+        // Nodes and shards are clear without their names.
+        for name in ["from", "to", "node", "shard"] {
+            let Some(id) = value[name].as_u64() else { continue };
+            text += &if name == "shard" { format!(" {}", ShardId(id)) } else { format!(" n{id}") };
+            written.push(name);
+        }
+    }
     for (name, value) in value.as_object().into_iter().flatten() {
-        if !is_written(name) && !value.is_null() {
-            text += &format!(" {name}={}", format_value(value));
+        if !written.contains(&name.as_str()) && !value.is_null() {
+            let time = value.as_i64().filter(|_| name.ends_with("_ns")).and_then(whole_time);
+            text += &format!(" {name}={}", time.unwrap_or_else(|| format_value(value)));
         }
     }
     text
+}
+
+/// A time in the largest unit that needs no fraction, such as `20ms`.
+fn whole_time(ns: i64) -> Option<String> {
+    let units = [(1_000_000_000, "s"), (1_000_000, "ms"), (1_000, "us")];
+    let (scale, unit) = units.into_iter().find(|(scale, _)| ns != 0 && ns % scale == 0)?;
+    Some(format!("{}{unit}", ns / scale))
 }
 
 /// Parses a node's number, such as `n4` or `4`.
@@ -476,6 +492,9 @@ fn parse_value(field_type: FieldType, word: &str) -> Result<Value, String> {
 /// Parses a shard's name, such as `shard_a`, and returns its number.
 pub(super) fn parse_shard(word: &str) -> Result<u64, String> {
     let error = || format!("\"{word}\" is not a shard, such as shard_a");
+    if word == "group" {
+        return Ok(ShardId::GROUP.0);
+    }
     // A letter alone is a shard, too: the field says what it is.
     let is_letter = word.len() == 1 && word.starts_with(|c: char| c.is_ascii_lowercase());
     let name = if is_letter { word } else { word.strip_prefix("shard_").ok_or_else(error)? };
@@ -523,8 +542,9 @@ mod tests {
         assert_eq!(infer_value("n1/n2,n3"), json!([[1], [2, 3]]));
         for text in [
             "separate groups=1,/2,3,/ one_way=true",
-            "cut_off from=clients node=1",
-            "slow_link by_ns=5000000 from=1 to=2",
+            "cut_off n1 from=clients",
+            "slow_link n1 n2 by_ns=5ms",
+            "hold_apply n2 shard_a",
         ] {
             assert_eq!(format(&parse(text).expect(text)), text);
         }

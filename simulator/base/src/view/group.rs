@@ -201,6 +201,10 @@ pub struct LogEntryView {
     pub term: u64,
     /// Its kind.
     pub kind: LogEntryKind,
+    /// Its content, as the application prints it; empty if the page does not show it.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[cfg_attr(feature = "types", ts(optional, as = "Option<String>"))]
+    pub text: String,
 }
 
 /// The kind of a log entry, with its symbol.

@@ -131,7 +131,8 @@ impl Fault {
         }
     }
     /// Whether it happens at this node, and can stop writes there.
-    pub(crate) fn is_at(&self, node: u16) -> bool {
+    #[must_use]
+    pub fn is_at(&self, node: u16) -> bool {
         match self {
             Self::NoClients { .. } | Self::NoPlacement { .. } | Self::PlacementDown => false,
             Self::Links { links } => links.iter().any(|(from, to)| [*from, *to].contains(&node)),

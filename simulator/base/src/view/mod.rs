@@ -8,6 +8,7 @@
 //! Programs outside this repository use the Rust names, so those stay. Where `rename` gives a field
 //! another name, the page uses the clearer one.
 
+mod deprecated;
 mod group;
 mod incident;
 mod outage;
@@ -16,12 +17,15 @@ mod statement;
 
 use serde::{Deserialize, Serialize};
 
+pub use deprecated::*;
 pub use group::*;
 pub use incident::{DiskFault, Fault, IncidentView};
+pub(crate) use outage::HANDOVER_MAX_NS;
 pub use outage::{Handover, Outage, OutcomeView};
 pub use panels::*;
 pub use statement::{MissingVoter, Obstacle, Statement, Trouble};
 
+use crate::checker::Violation;
 use crate::event::Event;
 use crate::traffic::MessageKind;
 
@@ -95,6 +99,12 @@ impl View {
     pub const MESSAGES_MAX: usize = 200;
     /// Maximum number of entries of a [`LogView`].
     pub const LOG_ENTRIES_MAX: usize = 32;
+
+    /// Whether the application has ranges of keys. Otherwise it is a single group, and its key space has no heat.
+    #[must_use]
+    pub fn has_keys(&self) -> bool {
+        !self.key_space.heat.is_empty()
+    }
 }
 
 /// The progress of the four phases.
@@ -208,7 +218,7 @@ pub struct KeySpaceView {
     pub first: u64,
     /// Last key, inclusive.
     pub last: u64,
-    /// Operations in the last virtual second, in equal ranges of keys.
+    /// Operations in the last virtual second, in equal ranges of keys. Empty for an application without ranges of keys.
     pub heat: Vec<u32>,
 }
 
@@ -262,6 +272,14 @@ pub struct NodeView {
     /// How many replicas it has of the shards that [`View::sleepers`] summarizes.
     #[serde(rename = "sleepingReplicas")]
     pub sleepers: u32,
+}
+
+impl NodeView {
+    /// Whether it runs.
+    #[must_use]
+    pub fn is_up(&self) -> bool {
+        self.status == NodeStatus::Up
+    }
 }
 
 /// A node's condition.
@@ -456,6 +474,20 @@ pub struct SafetyView {
     pub violation: Option<ViolationView>,
 }
 
+impl SafetyView {
+    /// The results with the first violation, if there is one.
+    #[must_use]
+    pub fn new(properties: u32, checks: u64, violation: Option<&Violation>) -> Self {
+        let violation = violation.map(|found| ViolationView {
+            id: found.id.into(),
+            name: found.name.into(),
+            text: found.text.clone(),
+            event: EventView::from(&found.event),
+        });
+        Self { holds: violation.is_none(), properties, checks, violation }
+    }
+}
+
 /// A violated property.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS), ts(rename = "Violation"))]
@@ -505,7 +537,3 @@ impl From<&Event> for EventView {
         }
     }
 }
-
-#[deprecated(note = "renamed to `SleepingRangeView`")]
-#[allow(missing_docs, reason = "the note names the documented type")]
-pub type SleepersView = SleepingRangeView;

@@ -29,6 +29,8 @@ pub struct Outage {
     pub leader_after: Option<u16>,
     /// The node that had asked for votes in a higher term, so that the leader had to step down.
     pub deposed_by: Option<u16>,
+    /// When somebody had ordered that node to ask for votes.
+    pub ordered_ns: Option<u64>,
 }
 
 /// What stops writes for a moment, although nothing has failed.
@@ -62,7 +64,7 @@ pub struct OutcomeView {
 }
 
 /// A handover takes a few round trips. If it takes longer, it has failed, and an election has to end it.
-const HANDOVER_MAX_NS: u64 = 500_000_000;
+pub(crate) const HANDOVER_MAX_NS: u64 = 500_000_000;
 
 impl Outage {
     /// Its length; `None` while it lasts.
@@ -76,6 +78,13 @@ impl Outage {
     pub fn is_handover(&self, now_ns: u64) -> bool {
         let took_ns = self.to_ns.unwrap_or(now_ns).saturating_sub(self.from_ns);
         self.handover.is_some() && took_ns <= HANDOVER_MAX_NS
+    }
+
+    /// Whether it is only the pause of an election that somebody ordered, as seen at `now_ns`. No fault delayed it.
+    #[must_use]
+    pub fn is_ordered_election(&self, now_ns: u64) -> bool {
+        let until_ns = self.to_ns.unwrap_or(now_ns);
+        self.ordered_ns.is_some_and(|ns| until_ns.saturating_sub(ns) <= HANDOVER_MAX_NS)
     }
 
     /// Whether this key could not be written.

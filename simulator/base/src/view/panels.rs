@@ -106,6 +106,51 @@ pub struct MessageHistoryView {
     pub events: Vec<EventView>,
 }
 
+/// The messages of a period of any length, as the page draws them.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[serde(rename_all = "camelCase")]
+pub struct MessageDiagram {
+    /// The messages and events that have room.
+    pub history: MessageHistoryView,
+    /// How many heartbeats, entries and confirmations of reads are left out, because there are too many.
+    pub folded: usize,
+    /// Before this time, other messages are missing too.
+    pub complete_from_ns: u64,
+    /// The elections, splits and snapshots.
+    pub activities: Vec<Activity>,
+}
+
+/// Something that a replica does for a while.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[serde(rename_all = "camelCase")]
+pub struct Activity {
+    /// What it does.
+    pub kind: ActivityKind,
+    /// Its node.
+    pub node: u16,
+    /// Its shard.
+    pub shard: u64,
+    /// When it began.
+    pub from_ns: u64,
+    /// When it ended; `None` while it lasts.
+    pub to_ns: Option<u64>,
+}
+
+/// What a replica does for a while.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[serde(rename_all = "snake_case")]
+pub enum ActivityKind {
+    /// It is a candidate.
+    Election,
+    /// It has proposed a split, and not applied it yet.
+    Split,
+    /// It gets the offer of a snapshot, or the snapshot itself.
+    Snapshot,
+}
+
 /// A message from one node to another.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS), ts(rename = "SentMessage"))]
@@ -211,16 +256,3 @@ pub struct OriginView {
     /// First index of the new shard's log.
     pub first: u64,
 }
-
-#[deprecated(note = "renamed to `ExplanationView`")]
-#[allow(missing_docs, reason = "the note names the documented type")]
-pub type WhyView = ExplanationView;
-#[deprecated(note = "renamed to `OperationStatus`")]
-#[allow(missing_docs, reason = "the note names the documented type")]
-pub type Fate = OperationStatus;
-#[deprecated(note = "renamed to `MessageHistoryView`")]
-#[allow(missing_docs, reason = "the note names the documented type")]
-pub type CrossingsView = MessageHistoryView;
-#[deprecated(note = "renamed to `SentMessageView`")]
-#[allow(missing_docs, reason = "the note names the documented type")]
-pub type CrossingView = SentMessageView;

@@ -4,11 +4,13 @@
 //! `cluster` owns it and injects its faults. The link from one node to another carries the messages
 //! of all shards in order, like a TCP connection.
 
+mod commands;
 mod faults;
 mod link;
 mod locations;
 #[cfg(test)]
 mod tests;
+mod views;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;

@@ -1,0 +1,153 @@
+//! When no entry could be committed.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use openraft_recorder::{ASLEEP, Kind, NEVER_ANSWERED, Outcome, State};
+use openraft_simulator_base::id::NodeId;
+use openraft_simulator_base::traffic::MessageKind;
+
+use super::{ANSWERED_WITHIN_NS, Facts, Flight, LONGEST_NS, MS, Period, SlowCall, voters_in};
+
+impl Facts<'_> {
+    /// How long a leader may wait for answers before it counts as cut off.
+    fn patience(&self) -> u64 {
+        let members = self.facts.iter().filter(|fact| fact.record.kind == Kind::Members);
+        let heartbeat_ms = members.map(|fact| fact.record.fields[3]).max().unwrap_or(0);
+        heartbeat_ms.saturating_mul(3 * MS).clamp(ANSWERED_WITHIN_NS, LONGEST_NS)
+    }
+
+    /// The times at which a majority had answered a leader.
+    fn proofs(&self, patience: u64) -> Vec<u64> {
+        let members = self.facts.iter().filter(|fact| fact.record.kind == Kind::Members);
+        let voters: BTreeMap<u64, usize> =
+            members.map(|fact| (fact.at, voters_in(&fact.record.text).len())).collect();
+        let mut answered: BTreeMap<(u64, NodeId), BTreeMap<NodeId, u64>> = BTreeMap::new();
+        let mut answers: Vec<(u64, &Flight)> = Vec::new();
+        for flight in &self.flights {
+            let is_append = matches!(flight.kind, MessageKind::Append | MessageKind::Heartbeat);
+            if let Some((at, Outcome::Done)) = flight.ended.filter(|_| is_append) {
+                answers.push((at, flight));
+            }
+        }
+        answers.sort_by_key(|(at, _)| *at);
+        let mut proofs = Vec::new();
+        for (at, flight) in answers {
+            let others = answered.entry((flight.term, flight.from)).or_default();
+            others.insert(flight.to, at);
+            let needed = voters.range(..=at).next_back().map_or(usize::MAX, |(_, count)| count / 2);
+            if others.values().filter(|last| at - **last <= patience).count() >= needed {
+                proofs.push(at);
+            }
+        }
+        // Where single messages are no longer kept, the states tell it.
+        proofs.extend(self.facts.iter().filter_map(|fact| {
+            let is_leader =
+                fact.record.kind == Kind::State && fact.record.flag == State::Leader as u8;
+            let acked_us = fact.record.fields[4] as u32;
+            let is_alone =
+                voters.range(..=fact.at).next_back().is_some_and(|(_, count)| *count == 1);
+            match acked_us {
+                NEVER_ANSWERED => (is_leader && is_alone).then_some(fact.at),
+                // Nobody tries to write, so nothing shows an outage.
+                ASLEEP => is_leader.then_some(fact.at),
+                _ => is_leader.then(|| fact.at.saturating_sub(u64::from(acked_us) * 1_000)),
+            }
+        }));
+        proofs.extend(self.times_under_unrecorded_leaders(patience));
+        proofs.sort_unstable();
+        proofs
+    }
+
+    /// When nodes followed a leader without records. Its failure shows only if commits stop, and an election timeout later it is
+    /// replaced.
+    fn times_under_unrecorded_leaders(&self, patience: u64) -> Vec<u64> {
+        let members = self.facts.iter().rfind(|fact| fact.record.kind == Kind::Members);
+        let timeout = members.map_or(0, |fact| fact.record.fields[2]).saturating_mul(MS);
+        let (mut times, mut recorded) = (Vec::new(), BTreeSet::new());
+        let (mut newest, mut committed, mut committed_at) = (0, 0, 0);
+        for fact in self.facts.iter().filter(|fact| fact.record.kind == Kind::State) {
+            let [term, _, index, ..] = fact.record.fields;
+            recorded.insert(fact.node);
+            if term > newest
+                && (timeout / 2..timeout.saturating_add(patience))
+                    .contains(&(fact.at - committed_at))
+            {
+                times.retain(|at| *at <= committed_at);
+            }
+            newest = newest.max(term);
+            if index > committed {
+                (committed, committed_at) = (index, fact.at);
+            }
+            if term == newest && fact.peer.is_some_and(|leader| !recorded.contains(&leader)) {
+                times.push(fact.at);
+            }
+        }
+        times
+    }
+
+    pub(super) fn find_outages(&mut self) {
+        let patience = self.patience();
+        let proofs = self.proofs(patience);
+        let mut outages: Vec<Period> = Vec::new();
+        let gaps = proofs.windows(2).filter(|pair| pair[1] - pair[0] > patience);
+        outages.extend(proofs.first().map(|first| Period { from: 0, to: Some(*first) }));
+        outages.extend(gaps.map(|pair| Period { from: pair[0], to: Some(pair[1]) }));
+        let last = proofs.last().copied().unwrap_or(0);
+        if self.end > last + patience {
+            outages.push(Period { from: last, to: None });
+        }
+        outages.extend(self.waits(patience));
+        outages.sort_by_key(|outage| outage.from);
+        for outage in outages {
+            match self.outages.last_mut().filter(|last| last.to.is_none_or(|to| to >= outage.from))
+            {
+                Some(last) => last.to = last.to.zip(outage.to).map(|(one, other)| one.max(other)),
+                None => self.outages.push(outage),
+            }
+        }
+        // The fault came after the last answer, and before it could be missed.
+        let faults = { self.absences.iter().map(|absence| absence.period.from) }
+            .chain(self.cuts.iter().map(|cut| cut.period.from))
+            .chain(self.slow_calls.iter().map(|call| call.period.from));
+        let mut faults: Vec<u64> = faults.collect();
+        faults.sort_unstable();
+        for outage in &mut self.outages {
+            let near = outage.from..=outage.from + patience;
+            let first = faults.iter().copied().find(|at| near.contains(at));
+            if let Some(at) = first.filter(|at| outage.to.is_none_or(|to| *at < to)) {
+                outage.from = at;
+            }
+        }
+    }
+
+    /// When a leader was answered, and yet committed nothing of what it had.
+    fn waits(&self, patience: u64) -> Vec<Period> {
+        let mut waits = Vec::new();
+        // The leader with the highest term: since when it has entries that wait, and what it had committed then.
+        let (mut newest, mut waiting) = (0, None);
+        for fact in self.facts.iter().filter(|fact| fact.record.kind == Kind::State) {
+            let [term, last, committed, ..] = fact.record.fields;
+            if fact.record.flag != State::Leader as u8 || term < newest {
+                continue;
+            }
+            let done = waiting.filter(|(_, before)| last <= committed || committed > *before);
+            if let Some((since, _)) = done.or(waiting.filter(|_| term > newest)) {
+                if fact.at - since > patience {
+                    waits.push(Period { from: since, to: Some(fact.at) });
+                }
+                waiting = None;
+            }
+            newest = term;
+            if last > committed {
+                waiting = waiting.or(Some((fact.at, committed)));
+            }
+        }
+        let leads = |call: &&SlowCall| {
+            let states = self.facts.iter().filter(|fact| fact.node == call.node);
+            let mut states = states.filter(|fact| fact.record.kind == Kind::State);
+            states.any(|fact| call.period.has(fact.at) && fact.record.flag == State::Leader as u8)
+        };
+        waits.extend(self.slow_calls.iter().filter(leads).map(|call| call.period));
+        waits
+    }
+}

@@ -1,0 +1,343 @@
+//! The file of a recording, format 1.
+//!
+//! All numbers are little-endian. The first 4,096 bytes are the head: the magic number, the size of the file, and from byte 1,024 on
+//! up to 48 names of nodes, with 64 bytes each. The first name is that of the node itself. A name has its length in the first
+//! byte, then its text, and a checksum in the last four bytes.
+//!
+//! Two rings of slots follow, with 64 bytes each: a sixth of the space for what happens seldom, and the rest for messages and entries. So
+//! a busy minute does not overwrite the last elections. See [`Slot`].
+
+/// How the file begins. Its last byte is the number of the format.
+pub(crate) const MAGIC: u64 = u64::from_le_bytes(*b"RAFTREC1");
+/// The size of the head.
+pub(crate) const HEAD: usize = 4096;
+pub(crate) const SLOT: usize = 64;
+pub(crate) const NAME: usize = 64;
+pub(crate) const NAMES_FROM: usize = 1024;
+pub(crate) const NAMES_MAX: usize = (HEAD - NAMES_FROM) / NAME;
+/// Longest name, in bytes.
+pub(crate) const NAME_MAX: usize = NAME - 5;
+/// The text in one slot, in bytes.
+pub(crate) const TEXT: usize = 40;
+/// Most slots with text that follow another one.
+pub(crate) const TEXTS_MAX: usize = 8;
+/// The smallest and the largest file.
+pub(crate) const SIZES: std::ops::RangeInclusive<usize> = 1 << 16..=1 << 30;
+
+/// In a [`Kind::State`]: the node does not lead, or no majority has answered it yet.
+pub const NEVER_ANSWERED: u32 = u32::MAX;
+/// In a [`Kind::State`]: the leader sends nothing, because nobody uses its group.
+pub const ASLEEP: u32 = u32::MAX - 1;
+
+/// Declares an enum that is stored as a number.
+macro_rules! stored {
+    ($(#[$about:meta])* $name:ident { $($(#[$doc:meta])* $value:ident = $number:literal,)+ }) => {
+        $(#[$about])*
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        #[repr(u8)]
+        pub enum $name {
+            $($(#[$doc])* $value = $number,)+
+        }
+
+        impl $name {
+            /// The value with this number.
+            #[must_use]
+            pub fn from_number(number: u8) -> Option<Self> {
+                match number {
+                    $($number => Some(Self::$value),)+
+                    _ => None,
+                }
+            }
+        }
+    };
+}
+
+stored! {
+    /// What a record tells. `a` to `e` are its numbers, `peer` is another node, and `flag` is a small number.
+    Kind {
+        /// The process started. `a`: its id.
+        Started = 1,
+        /// Ten times a second, and at each change: the state of raft. `flag`: see [`State`]; `peer`: the leader that it knows; `a`: term;
+        /// `b`: last entry; `c`: last committed entry; `d`: last applied entry; `e`: in the lower half, for a leader, how many
+        /// microseconds ago a majority had answered it, and in the upper half, how many entries were not on the disk yet. The lower half is
+        /// [`NEVER_ANSWERED`] or [`ASLEEP`] if there is no such time.
+        State = 2,
+        /// A vote is stored. `flag`: 1 if its leader was elected; `peer`: for whom; `a`: term; `d`: see [`Ending`].
+        Vote = 3,
+        /// Entries are appended. `flag`: 1 if the next record belongs to the same call, and tells how it ended; `a`: term; `b`: the
+        /// first one; `c`: the last one; `d`: see [`Ending`].
+        Append = 4,
+        /// The log lost its end. `b`: the last entry that stays.
+        Truncated = 5,
+        /// The log lost its beginning. `b`: the last entry that went.
+        Purged = 6,
+        /// Entries are applied. `a`: term; `b`: the first one; `c`: the last one; `d`: see [`Ending`].
+        Applied = 7,
+        /// A request to another node. `flag`: see [`Request`]; `peer`: to whom; `a`: term; `b`: the entry before those that it brings; `c`:
+        /// the last one that it brings; `d`: see [`Ending`]; `e`: last committed entry.
+        Exchange = 8,
+        /// A snapshot was taken. `b`: its last entry; `d`: see [`Ending`].
+        SnapshotBuilt = 9,
+        /// A snapshot of the leader was installed. `b`: its last entry; `d`: see [`Ending`].
+        SnapshotInstalled = 10,
+        /// Who belongs to the group. `b`: a number that grows with each change, such as the index of its entry;
+        /// `c`: after how many milliseconds without its leader this node asks for
+        /// votes at the latest, or 0 if it never does; `d`: the interval of its heartbeats in milliseconds. It is repeated once a minute, so
+        /// that the ring always has it. Text: the positions of the voters' names, then of the learners': `0,1,2;3`.
+        Members = 11,
+        /// A call of a store has failed, or raft has stopped. The text says what.
+        Failed = 12,
+        /// More text of the slot before. `flag`: its length; `peer`: its position.
+        Text = 13,
+        /// The disk takes long for a flush, which may be that of another group. `d`: see [`Ending`].
+        SlowFlush = 14,
+    }
+}
+
+impl Kind {
+    /// Whether it is in the larger ring.
+    pub(crate) fn is_frequent(self) -> bool {
+        matches!(self, Self::Append | Self::Applied | Self::Exchange)
+    }
+}
+
+stored! {
+    /// The flag of a [`Kind::State`].
+    State {
+        /// Copies the log, and does not vote.
+        Learner = 1,
+        /// Follows a leader.
+        Follower = 2,
+        /// Asks for votes.
+        Candidate = 3,
+        /// Leads.
+        Leader = 4,
+        /// Raft was shut down, or has failed.
+        Stopped = 5,
+        /// The process runs, and has no copy of this group.
+        Absent = 6,
+        /// The process runs, and its raft is about to start.
+        Starting = 7,
+    }
+}
+
+stored! {
+    /// The flag of a [`Kind::Exchange`].
+    Request {
+        /// Asks for a vote.
+        Vote = 1,
+        /// Asks whether there would be a vote.
+        PreVote = 2,
+        /// Brings entries. Without entries, it is a heartbeat.
+        Append = 3,
+        /// Brings a snapshot.
+        Snapshot = 4,
+        /// Asks a node to become the leader.
+        Transfer = 5,
+    }
+}
+
+/// How something ended that took time: the field `d` of a record. Its upper byte is the outcome, and the rest is the time that it took,
+/// in nanoseconds. 0 if it had not ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Ending {
+    /// How it ended.
+    pub outcome: Outcome,
+    /// What time it took, in nanoseconds.
+    pub took_ns: u64,
+}
+
+stored! {
+    /// How a request or a call ended.
+    Outcome {
+        /// It did what it should do.
+        Done = 1,
+        /// The other node answered, and refused.
+        Refused = 2,
+        /// No answer came in time.
+        TimedOut = 3,
+        /// The other node could not be reached.
+        Unreachable = 4,
+        /// It failed otherwise.
+        Failed = 5,
+    }
+}
+
+impl Ending {
+    const TIME: u64 = (1 << 56) - 1;
+
+    pub(crate) fn to_field(self) -> u64 {
+        self.took_ns.clamp(1, Self::TIME) | (self.outcome as u64) << 56
+    }
+
+    pub(crate) fn from_field(field: u64) -> Option<Self> {
+        let outcome = Outcome::from_number((field >> 56) as u8)?;
+        Some(Self { outcome, took_ns: field & Self::TIME })
+    }
+}
+
+/// One slot, as eight numbers: the position of the record in its ring with a checksum, its time in nanoseconds since 1970, its kind with
+/// flag, start of the process and peer, and the fields `a` to `e`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Slot {
+    /// From 1 on.
+    pub(crate) number: u64,
+    pub(crate) time_ns: u64,
+    pub(crate) kind: Kind,
+    pub(crate) flag: u8,
+    /// How often the process had started.
+    pub(crate) start: u16,
+    pub(crate) peer: u32,
+    pub(crate) fields: [u64; 5],
+}
+
+/// The bits of a slot's first number that are the checksum.
+const CHECK_BITS: u32 = 24;
+
+impl Slot {
+    /// All words after the first one.
+    pub(crate) fn words(&self) -> [u64; 7] {
+        let [a, b, c, d, e] = self.fields;
+        let head = u64::from(self.kind as u8)
+            | u64::from(self.flag) << 8
+            | u64::from(self.start) << 16
+            | u64::from(self.peer) << 32;
+        [self.time_ns, head, a, b, c, d, e]
+    }
+
+    /// The record in a slot; `None` if it is empty, damaged or half written.
+    pub(crate) fn read([first, words @ ..]: [u64; 8]) -> Option<Self> {
+        let number = first >> CHECK_BITS;
+        let [time_ns, head, fields @ ..] = words;
+        if number == 0 || first != first_word(number, &words) {
+            return None;
+        }
+        Some(Self {
+            number,
+            time_ns,
+            kind: Kind::from_number(head as u8)?,
+            flag: (head >> 8) as u8,
+            start: (head >> 16) as u16,
+            peer: (head >> 32) as u32,
+            fields,
+        })
+    }
+}
+
+/// The first word of a slot: it makes the others valid, so it is written last.
+pub(crate) fn first_word(number: u64, words: &[u64; 7]) -> u64 {
+    number << CHECK_BITS | checksum(number, words) & ((1 << CHECK_BITS) - 1)
+}
+
+/// Mixes all bits, in a few nanoseconds.
+pub(crate) fn checksum(seed: u64, words: &[u64]) -> u64 {
+    let mix = |hash: u64, word: &u64| {
+        let product = (hash ^ word).wrapping_mul(0x9E37_79B9_7F4A_7C15);
+        product ^ product >> 32
+    };
+    // The last round spreads the highest bits of the last word.
+    words.iter().chain([&0]).fold(seed.wrapping_add(1), mix)
+}
+
+/// Where a ring begins, and its number of slots.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Place {
+    pub(crate) from: usize,
+    pub(crate) slots: u64,
+}
+
+impl Place {
+    /// Where the record with this number is.
+    pub(crate) fn of(self, number: u64) -> usize {
+        self.from + ((number - 1) % self.slots) as usize * SLOT
+    }
+}
+
+/// The two rings of a file with this size: that of rare records, and that of frequent ones.
+pub(crate) fn places(size: usize) -> [Place; 2] {
+    let slots = (size - HEAD) / SLOT;
+    let rare = slots / 6;
+    [
+        Place { from: HEAD, slots: rare as u64 },
+        Place { from: HEAD + rare * SLOT, slots: (slots - rare) as u64 },
+    ]
+}
+
+/// A name as it is stored. Longer ones are cut off.
+pub(crate) fn pack_name(name: &str) -> [u64; NAME / 8] {
+    let length = name.floor_char_boundary(NAME_MAX);
+    let mut bytes = [0; NAME];
+    bytes[0] = length as u8;
+    bytes[1..=length].copy_from_slice(&name.as_bytes()[..length]);
+    let check = checksum(0, &to_words::<{ NAME / 8 }>(&bytes)) as u32;
+    bytes[NAME - 4..].copy_from_slice(&check.to_le_bytes());
+    to_words(&bytes)
+}
+
+/// The name in these bytes; `None` if there is none, or it is damaged.
+pub(crate) fn unpack_name(bytes: &[u8]) -> Option<String> {
+    let length = usize::from(*bytes.first()?);
+    let name = std::str::from_utf8(bytes.get(1..=length)?).ok()?;
+    let is_whole = length > 0 && length <= NAME_MAX && pack_name(name) == to_words(bytes);
+    is_whole.then(|| name.to_owned())
+}
+
+/// Bytes as numbers. There must be enough for all of them.
+pub(crate) fn to_words<const N: usize>(bytes: &[u8]) -> [u64; N] {
+    std::array::from_fn(|i| {
+        let mut word = [0; 8];
+        word.copy_from_slice(&bytes[i * 8..i * 8 + 8]);
+        u64::from_le_bytes(word)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn slot() -> Slot {
+        let fields = [7, 100, 120, 0, 99];
+        let (kind, flag) = (Kind::Exchange, Request::Append as u8);
+        Slot {
+            number: 5,
+            time_ns: 1_700_000_000_000_000_000,
+            kind,
+            flag,
+            start: 2,
+            peer: 1,
+            fields,
+        }
+    }
+
+    fn stored(slot: &Slot) -> [u64; 8] {
+        let words = slot.words();
+        let [a, b, c, d, e, f, g] = words;
+        [first_word(slot.number, &words), a, b, c, d, e, f, g]
+    }
+
+    #[test]
+    fn a_slot_reads_as_it_was_written() {
+        assert_eq!(Slot::read(stored(&slot())), Some(slot()));
+        assert_eq!(Slot::read([0; 8]), None);
+    }
+
+    #[test]
+    fn no_single_wrong_bit_passes() {
+        for bit in 0..512 {
+            let mut words = stored(&slot());
+            words[bit / 64] ^= 1 << (bit % 64);
+            assert_eq!(Slot::read(words), None, "bit {bit}");
+        }
+    }
+
+    #[test]
+    fn names_read_as_they_were_written() {
+        let bytes = |name: &str| pack_name(name).map(u64::to_le_bytes).concat();
+        assert_eq!(unpack_name(&bytes("frankfurt-1")).as_deref(), Some("frankfurt-1"));
+        assert_eq!(unpack_name(&bytes(&"ü".repeat(40))), Some("ü".repeat(29)));
+        assert_eq!(unpack_name(&[0; NAME]), None);
+        let mut damaged = bytes("frankfurt-1");
+        damaged[3] += 1;
+        assert_eq!(unpack_name(&damaged), None);
+    }
+}

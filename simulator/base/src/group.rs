@@ -1,0 +1,237 @@
+//! What the page draws of an application that is a single raft group, without ranges of keys: a simulated one, or one that was recorded.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use crate::cluster::RunLog;
+use crate::event::{EntryKind, Event, EventKind};
+use crate::history::{OutageHistory, Segment, TrafficCounts, VoteCounts};
+use crate::id::{NodeId, ShardId};
+use crate::key::{Key, KeyRange};
+use crate::runtime::{Time, nanos};
+use crate::statements::{add_headline, add_own_captions, explanations};
+use crate::traffic::{Endpoint, MessageKind};
+use crate::view::{
+    Availability, ClientView, KeySpaceView, LinkView, LogView, MessageView, NodeView, PlacementRow,
+    ReplicaView, RoleView, SafetyView, ShardView, View,
+};
+
+/// Stands for everything that the application stores.
+pub const ALL: KeyRange = KeyRange { start: Key(1), end: Key(2) };
+
+/// The steps in which an election timeout runs, and in which the page counts the time since a leader's last message.
+const CLOCK_PERMILLE: u64 = 20;
+const HEARD_NS: u64 = 10_000_000;
+
+/// The state of all nodes at one moment.
+#[derive(Default)]
+pub struct GroupState {
+    /// All nodes.
+    pub nodes: Vec<NodeView>,
+    /// Their replicas.
+    pub replicas: Vec<GroupReplica>,
+    /// The ends of their logs.
+    pub logs: Vec<LogView>,
+    /// Messages in flight.
+    pub messages: Vec<MessageView>,
+    /// How many there are.
+    pub messages_total: u64,
+    /// The faults of links.
+    pub links: Vec<LinkView>,
+    /// The leader with the highest term.
+    pub leader: Option<u16>,
+    /// The voters, of both memberships while they change.
+    pub voters: Vec<u16>,
+    /// The learners.
+    pub learners: Vec<u16>,
+    /// Whether the voters change.
+    pub is_joint: bool,
+    /// Shortest and longest election timeout, if they are known.
+    pub election_timeout: (Duration, Duration),
+    /// What was served in the last second.
+    pub load: Load,
+    /// The clients.
+    pub clients: Vec<ClientView>,
+    /// What the checkers have found.
+    pub safety: SafetyView,
+}
+
+/// A replica without what follows from events.
+pub struct GroupReplica {
+    /// What the page draws.
+    pub view: ReplicaView,
+    /// For a leader: the time since a majority last confirmed it.
+    pub since_quorum_ack: Option<Duration>,
+}
+
+/// What was served in the last second.
+#[derive(Clone, Copy, Default)]
+pub struct Load {
+    /// The number of operations.
+    pub per_second: u32,
+    /// Their median latency.
+    pub median_ns: u64,
+    /// The latency of the slowest of a hundred.
+    pub p99_ns: u64,
+}
+
+/// What follows from the events of a group.
+pub struct GroupHistory {
+    /// When clients could not write, and which faults were the cause.
+    pub outages: OutageHistory,
+    votes: VoteCounts,
+    traffic: TrafficCounts,
+    /// When each node last got a message from a leader.
+    heard: BTreeMap<NodeId, Time>,
+    /// The number of the last event that was read.
+    seen: u64,
+}
+
+impl Default for GroupHistory {
+    fn default() -> Self {
+        Self {
+            outages: OutageHistory::new(ALL, None),
+            votes: VoteCounts::default(),
+            traffic: TrafficCounts::default(),
+            heard: BTreeMap::new(),
+            seen: 0,
+        }
+    }
+}
+
+impl GroupHistory {
+    /// Reads the events since the last call. `reaches_majority` tells whether the leader on a node can commit entries now.
+    pub fn update(&mut self, log: &RunLog, reaches_majority: impl Fn(NodeId) -> bool) {
+        log.trace().for_each_since(self.seen, |event| self.note(event));
+        self.seen = log.trace().seq();
+        let range = |node, _| reaches_majority(node).then_some(ALL);
+        self.outages.update(log.time(), range);
+    }
+
+    fn note(&mut self, event: &Event) {
+        self.outages.note(event);
+        self.votes.note(event);
+        self.traffic.note(event);
+        match event.kind {
+            EventKind::MessageDelivered {
+                kind: MessageKind::Append | MessageKind::Heartbeat | MessageKind::Snapshot,
+                reply: false,
+                to: Endpoint::Node(to),
+                ..
+            } => _ = self.heard.insert(to, event.time),
+            EventKind::Applied { kind: EntryKind::Membership, .. } => {
+                self.outages.availability.invalidate();
+            }
+            _ => {}
+        }
+    }
+
+    /// What the page draws. `seed` and `openraft` say what runs.
+    #[must_use]
+    pub fn view(&self, log: &RunLog, seed: String, openraft: &str, state: GroupState) -> View {
+        let (now, moment) = (log.time(), log.moment());
+        let shard = self.shard(&state, now);
+        let GroupState { election_timeout, replicas, .. } = state;
+        let replicas = self.replicas(replicas, election_timeout, now);
+        let cell = |node: &NodeView| {
+            let replica = replicas.iter().find(|replica| replica.node == node.id);
+            replica.map_or("–", |replica| letter(replica.role)).to_owned()
+        };
+        let cells = state.nodes.iter().map(cell).collect();
+        let placement = PlacementRow { shard: shard.id, name: shard.name.clone(), cells };
+        let mut view = View {
+            time_ns: moment.time_ns,
+            steps: moment.steps,
+            event_seq: moment.event,
+            digest: log.digest().to_string(),
+            seed,
+            openraft: openraft.into(),
+            key_space: KeySpaceView { first: ALL.start.0, last: ALL.last().0, heat: Vec::new() },
+            placement: vec![placement],
+            nodes: state.nodes,
+            shards: vec![shard],
+            replicas,
+            messages: state.messages,
+            messages_total: state.messages_total,
+            links: state.links,
+            clients: state.clients,
+            logs: state.logs,
+            incidents: self.outages.incidents(now),
+            traffic: self.traffic.views(),
+            safety: state.safety,
+            ..View::default()
+        };
+        let View { phase, scenario, captions, .. } = &mut view;
+        add_own_captions(phase, scenario, captions, log.commands());
+        add_headline(&mut view, &self.outages.availability.outages());
+        view.whys = explanations(&view);
+        view
+    }
+
+    fn shard(&self, state: &GroupState, now: Time) -> ShardView {
+        let availability = &self.outages.availability;
+        let segment = availability.of(ALL);
+        let since_ns = segment.map_or(0, |segment| nanos(now.since(segment.since)));
+        ShardView {
+            id: ShardId::GROUP.0,
+            name: ShardId::GROUP.to_string(),
+            first: ALL.start.0,
+            last: ALL.last().0,
+            leader: state.leader,
+            voters: state.voters.clone(),
+            learners: state.learners.clone(),
+            ops_per_second: state.load.per_second,
+            latency_ns: state.load.median_ns,
+            latency_p99_ns: state.load.p99_ns,
+            availability: segment.map_or(Availability::Unavailable, Segment::availability),
+            since_ns: since_ns / HEARD_NS * HEARD_NS,
+            longest_gap_ns: availability.longest_gap_of(ALL, now),
+            handover: segment.and_then(Segment::handover),
+            last_leader: segment.and_then(|segment| segment.leader).map(|node| node.0),
+            is_joint: state.is_joint,
+            ..ShardView::default()
+        }
+    }
+
+    /// Adds what follows from events: when each node heard from a leader, and who answered a candidate.
+    fn replicas(
+        &self,
+        replicas: Vec<GroupReplica>,
+        (low, high): (Duration, Duration),
+        now: Time,
+    ) -> Vec<ReplicaView> {
+        let complete = |GroupReplica { mut view, since_quorum_ack }: GroupReplica| {
+            let node = NodeId(view.node);
+            let heard = self.heard.get(&node).map(|at| now.since(*at));
+            // A leader's lease is the longest election timeout. A follower waits for as long, and then for its own timeout.
+            let (whole, passed) = match view.role {
+                RoleView::Leader => (high, since_quorum_ack),
+                RoleView::Follower | RoleView::Candidate => (high + low, heard),
+                _ => return view,
+            };
+            view.leader_heard_ns = heard.map(|heard| nanos(heard) / HEARD_NS * HEARD_NS);
+            view.votes_heard = self.votes.voters(node, ShardId::GROUP);
+            if whole.is_zero() {
+                return view;
+            }
+            let left = passed.map_or(Duration::ZERO, |passed| whole.saturating_sub(passed));
+            let permille = nanos(left) * 1_000 / nanos(whole).max(1);
+            // Nobody sees smaller steps, and each would need room in the film of the run.
+            let permille = permille.next_multiple_of(CLOCK_PERMILLE);
+            view.election_left_permille = u32::try_from(permille.min(1_000)).ok();
+            view
+        };
+        replicas.into_iter().map(complete).collect()
+    }
+}
+
+/// The letter of a role in the placement table.
+fn letter(role: RoleView) -> &'static str {
+    match role {
+        RoleView::Leader => "L",
+        RoleView::Follower => "F",
+        RoleView::Candidate => "C",
+        RoleView::Learner => "N",
+        RoleView::Uninitialized | RoleView::Asleep | RoleView::Tombstone => "–",
+    }
+}

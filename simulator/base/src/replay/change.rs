@@ -1,0 +1,187 @@
+//! Changes of a replay plan. A change is text, with one option, command or action a line.
+//!
+//! ```text
+//! election_timeout_ms = 300, 600
+//! transfer_leader shard_a follower of shard_a
+//! ```
+
+use serde_json::Value;
+
+use super::plan::PlannedCommand;
+use super::{ReplayPlan, removal};
+use crate::cluster::RunOptions;
+use crate::command::Command;
+use crate::error::{Error, ScriptError};
+use crate::script::{Script, ScriptStep, option_text, parse_value};
+
+/// How long before a fault the commands of a change are given.
+const LEAD_TIME_NS: u64 = 1_000_000_000;
+
+/// Before a leader stops, it hands over the shards that it leads.
+pub(super) const DRAIN: &str = "drain";
+/// Before another node stops, all copies catch up.
+pub(super) const CATCH_UP: &str = "catch_up";
+/// Begins a command that is given before all faults.
+pub(super) const FIRST: &str = "first ";
+
+impl<O: RunOptions> ReplayPlan<O> {
+    /// The same plan with a change. Each of its lines, which may also end with `;`, is one of these:
+    ///
+    /// * `heartbeat_ms = 100` sets an option.
+    /// * A command is given one second before the last fault, or before the first of several faults
+    ///   that follow each other within a second. After the word `first`, it comes before all faults.
+    /// * `drain`: each leader hands over its shards one second before it is stopped.
+    /// * `catch_up`: after a crash or a move, no node is stopped until all copies have caught up.
+    /// * `without 3 5` leaves out commands of the run: see [`removals`](Self::removals).
+    ///
+    /// # Errors
+    /// [`Error::Script`] names the line that is wrong, [`Error::Options`] an option that is out of
+    /// range.
+    pub fn with_change(&self, change: &str) -> Result<Self, Error> {
+        let change = Change::parse(change, &self.options)?;
+        let mut changed = self.clone();
+        changed.options = change.options;
+        changed.leave_out(&change.left_out)?;
+        if let Some(at) = self.last_faults() {
+            changed.insert_before(at, change.commands);
+        }
+        if let Some(at) = self.first_fault() {
+            changed.insert_before(at, change.first_commands);
+        }
+        if change.catches_up {
+            changed.wait_before_crashes();
+        }
+        if change.drains {
+            for at in (0..changed.commands.len()).rev() {
+                let led = changed.commands[at].led.iter();
+                let lines =
+                    led.map(|shard| format!("transfer_leader {shard} follower of {shard}\n"));
+                let transfers = Script::parse(&lines.collect::<String>())?;
+                changed.insert_before(at, transfers.steps);
+            }
+        }
+        Ok(changed)
+    }
+
+    /// The position of the first command that breaks something.
+    fn first_fault(&self) -> Option<usize> {
+        self.commands
+            .iter()
+            .position(|planned| planned.command.as_ref().is_some_and(Command::is_fault))
+    }
+
+    /// The position at which the last faults of nodes begin; that of the last command if there are none.
+    fn last_faults(&self) -> Option<usize> {
+        let is_fault = |planned: &PlannedCommand| {
+            planned.command.as_ref().is_some_and(|command| command.harmed_node().is_some())
+        };
+        let last =
+            self.commands.iter().rposition(is_fault).or(self.commands.len().checked_sub(1))?;
+        let since_ns = self.commands[last].time_ns.saturating_sub(LEAD_TIME_NS);
+        let mut earlier = self.commands[..last].iter();
+        earlier.position(|planned| planned.time_ns >= since_ns && is_fault(planned)).or(Some(last))
+    }
+
+    fn wait_before_crashes(&mut self) {
+        let mut can_lag = false;
+        for planned in std::mem::take(&mut self.commands) {
+            let is_crash = matches!(planned.command, Some(Command::Crash { .. }));
+            if is_crash && can_lag {
+                let time_ns = planned.time_ns;
+                self.commands.push(PlannedCommand { time_ns, waits: true, ..Default::default() });
+            }
+            can_lag |= is_crash || matches!(planned.command, Some(Command::Move { .. }));
+            self.commands.push(planned);
+        }
+    }
+
+    /// Inserts commands one second before another one, which comes that much later.
+    fn insert_before(&mut self, at: usize, added: Vec<ScriptStep>) {
+        if added.is_empty() {
+            return;
+        }
+        let time_ns = self.commands[at].time_ns;
+        // Bind the node before the added commands: the fault must hit that node even if it no
+        // longer leads.
+        let binding = self.commands[at].binding.take();
+        let binding = PlannedCommand { time_ns, binding, ..Default::default() };
+        let later = self.commands[at..].iter_mut().map(|planned| &mut planned.time_ns);
+        let ends = self.phase_ends.iter_mut().filter(|end| **end > time_ns);
+        later.chain(ends).for_each(|time_ns| *time_ns += LEAD_TIME_NS);
+        let plan = |step: ScriptStep| {
+            let ScriptStep { cast: binding, message, command, .. } = step;
+            PlannedCommand { time_ns, binding, message, command, ..Default::default() }
+        };
+        let added = added.into_iter().map(plan);
+        self.commands.splice(at..at, std::iter::once(binding).chain(added));
+    }
+}
+
+/// The lines of a change.
+#[derive(Default)]
+struct Change<O> {
+    /// The options with the change.
+    options: O,
+    /// Commands to give before the last faults.
+    commands: Vec<ScriptStep>,
+    /// Commands to give before all faults.
+    first_commands: Vec<ScriptStep>,
+    drains: bool,
+    catches_up: bool,
+    /// The numbers of commands to leave out, each with its line.
+    left_out: Vec<(u32, u32)>,
+}
+
+impl<O: RunOptions> Change<O> {
+    /// Reads a change of these options.
+    fn parse(text: &str, options: &O) -> Result<Self, Error> {
+        let mut change = Self::default();
+        // Recordings hold options as text. Reading them the same way here keeps the page's module
+        // small.
+        let options = serde_json::to_string(options).expect("options are plain data");
+        let mut fields: Value = serde_json::from_str(&options).expect("it was just written");
+        for (line, text) in (1..).zip(text.split(['\n', ';']).map(str::trim)) {
+            change.add(line, text, &mut fields).map_err(|reason| ScriptError { line, reason })?;
+        }
+        change.options =
+            serde_json::from_str(&fields.to_string()).map_err(|e| Error::Options(e.to_string()))?;
+        change.options.validate()?;
+        Ok(change)
+    }
+
+    fn add(&mut self, line: u32, text: &str, options: &mut Value) -> Result<(), String> {
+        // In a command such as `slow_link from=n1`, the command's name comes before the field's.
+        let option = text.split_once('=').map(|(name, value)| (name.trim(), value.trim()));
+        if let Some((name, value)) = option.filter(|(name, _)| !name.contains(' ')) {
+            let invalid = format!("\"{value}\" is not a valid option value");
+            options[name] = parse_value::<O>(name, value).or_else(|_| {
+                match option_text(&self.options, name) {
+                    Some(example) => {
+                        Err(format!("{invalid}: {name} can be {example}, for example"))
+                    }
+                    // If the name is unknown, the options say so.
+                    None => serde_json::from_str(value).map_err(|_| invalid),
+                }
+            })?;
+        } else if text == DRAIN {
+            self.drains = true;
+        } else if text == CATCH_UP {
+            self.catches_up = true;
+        } else if let Some(numbers) = removal::parse(text) {
+            self.left_out.extend(numbers?.into_iter().map(|number| (number, line)));
+        } else if let Some(command) = text.strip_prefix(FIRST) {
+            self.first_commands.extend(parse_command(command)?);
+        } else {
+            self.commands.extend(parse_command(text)?);
+        }
+        Ok(())
+    }
+}
+
+fn parse_command(text: &str) -> Result<Vec<ScriptStep>, String> {
+    let steps = Script::parse(text).map_err(|error| error.reason)?.steps;
+    if steps.iter().any(|step| step.after_ns > 0 || step.at_ns.is_some() || step.when.is_some()) {
+        return Err("a change cannot wait: remove \"after\", \"at\", \"when\" or \"wait\"".into());
+    }
+    Ok(steps)
+}

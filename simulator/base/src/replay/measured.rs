@@ -1,0 +1,91 @@
+//! What a report measures in each replay, and what counts as the same failure.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Question, ReplayOutcome};
+use crate::checker::Violation;
+use crate::cluster::SimulatedCluster;
+use crate::event::EventKind;
+use crate::operation::Operation;
+use crate::view::HANDOVER_MAX_NS;
+
+/// An operation that takes this long is slow. In the queue of a hot shard, it takes a quarter of this.
+pub(crate) const SLOW_OPERATION_NS: u64 = 200_000_000;
+
+/// The outcome of a replay, and what its clients felt.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[serde(rename_all = "camelCase")]
+pub struct MeasuredReplay {
+    /// Its outcome, without events.
+    pub outcome: ReplayOutcome,
+    /// Whether a client read an outdated value.
+    pub has_stale_read: bool,
+    /// Whether a node started an election, although its leader took writes.
+    pub has_false_election: bool,
+    /// The median latency of the last second; `None` if no operation succeeded in it.
+    pub latency_ns: Option<u64>,
+    /// The longest time that a client waited for an operation to end.
+    pub longest_wait_ns: u64,
+}
+
+impl MeasuredReplay {
+    pub(super) fn of(run: &impl SimulatedCluster, mut outcome: ReplayOutcome) -> Self {
+        outcome.happened = Vec::new();
+        Self {
+            outcome,
+            has_stale_read: run.violations().iter().any(is_stale_read),
+            has_false_election: run.history().availability.first_false_election().is_some(),
+            latency_ns: run.outcome_view().latency_ns,
+            longest_wait_ns: run.longest_wait_ns(),
+        }
+    }
+}
+
+/// Whether a client has read a value that contradicts the operations before it.
+fn is_stale_read(violation: &Violation) -> bool {
+    let is_read =
+        matches!(violation.event.kind, EventKind::Completed { operation: Operation::Read, .. });
+    is_read && !violation.operations.is_empty()
+}
+
+/// What went wrong in a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Symptom {
+    /// The answer to this question is yes.
+    Failure(Question),
+    /// A client waited long for an operation.
+    SlowOperation {
+        /// The shortest wait that counts.
+        least_ns: u64,
+    },
+}
+
+impl Symptom {
+    /// The worst symptom of a replay; `None` if nothing went wrong. In others, an outage or a wait need only be half as long.
+    pub(super) fn of(
+        MeasuredReplay { outcome, longest_wait_ns, .. }: &MeasuredReplay,
+    ) -> Option<Self> {
+        let by_severity = [
+            (outcome.violations > 0, Self::Failure(Question::Violation)),
+            (!outcome.is_over, Self::Failure(Question::Unrecovered)),
+            (
+                outcome.outage_ns > HANDOVER_MAX_NS,
+                Self::Failure(Question::Outage { least_ns: outcome.outage_ns / 2 }),
+            ),
+            (outcome.not_done > 0, Self::Failure(Question::FaultError)),
+            (
+                *longest_wait_ns >= SLOW_OPERATION_NS,
+                Self::SlowOperation { least_ns: longest_wait_ns / 2 },
+            ),
+        ];
+        by_severity.into_iter().find_map(|(is_there, symptom)| is_there.then_some(symptom))
+    }
+
+    pub(super) fn is_true_of(self, replay: &MeasuredReplay) -> bool {
+        match self {
+            Self::Failure(question) => question.is_true_of(&replay.outcome),
+            Self::SlowOperation { least_ns } => replay.longest_wait_ns >= least_ns,
+        }
+    }
+}

@@ -1,0 +1,181 @@
+//! Writes the faults of a run as a test for other people's applications, for the crate `openraft-simulator`.
+
+use super::ReportSection;
+use super::facts::Facts;
+use crate::cluster::TimedCommand;
+use crate::command::Command;
+use crate::id::{NodeId, ShardId};
+use crate::script::Script;
+use crate::traffic::{ExternalPeer, Traffic};
+use crate::view::{DiskFault, Fault, IncidentView};
+
+const MS: u64 = 1_000_000;
+/// A cluster has a leader this long after its start, and after a fault.
+const CALM_NS: u64 = 2_000 * MS;
+/// How long before a fault the leader of the original run is chosen.
+const TRANSFER_NS: u64 = 500 * MS;
+/// How long the test goes on after its last command, at most.
+const REST_MAX_NS: u64 = 5_000 * MS;
+
+/// The commands of a simulated run, from its first fault on.
+pub(super) fn commands_of_run(commands: &[TimedCommand]) -> Vec<(u64, Command)> {
+    let commands = commands.iter().skip_while(|timed| !timed.command.is_fault());
+    let commands = commands.filter(|timed| !timed.command.is_narration());
+    commands.map(|timed| (timed.time_ns, timed.command.clone())).collect()
+}
+
+/// The commands that begin and end the faults of a recording.
+pub(super) fn commands_of_recording(faults: &[IncidentView]) -> Vec<(u64, Command)> {
+    let mut all = Vec::new();
+    for IncidentView { fault, at_ns, ended_ns, .. } in faults {
+        let cut =
+            |(from, to): &(u16, u16)| Command::Cut(Traffic::between(NodeId(*from), NodeId(*to)));
+        let commands = match *fault {
+            Fault::Crash { node } => vec![Command::Crash { node: NodeId(node) }],
+            Fault::Pause { node } => vec![Command::Pause { node: NodeId(node) }],
+            Fault::Isolation { node } => vec![Command::Isolate { node: NodeId(node) }],
+            Fault::Links { ref links } => links.iter().map(cut).collect(),
+            Fault::Disk { node, state: DiskFault::Stuck } => {
+                vec![Command::HoldDisk { node: NodeId(node) }]
+            }
+            // Recordings show no others.
+            _ => Vec::new(),
+        };
+        for command in commands {
+            let end = ended_ns.zip(command.inverse());
+            all.push((*at_ns, command));
+            all.extend(end);
+        }
+    }
+    all.sort_by_key(|(at_ns, _)| *at_ns);
+    all
+}
+
+/// The test that gives these commands to an application. `None` if it can take none of them.
+pub(super) fn section(commands: &[(u64, Command)], facts: &Facts) -> Option<ReportSection> {
+    commands.iter().find_map(|(_, command)| for_one_group(command))?;
+    let lines: String =
+        script(commands, facts).iter().map(|line| format!("        {line}\n")).collect();
+    let text = "With the crate openraft-simulator, this test lets the same faults happen to an application of your own. Give kv() \
+                the same voters as here. The test fails if the application loses something, or does not recover.";
+    Some(ReportSection {
+        heading: "Test your own application".into(),
+        text: vec![text.into()],
+        code: format!(
+            "#[test]\nfn survives_these_faults() {{\n    let script = \"\n{lines}    \";\n    \
+             for seed in 1..=20 {{\n        kv().follow(seed, script).unwrap();\n    }}\n}}\n"
+        ),
+        ..ReportSection::default()
+    })
+}
+
+/// The end of each fault has its own line: with `for`, the next line would wait for that end.
+fn script(commands: &[(u64, Command)], facts: &Facts) -> Vec<String> {
+    let first_ns = commands.first().map_or(0, |(at_ns, _)| *at_ns);
+    let line = |at_ns: u64, command: &Command| {
+        format!("at {} {}", time(at_ns), Script::format_command(command))
+    };
+    let (mut lines, mut last_ns, mut leader) = (Vec::new(), 0, None);
+    for (time_ns, command) in commands {
+        let at_ns = time_ns - first_ns + CALM_NS;
+        let Some(same) = for_one_group(command) else {
+            lines.push(format!("# left out: {}", Script::format_command(command)));
+            continue;
+        };
+        // The fault must hit the same roles as in the run, so the same node has to lead.
+        let next = facts.outages.iter().filter(|o| o.to_ns.is_none_or(|to_ns| to_ns > *time_ns));
+        let next = next.min_by_key(|o| o.from_ns).filter(|o| o.from_ns >= *time_ns || last_ns == 0);
+        let led = next.and_then(|outage| outage.leader_before).map(NodeId);
+        if let Some(node) = led.filter(|_| led != leader && at_ns >= last_ns + CALM_NS) {
+            lines.push(line(
+                at_ns - TRANSFER_NS,
+                &Command::TransferLeader { shard: ShardId::GROUP, node },
+            ));
+            leader = led;
+        }
+        lines.push(line(at_ns, &same));
+        last_ns = at_ns;
+    }
+    let rest_ns = (facts.now_ns - first_ns + CALM_NS - last_ns).clamp(CALM_NS, REST_MAX_NS);
+    lines.push(format!("wait {}", time(rest_ns)));
+    lines
+}
+
+/// The command that does the same to an application with one raft group, whatever its stores are.
+fn for_one_group(command: &Command) -> Option<Command> {
+    use Command as C;
+    match *command {
+        C::FillDisk { node } => Some(C::HoldDisk { node }),
+        C::FreeDisk { node } => Some(C::ReleaseDisk { node }),
+        C::LoseDisk { node } => Some(C::Crash { node }),
+        C::Cut(link) | C::Hold(link) | C::Release(link) | C::HealLink(link) => {
+            link.is_whole().then(|| command.clone())
+        }
+        C::Crash { .. }
+        | C::Restart { .. }
+        | C::Pause { .. }
+        | C::Resume { .. }
+        | C::Isolate { .. }
+        | C::Separate { .. }
+        | C::SlowLink { .. }
+        | C::LossyLink { .. }
+        | C::Heal
+        | C::HealNode { .. }
+        | C::SlowDisk { .. }
+        | C::HoldDisk { .. }
+        | C::ReleaseDisk { .. }
+        | C::SetClock { .. }
+        | C::Move { .. }
+        | C::CutOff { from: ExternalPeer::Clients, .. }
+        | C::Reconnect { to: ExternalPeer::Clients, .. } => Some(command.clone()),
+        _ => None,
+    }
+}
+
+/// A time as scripts have it, to a millisecond.
+fn time(ns: u64) -> String {
+    let ms = ns.div_ceil(MS);
+    match ms % 1_000 {
+        0 => format!("{} s", ms / 1_000),
+        _ => format!("{ms} ms"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn fault(fault: Fault, from_ms: u64, to_ms: Option<u64>) -> IncidentView {
+        IncidentView {
+            what: "a fault".into(),
+            node: fault.node(),
+            fault,
+            at_ns: from_ms * MS,
+            ended_ns: to_ms.map(|ms| ms * MS),
+            hit: None,
+            noticed_ns: None,
+            recovered_ns: None,
+            outage_ns: None,
+            elected: Vec::new(),
+        }
+    }
+
+    #[test]
+    fn faults_that_overlap_in_a_recording_overlap_in_its_script() {
+        let faults = [
+            fault(Fault::Crash { node: 1 }, 5_000, Some(8_000)),
+            fault(Fault::Links { links: vec![(2, 3)] }, 5_000, None),
+            fault(Fault::Disk { node: 3, state: DiskFault::Stuck }, 6_000, Some(6_500)),
+        ];
+        let facts = Facts::of_recording(11_000 * MS, &[], &faults);
+        let expected = [
+            "at 2 s crash n1",
+            "at 2 s cut n2 n3",
+            "at 3 s hold_disk n3",
+            "at 3500 ms release_disk n3",
+            "at 5 s restart n1",
+            "wait 3 s",
+        ];
+        assert_eq!(script(&commands_of_recording(&faults), &facts), expected);
+    }
+}

@@ -1,0 +1,13 @@
+//! The names that types of the view had in earlier versions. They stand here, because their path is `view::`.
+#![allow(missing_docs, reason = "the notes name the documented types")]
+
+#[deprecated(note = "renamed to `SleepingRangeView`")]
+pub type SleepersView = super::SleepingRangeView;
+#[deprecated(note = "renamed to `ExplanationView`")]
+pub type WhyView = super::ExplanationView;
+#[deprecated(note = "renamed to `OperationStatus`")]
+pub type Fate = super::OperationStatus;
+#[deprecated(note = "renamed to `MessageHistoryView`")]
+pub type CrossingsView = super::MessageHistoryView;
+#[deprecated(note = "renamed to `SentMessageView`")]
+pub type CrossingView = super::SentMessageView;

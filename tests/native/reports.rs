@@ -1,0 +1,142 @@
+//! The reports of the incidents in `docs/incidents`: their facts, and the changes that they recommend.
+
+use std::time::Duration;
+
+use shardscope_sim::view::ActivityKind;
+use shardscope_sim::{
+    MeasuredReplay, MessageKind, Options, ReplayFindings, ReplayPlan, Report, ScriptFile, Setting,
+    Simulation,
+};
+
+const INCIDENTS: [&str; 6] =
+    ["clients-only", "clock-jump", "disk-hangs", "learner", "one-link", "rolling-restart"];
+
+fn read(file: &str) -> String {
+    let path = format!("{}/../docs/incidents/{file}", env!("CARGO_MANIFEST_DIR"));
+    std::fs::read_to_string(path).expect("it is part of the repository")
+}
+
+fn run(script: &str) -> Simulation {
+    let file = ScriptFile::parse(script).expect("it is right");
+    let options = file.options_from(&Options::default()).expect("they are in range");
+    let mut run = Simulation::new(&options).expect("they are in range");
+    file.script.run(&mut run, Duration::from_secs(30)).expect("it is accepted");
+    run
+}
+
+fn plan(incident: &str) -> ReplayPlan {
+    ReplayPlan::from_run(&run(&read(&format!("{incident}.txt"))))
+}
+
+/// Another seed of an incident, without a countermeasure and with it.
+fn compare(incident: &str, name: &str) -> [MeasuredReplay; 2] {
+    let plan = plan(incident);
+    let measure = plan.countermeasures().into_iter().find(|measure| measure.name == name);
+    let changed = plan.with_change(&measure.expect("it is offered").change).expect("it fits");
+    let both = [plan, changed].map(|plan| plan.measure(8).expect("it starts"));
+    assert!(both.iter().all(|replay| !replay.outcome.is_refused));
+    both
+}
+
+#[test]
+fn the_worked_examples_are_current_and_their_scripts_repeat_them() {
+    for name in INCIDENTS {
+        let (original, kept) = (run(&read(&format!("{name}.txt"))), read(&format!("{name}.md")));
+        let report = Report::of(&original, &ReplayFindings::default(), None);
+        for line in report.to_markdown().lines() {
+            assert!(kept.contains(line), "write {name}.md again with --report: it lacks {line}");
+        }
+        let script = &report.sections.last().expect("it ends with the script").code;
+        assert_eq!(run(script).digest(), original.digest(), "{name}");
+    }
+}
+
+#[test]
+fn pre_vote_prevents_the_elections_of_a_follower_without_a_link() {
+    let [before, after] = compare("one-link", "pre-vote");
+    assert!(before.has_false_election && before.outcome.outage_ns > 0, "{before:?}");
+    assert_eq!((after.has_false_election, after.outcome.outage_ns), (false, 0));
+}
+
+#[test]
+fn reads_that_ask_a_majority_are_not_stale() {
+    let both = compare("clock-jump", "reads that ask a majority");
+    assert_eq!(both.map(|replay| replay.has_stale_read), [true, false]);
+}
+
+#[test]
+fn an_operator_stops_the_next_node_only_once_all_copies_have_caught_up() {
+    let both = compare("learner", "waiting for all copies");
+    assert_eq!(both.map(|replay| replay.outcome.is_over), [false, true]);
+    let patient = plan("rolling-restart").with_change("catch_up").expect("it fits");
+    let events = patient.replay(8).expect("it starts").happened;
+    assert_eq!(events.iter().filter(|event| event.text.ends_with("crashed")).count(), 3);
+}
+
+#[test]
+fn nobody_is_advised_to_prepare_for_a_partition() {
+    let offers =
+        |incident| plan(incident).countermeasures().iter().any(|one| one.change == "drain");
+    assert_eq!(["clients-only", "rolling-restart"].map(offers), [false, true]);
+}
+
+#[test]
+fn half_the_timeouts_are_half_of_those_of_the_run() {
+    let shorter =
+        plan("clock-jump").experiments().into_iter().find(|e| e.name == "shorter timeouts");
+    assert_eq!(
+        shorter.expect("it fits").change,
+        "heartbeat_ms = 100; election_timeout_ms = 250, 1200"
+    );
+}
+
+/// With TiKV's timeouts, that takes half a minute: a replay has to wait for it.
+#[test]
+fn a_shard_recovers_with_the_defaults_of_each_system() {
+    let crashed = run("phase 1\ncrash leader\nwait 3 s");
+    let settings = Setting::all(crashed.options());
+    for (system, outage_ms) in
+        [("TiKV", 28_000..45_000), ("etcd", 2_900..4_500), ("OpenRaft", 400..1_200)]
+    {
+        let line = |setting: &Setting| {
+            let there = setting.elsewhere.iter().find(|there| there.system == system)?;
+            Some(format!("{} = {};", setting.name, there.default))
+        };
+        let change: String = settings.iter().filter_map(line).collect();
+        let plan = ReplayPlan::from_run(&crashed).with_change(&change).expect("they are in range");
+        let outcome = plan.measure(7).expect("it starts").outcome;
+        assert!(outcome.is_over && outcome.violations == 0, "{system}: {outcome:?}");
+        assert!(outage_ms.contains(&(outcome.outage_ns / 1_000_000)), "{system}: {outcome:?}");
+    }
+}
+
+#[test]
+fn a_script_may_name_an_option_that_has_its_default() {
+    let check =
+        |script| ScriptFile::parse(script).expect("it is right").check_run(&Options::default());
+    assert_eq!(check("option pre_vote = on\noption sleep_after_ms = 0"), Ok(()));
+    let refused = check("option pre_vote = off").expect_err("it differs");
+    assert!(refused.reason.contains("this run has on"), "{refused}");
+}
+
+#[test]
+fn a_diagram_of_a_whole_run_names_its_activities_and_says_what_is_missing() {
+    let run = run("phase 3\nafter 6 s crash n1\nwait 3 s");
+    let diagram = run.message_diagram(0..=run.time().as_nanos());
+    let nodes = |kind| -> Vec<u16> {
+        diagram.activities.iter().filter(|one| one.kind == kind).map(|one| one.node).collect()
+    };
+    assert_eq!(nodes(ActivityKind::Split), [1]);
+    assert!(
+        nodes(ActivityKind::Snapshot).contains(&4) && nodes(ActivityKind::Snapshot).contains(&5)
+    );
+    assert!(nodes(ActivityKind::Election).iter().any(|node| *node != 1));
+    assert!(
+        diagram.activities.iter().all(|one| one.to_ns > Some(one.from_ns)),
+        "{:?}",
+        diagram.activities
+    );
+    let has = |kind| diagram.history.crossings.iter().any(|message| message.kind == kind);
+    assert!(diagram.folded > 300 && has(MessageKind::Vote) && !has(MessageKind::Heartbeat));
+    assert!(diagram.complete_from_ns > 0);
+}

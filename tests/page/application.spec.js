@@ -1,0 +1,148 @@
+// An application of one's own in the page: a small one of the crate openraft-simulator, whose test runs with SHOW.
+
+import { spawn } from 'node:child_process';
+import { mkdtemp } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { expect, test } from '@playwright/test';
+
+import { button, openTab } from './scope.js';
+
+/** @import { Browser, Page } from '@playwright/test' */
+
+/** What ends the processes of a test, and the errors of its pages. */
+/** @type {(() => void)[]} */
+let ends = [];
+/** @type {string[]} */
+let errors = [];
+
+// Each test has to run the application first, and one looks at it in slow motion.
+test.describe.configure({ timeout: 240_000 });
+
+test.afterEach(() => {
+  for (const end of ends) end();
+  const found = errors;
+  [ends, errors] = [[], []];
+  expect(found).toEqual([]);
+});
+
+/**
+ * Starts a test of the application with `SHOW`, and opens its page.
+ * @param {Browser} browser
+ * @param {string} seed
+ * @param {string} name
+ */
+async function show(browser, seed, name) {
+  const { url, end } = await start(seed, name);
+  ends.push(end);
+  const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
+  page.on('pageerror', ({ message }) => errors.push(message));
+  await page.goto(url);
+  await expect(page.locator('body')).toHaveAttribute('data-ready', 'true', { timeout: 60_000 });
+  return page;
+}
+
+/**
+ * @param {string} seed
+ * @param {string} name
+ * @returns {Promise<{ url: string, end(): void }>}
+ */
+function start(seed, name) {
+  const crate = ['--package', 'openraft-simulator', '--test', 'suite'];
+  const child = spawn('cargo', ['test', ...crate, '--', '--exact', name], {
+    env: { ...process.env, SHOW: seed, SHOW_PORT: '0' },
+    // The program that cargo starts ends with it.
+    detached: true,
+  });
+  let text = '';
+  return new Promise((resolve, reject) => {
+    child.stderr.on('data', (data) => {
+      text += data;
+      const url = /http:\S+/.exec(text)?.[0];
+      if (url) resolve({ url, end: () => process.kill(-(child.pid ?? 0)) });
+    });
+    child.on('exit', () => reject(new Error(text)));
+  });
+}
+
+/** @param {Page} page */
+const time = async (page) => Number.parseFloat((await page.locator('#time').textContent()) ?? '');
+
+test('one crashes the leader of an application, goes back, and tries something else', async ({
+  browser,
+}) => {
+  const page = await show(browser, '2', 'stores::the_usual_stores_pass');
+  await expect(page.locator('.tagline')).toContainText('your application');
+  const leader = await page.locator('.chip.leader').getAttribute('data-pick');
+  await button(page, 'Break something').click();
+  await expect(page.locator('#headline')).toContainText('Nobody can write');
+  await expect(page.locator('.chip.leader')).not.toHaveAttribute('data-pick', leader ?? '');
+  await expect(page.locator('#headline')).toContainText(/Nobody could write for .* took over/);
+
+  await page.locator('#cursor').fill('3000000000');
+  await expect.poll(() => time(page)).toBe(3);
+  await page.locator('[data-power="3"]').click();
+  await expect(page.locator('#branches li')).toHaveCount(2);
+  await expect(page.locator('#headline')).toContainText('n3 is down');
+});
+
+test('requests, entries and events have the words of the application', async ({ browser }) => {
+  const page = await show(browser, '2', 'stores::the_usual_stores_pass');
+  await expect(page.locator('.contents')).toContainText(/c\d \+= \d+/);
+  await openTab(page, 'Events');
+  await expect(page.locator('#events')).toContainText(/n\d leads the group in term \d\b/);
+  expect(await page.locator('body').innerText()).not.toMatch(/shard_|\bkeys?\b/);
+});
+
+test('scripts and reruns with other seeds work', async ({ browser }) => {
+  const page = await show(browser, '2', 'stores::the_usual_stores_pass');
+  await openTab(page, 'Script');
+  await page.locator('#script-text').fill('after 100 ms crash leader\nafter 2 s heal');
+  await page.locator('#speed').selectOption('1');
+  await button(page, 'Run it now').click();
+  await expect(page.locator('#headline')).toContainText('took over');
+  await openTab(page, 'Futures');
+  await button(page, 'From the start').click();
+  await expect(page.locator('#panel-futures [role="status"]')).toContainText('reruns');
+});
+
+test('a report has the faults of a seed as a test, and the settings of the application', async ({
+  browser,
+}) => {
+  const page = await show(browser, '2', 'stores::the_usual_stores_pass');
+  await openTab(page, 'Report');
+  const report = page.locator('#panel-report');
+  await expect(report).toContainText(/kv\(\)\.repeat\(2, &\[\(\d+, Fault::/);
+  await report.getByText('Try other settings').click();
+  await expect(report.getByLabel('election_timeout_ms')).toHaveValue('150, 300');
+  await openTab(page, 'Messages');
+  const messages = page.getByRole('tabpanel', { name: 'Messages' });
+  await messages.getByLabel('Time shown').selectOption({ label: 'the whole run' });
+  await expect(messages).toContainText('folded away');
+  await expect(messages.getByRole('button', { name: /^election on n/ })).not.toHaveCount(0);
+});
+
+test('a failure opens from a file, without its test', async ({ browser }) => {
+  const page = await show(browser, '2', 'stores::a_forgotten_vote_is_found');
+  await button(page, 'Share').click();
+  const [download] = await Promise.all([
+    page.waitForEvent('download'),
+    page.getByRole('link', { name: 'Save the run as a page' }).click(),
+  ]);
+  // The run is now shown up to its failure.
+  await page.keyboard.press('Escape');
+  const file = join(await mkdtemp(join(tmpdir(), 'shardscope-')), 'run.html');
+  await download.saveAs(file);
+  const phone = await browser.newPage({ viewport: { width: 375, height: 667 } });
+  await phone.goto(`file://${file}`);
+  await expect(phone.locator('body')).toHaveAttribute('data-ready', 'true');
+  await expect(phone.locator('.chip.leader')).toBeVisible();
+  await expect(phone.locator('#next')).toContainText('See it fail');
+  await phone.locator('#next').click();
+  await expect(phone.locator('#violation')).toContainText('forgot its vote', { timeout: 120_000 });
+
+  await page.locator('#speed').selectOption('1');
+  await button(page, 'Play').click();
+  await expect(page.locator('#violation')).toContainText('forgot its vote in a restart');
+});

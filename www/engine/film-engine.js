@@ -1,0 +1,398 @@
+// Stands in for the engine where a run has a film. It answers the same calls, as far as a film can. remote.js adds what a running process can
+// do. Used by module.js.
+
+/** @import { Engine, EventView, Experiment, Position, SeekTarget, StopConditions } from '../types.d.ts' */
+/** @import { Film, Frame } from './film.js' */
+
+/** Why a film cannot do more. */
+const ONLY_FILM =
+  'This file only shows what happened. To change the run, start the test with SHOW and its seed.';
+
+/**
+ * Where the film is shown.
+ * @typedef {{ film: Film, at: number, timeNs: number }} Place
+ */
+
+export class FilmEngine {
+  /** Why a call is refused that this engine does not have. */
+  why = ONLY_FILM;
+
+  /** @param {Film} film of one frame or more, except in `RemoteEngine` */
+  constructor(film) {
+    /** What the page shows: a frame, and the time since then at which nothing has changed yet. */
+    /** @type {Place} */
+    this.place = { film, at: 0, timeNs: 0 };
+    /** Whether the next target can lie before this moment. */
+    this.isSeeking = false;
+    /** The time that a run has reached which repeats what was shown. */
+    this.reachedNs = 0;
+  }
+
+  versions() {
+    return { shardscope: '', engine: '', openraft: '' };
+  }
+
+  /** @returns {string[]} */
+  commands() {
+    return [];
+  }
+
+  scenarios() {
+    return [];
+  }
+
+  commandReference() {
+    return [];
+  }
+
+  hasPhases() {
+    return false;
+  }
+
+  start() {
+    this.place = { ...this.place, at: 0, timeNs: 0 };
+  }
+
+  restart() {
+    this.start();
+  }
+
+  /** @returns {string} */
+  save() {
+    return '';
+  }
+
+  /** @returns {string} */
+  recording() {
+    return '';
+  }
+
+  /** @returns {string} */
+  recordingWith() {
+    return '';
+  }
+
+  resume() {}
+
+  addKeyframe() {
+    return 0;
+  }
+
+  evictKeyframe() {
+    return null;
+  }
+
+  planSeek() {
+    this.isSeeking = true;
+    return { keyframe: null, tree: '' };
+  }
+
+  /** @returns {SeekTarget[]} */
+  opening() {
+    const block = document.getElementById('film');
+    return [{ to: 'time', at: Number(block?.getAttribute('data-opens-at-ns')) }];
+  }
+
+  /** @returns {SeekTarget} */
+  head() {
+    return { to: 'time', at: this.headNs };
+  }
+
+  get headNs() {
+    return this.place.film.frames.at(-1)?.[1] ?? 0;
+  }
+
+  /** @returns {Frame} */
+  get frame() {
+    const { film, at } = this.place;
+    return film.frames[at] ?? [0, 0, 0, 0, 0, { $: 0 }];
+  }
+
+  /** @returns {Position} */
+  position() {
+    return this.positionAfter('targetReached');
+  }
+
+  /**
+   * @param {Position['stop']} stop
+   * @returns {Position}
+   */
+  positionAfter(stop) {
+    const [fired, , commands, steps, event] = this.frame;
+    const { timeNs } = this.place;
+    const { headNs } = this;
+    return {
+      fired,
+      timeNs,
+      commands,
+      steps,
+      event,
+      stop,
+      headNs,
+      isInPast: timeNs < headNs,
+      isRunningScript: false,
+      divergedNs: null,
+    };
+  }
+
+  /**
+   * @param {SeekTarget} target
+   * @param {StopConditions} stops
+   * @param {number} [_sliceMs] a film is always fast enough
+   * @returns {Position}
+   */
+  advance(target, stops, _sliceMs) {
+    const stop = this.moveTo(target, stops);
+    // Nothing comes after the end of a film.
+    return this.positionAfter(stop ?? 'violation');
+  }
+
+  /**
+   * Shows the frame of a target. Returns why it stopped there; `null` if the film ends before the target.
+   * @param {SeekTarget} target
+   * @param {StopConditions} stops
+   * @returns {Position['stop'] | null}
+   */
+  moveTo(target, stops) {
+    const { film, at: from, timeNs } = this.place;
+    const { frames } = film;
+    const last = frames.length - 1;
+    const { isSeeking } = this;
+    this.isSeeking = false;
+    const found = findFrame(frames, target, this.frame);
+    const at = Math.max(isSeeking ? 0 : from, Math.min(found, last));
+    const stop = isSeeking ? null : this.#stopBetween(from, at, stops);
+    if (stop) {
+      this.place = { film, at: stop.at, timeNs: film.frames[stop.at]?.[1] ?? 0 };
+      return stop.why;
+    }
+    const frameNs = frames[at]?.[1] ?? 0;
+    // Between two frames, nothing changes but the time.
+    const isTime = target.to === 'time' && found < last;
+    const wantedNs = isTime ? Math.max(frameNs, target.at) : frameNs;
+    this.place = { film, at, timeNs: isSeeking ? wantedNs : Math.max(timeNs, wantedNs) };
+    return isThere(frames[last], target) ? 'targetReached' : null;
+  }
+
+  /**
+   * The first moment after a frame at which a run has to stop, up to another frame.
+   * @param {number} from
+   * @param {number} to
+   * @param {StopConditions} stops
+   * @returns {{ at: number, why: Position['stop'] } | null}
+   */
+  #stopBetween(from, to, { atEvents, atFindings }) {
+    const { film } = this.place;
+    const isFound = (/** @type {number} */ at) => film.view(at).safety.violation !== null;
+    if (atFindings && to > from && isFound(to) && !isFound(from)) {
+      let [before, after] = [from, to];
+      while (after - before > 1) {
+        const middle = (before + after) >> 1;
+        if (isFound(middle)) after = middle;
+        else before = middle;
+      }
+      return { at: after, why: 'violation' };
+    }
+    const [seen, last] = [film.frames[from]?.[4] ?? 0, film.frames[to]?.[4] ?? 0];
+    const mark = atEvents ? film.marks.find(({ seq }) => seq > seen && seq <= last) : undefined;
+    if (!mark) return null;
+    return { at: film.frames.findIndex(([, , , , event]) => event >= mark.seq), why: 'event' };
+  }
+
+  view() {
+    const { film, at, timeNs } = this.place;
+    return film.viewAt(at, timeNs);
+  }
+
+  /**
+   * @param {number} seq
+   * @returns {EventView[]}
+   */
+  eventsSince(seq) {
+    return this.place.film.events(seq, this.frame[4]);
+  }
+
+  /** @param {number} first */
+  availabilitySince(first) {
+    const { film, timeNs } = this.place;
+    return film.changes.filter((change) => change.number >= first && change.timeNs <= timeNs);
+  }
+
+  timeline() {
+    const { film } = this.place;
+    const { marks, changes, frames } = film;
+    const violation = film.view(frames.length - 1)?.safety?.violation;
+    if (!violation) return { marks, changes };
+    // The run is known up to its failure, so the timeline shows where that is.
+    const { event } = violation;
+    const failure = { ...event, name: 'violation', text: '✗ the test fails here', major: true };
+    const [before, after] = [
+      marks.filter(({ seq }) => seq < event.seq),
+      marks.filter(({ seq }) => seq > event.seq),
+    ];
+    return { marks: [...before, failure, ...after], changes };
+  }
+
+  /** @returns {ReturnType<Engine['branches']>} */
+  branches() {
+    const { film } = this.place;
+    const { incidents = [], safety } = film.view(film.frames.length - 1);
+    const outages = incidents.map(({ outageNs }) => outageNs ?? 0);
+    const longestOutageNs = Math.max(0, ...outages);
+    const violations = safety?.violation ? 1 : 0;
+    const none = { unwritableSinceNs: null, operationsPerSecond: 0, latencyNs: null };
+    return [
+      {
+        id: 0,
+        parent: null,
+        name: 'Recorded run',
+        fromNs: 0,
+        headNs: this.headNs,
+        current: true,
+        outcome: { outageNs: longestOutageNs, failedOperations: 0, violations },
+        result: { ...none, longestOutageNs, failedOperations: 0, violations },
+        gaps: [],
+      },
+    ];
+  }
+
+  /** @param {number} event */
+  causesOf(event) {
+    return this.place.film.causes.get(event) ?? [];
+  }
+
+  /**
+   * @param {number} fromNs
+   * @param {number} toNs
+   */
+  messageDiagram(fromNs, toNs) {
+    const { film, timeNs } = this.place;
+    return film.messageDiagram(fromNs, toNs, timeNs);
+  }
+
+  /** @param {number} spanNs */
+  operations(spanNs) {
+    const { film, timeNs } = this.place;
+    return film.operationsOf(timeNs, spanNs);
+  }
+
+  /**
+   * Lets the run reach the moment that is shown. Returns whether it is there.
+   * @param {number} _sliceMs
+   * @returns {boolean}
+   */
+  catchUp(_sliceMs) {
+    throw new Error(ONLY_FILM);
+  }
+
+  /**
+   * @param {string} _recording
+   * @returns {Promise<{ recording: string, plan: string, experiments: Experiment[], branch: number }>}
+   */
+  async readRecording(_recording) {
+    throw new Error(ONLY_FILM);
+  }
+
+  /**
+   * @param {string} _recording
+   * @param {string} _plan
+   * @param {SeekTarget} _from
+   * @param {number} _seedOffset
+   * @returns {Promise<ReturnType<Engine['outcomeFromHere']>>}
+   */
+  async outcomeFrom(_recording, _plan, _from, _seedOffset) {
+    throw new Error(ONLY_FILM);
+  }
+}
+
+/**
+ * The frame that shows a target: the last one before it, or the first one after it if that is what the target asks for.
+ * @param {Frame[]} frames
+ * @param {SeekTarget} target
+ * @param {Frame} now
+ */
+function findFrame(frames, target, now) {
+  const firstWith = (/** @type {(frame: Frame) => boolean} */ isAfter) => {
+    let [low, high] = [0, frames.length];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      const frame = frames[middle];
+      if (frame && isAfter(frame)) high = middle;
+      else low = middle + 1;
+    }
+    return low;
+  };
+  switch (target.to) {
+    case 'time':
+      return firstWith(([, timeNs]) => timeNs > target.at) - 1;
+    case 'timers':
+      return firstWith(([fired]) => fired > target.at) - 1;
+    case 'event':
+      return firstWith(([, , , , event]) => event >= target.at);
+    case 'steps':
+      // Forward, the next frame that is there; back, the last one before.
+      return target.at > now[3]
+        ? firstWith(([, , , steps]) => steps >= target.at)
+        : firstWith(([, , , steps]) => steps > target.at) - 1;
+    case 'moment': {
+      const { fired, timeNs, commands } = target.at;
+      return firstWith((frame) => isLater(frame, [fired, timeNs, commands])) - 1;
+    }
+  }
+}
+
+/**
+ * Whether a frame comes after a moment.
+ * @param {Frame} frame
+ * @param {[number, number, number]} moment
+ */
+function isLater([fired, timeNs, commands], moment) {
+  const parts = /** @type {const} */ ([fired, timeNs, commands]);
+  const at = parts.findIndex((part, i) => part !== moment[i]);
+  return at >= 0 && (parts[at] ?? 0) > (moment[at] ?? 0);
+}
+
+/**
+ * Whether a film that ends with this frame contains the target.
+ * @param {Frame | undefined} last
+ * @param {SeekTarget} target
+ */
+function isThere(last, target) {
+  if (!last) return false;
+  const [fired, timeNs, commands, steps, event] = last;
+  switch (target.to) {
+    case 'time':
+      return timeNs >= target.at;
+    case 'timers':
+      return fired >= target.at;
+    case 'event':
+      return event >= target.at;
+    case 'steps':
+      return steps >= target.at;
+    case 'moment': {
+      const { at } = target;
+      return !isLater(
+        [at.fired, at.timeNs, at.commands, 0, 0, { $: 0 }],
+        [fired, timeNs, commands],
+      );
+    }
+  }
+}
+
+/**
+ * The film as an engine. What it cannot do is refused with a sentence.
+ * @param {FilmEngine} film
+ * @returns {Engine & FilmEngine & { free(): void }}
+ */
+export function asEngine(film) {
+  const engine = new Proxy(film, {
+    get(target, name) {
+      const value = Reflect.get(target, name);
+      if (value !== undefined) return typeof value === 'function' ? value.bind(target) : value;
+      return () => {
+        throw new Error(target.why);
+      };
+    },
+  });
+  return /** @type {Engine & FilmEngine & { free(): void }} */ (/** @type {unknown} */ (engine));
+}

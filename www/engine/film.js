@@ -1,0 +1,197 @@
+// A film of a run: what the page draws at each moment. Rust writes it (simulator/base/src/cluster/film.rs). With it, the page goes back without
+// running anything again. Used by film-engine.js.
+
+/** @import { Activity, AvailabilityChange, Cause, EventView, Message, MessageDiagram, Operation, Operations, SentMessage, View } from '../types.d.ts' */
+
+/** Timers fired, time, commands, steps and the last event, and then the number of the view. */
+/** @typedef {[number, number, number, number, number, { $: number }]} Frame */
+/**
+ * What was added to a film.
+ * @typedef {{
+ *   values: unknown[],
+ *   frames: Frame[],
+ *   marks: EventView[],
+ *   causes: [number, Cause[]][],
+ *   changes: AvailabilityChange[],
+ *   messages: [number, SentMessage][],
+ *   operations: Operations,
+ *   activities: Activity[],
+ * }} FilmPart
+ */
+
+/** Most messages and events in the Messages panel, and most events in a list. */
+const [MESSAGES_MAX, MESSAGE_EVENTS_MAX, EVENTS_MAX] = [600, 300, 1000];
+/** Of more messages than this, the Messages panel leaves out the frequent kinds. */
+const [UNFOLDED_MAX, FOLDED] = [300, ['append', 'heartbeat', 'read_index']];
+
+/** Messages that were sent earlier have arrived, or are held: then the frame has them. */
+const FLIGHT_MAX_NS = 1e9;
+
+export class Film {
+  constructor() {
+    /** The objects and lists of all views, as Rust has written them: others refer to them by number. */
+    /** @type {unknown[]} */
+    this.values = [];
+    /** The same, once they were needed. */
+    /** @type {unknown[]} */
+    this.built = [];
+    /** @type {Frame[]} */
+    this.frames = [];
+    /** @type {EventView[]} */
+    this.marks = [];
+    /** @type {Map<number, Cause[]>} */
+    this.causes = new Map();
+    /** @type {AvailabilityChange[]} */
+    this.changes = [];
+    /** @type {SentMessage[]} */
+    this.messages = [];
+    /** @type {Map<string, Operation>} */
+    this.operations = new Map();
+    this.clients = 0;
+    /** @type {Activity[]} */
+    this.activities = [];
+  }
+
+  /** @param {FilmPart} part */
+  add({ values, frames, marks, causes, changes, messages, operations, activities }) {
+    this.activities = activities;
+    for (const value of values) this.values.push(value);
+    for (const frame of frames) this.frames.push(frame);
+    this.marks.push(...marks);
+    for (const [seq, events] of causes) this.causes.set(seq, events);
+    this.changes.push(...changes);
+    for (const [at, message] of messages) this.messages[at] = message;
+    this.clients = Math.max(this.clients, operations.clients);
+    for (const operation of operations.operations)
+      this.operations.set(`${operation.client} ${operation.serial}`, operation);
+  }
+
+  /**
+   * @param {number} at the position of a frame
+   * @returns {View}
+   */
+  view(at) {
+    return /** @type {View} */ (this.#build(this.frames[at]?.[5]));
+  }
+
+  /**
+   * The view between a frame and the next one. Only messages move then.
+   * @param {number} at the position of the frame
+   * @param {number} timeNs
+   * @returns {View}
+   */
+  viewAt(at, timeNs) {
+    const view = this.view(at);
+    if (timeNs === view.timeNs) return view;
+    return { ...view, timeNs, messages: this.#messagesAt(view.messages, timeNs) };
+  }
+
+  /**
+   * @param {Message[]} known those of the last frame
+   * @param {number} timeNs
+   */
+  #messagesAt(known, timeNs) {
+    const ofClients = known.filter(
+      ({ from, to, dueNs }) => /c/.test(from + to) && (dueNs ?? timeNs) >= timeNs,
+    );
+    /** @type {Message[]} */
+    const inFlight = [];
+    for (let i = this.#countSentUntil(timeNs) - 1; i >= 0; i -= 1) {
+      const sent = this.messages[i];
+      if (!sent || sent.sentNs < timeNs - FLIGHT_MAX_NS) break;
+      const { kind, reply, shard, sentNs, endedNs } = sent;
+      const [from, to] = [`n${sent.from}`, `n${sent.to}`];
+      if (endedNs !== null && endedNs < timeNs) continue;
+      const same = known.find((one) => one.sentNs === sentNs && one.from === from && one.to === to);
+      const rest = { ok: true, bytes: 0, summary: '', dueNs: endedNs };
+      inFlight.push(same ?? { ...rest, id: -i - 1, kind, reply, shard, from, to, sentNs });
+    }
+    return [...inFlight.reverse(), ...ofClients];
+  }
+
+  /** @param {number} timeNs */
+  #countSentUntil(timeNs) {
+    let [low, high] = [0, this.messages.length];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if ((this.messages[middle]?.sentNs ?? 0) > timeNs) high = middle;
+      else low = middle + 1;
+    }
+    return low;
+  }
+
+  /**
+   * @param {unknown} value
+   * @returns {unknown}
+   */
+  #build(value) {
+    if (typeof value !== 'object' || value === null) return value;
+    if (Array.isArray(value)) return value.map((item) => this.#build(item));
+    const fields = /** @type {Record<string, unknown>} */ (value);
+    const { $: number } = fields;
+    if (typeof number !== 'number')
+      return Object.fromEntries(
+        Object.entries(fields).map(([name, field]) => [name, this.#build(field)]),
+      );
+    this.built[number] ??= this.#build(this.values[number]);
+    return this.built[number];
+  }
+
+  /**
+   * The events that the page lists, between two numbers.
+   * @param {number} after
+   * @param {number} last
+   */
+  events(after, last) {
+    return this.marks.filter(({ seq }) => seq > after && seq <= last).slice(-EVENTS_MAX);
+  }
+
+  /**
+   * The messages of a period, as `RunLog::message_diagram` in Rust lists them.
+   * @param {number} fromNs
+   * @param {number} toNs
+   * @param {number} nowNs the moment that is shown: what ends later has not ended yet
+   * @returns {MessageDiagram}
+   */
+  messageDiagram(fromNs, toNs, nowNs) {
+    /** @type {(startNs: number, endNs: number | null) => boolean} */
+    const overlaps = (startNs, endNs) => startNs <= toNs && (endNs ?? toNs) >= fromNs;
+    const all = this.messages.filter(({ sentNs, endedNs }) => overlaps(sentNs, endedNs));
+    const listed =
+      all.length > UNFOLDED_MAX ? all.filter(({ kind }) => !FOLDED.includes(kind)) : all;
+    const messages = listed
+      .slice(-MESSAGES_MAX)
+      .map((one) => ((one.endedNs ?? 0) > nowNs ? { ...one, endedNs: null, arrived: null } : one));
+    const events = this.marks.filter(
+      ({ node, timeNs }) => node !== null && overlaps(timeNs, timeNs),
+    );
+    return {
+      history: { fromNs, toNs, messages, events: events.slice(-MESSAGE_EVENTS_MAX) },
+      folded: all.length - listed.length,
+      completeFromNs: listed.at(-MESSAGES_MAX - 1)?.sentNs ?? 0,
+      activities: this.activities
+        .filter((one) => overlaps(one.fromNs, one.toNs))
+        .map((one) => ((one.toNs ?? 0) > nowNs ? { ...one, toNs: null } : one)),
+    };
+  }
+
+  /**
+   * The clients' operations in the last nanoseconds before a time.
+   * @param {number} toNs
+   * @param {number} spanNs
+   * @returns {Operations}
+   */
+  operationsOf(toNs, spanNs) {
+    const fromNs = Math.max(0, toNs - spanNs);
+    const isShown = (/** @type {Operation} */ { startedNs, endedNs }) =>
+      (startedNs ?? 0) <= toNs && (endedNs ?? toNs) >= fromNs;
+    /** @type {(operation: Operation) => Operation} */
+    const then = (operation) =>
+      (operation.endedNs ?? 0) > toNs
+        ? { ...operation, endedNs: null, completed: null, status: 'waiting' }
+        : operation;
+    const operations = [...this.operations.values()].filter(isShown).map(then);
+    operations.sort((a, b) => a.client - b.client || a.serial - b.serial);
+    return { fromNs, toNs, clients: this.clients, operations };
+  }
+}

@@ -1,0 +1,352 @@
+// The engine of an application of the user's own, which runs in the process that serves this page: simulator/src/page/calls.rs answers the calls.
+// Going back needs no call, because each answer brings what the film of the run has got since. Only commands in the past run the application
+// again. Used by module.js.
+
+import { clock } from '../format.js';
+import { isRecorded } from './embedded.js';
+import { Film } from './film.js';
+import { asEngine, FilmEngine } from './film-engine.js';
+import { NO_STOPS } from './stops.js';
+
+/** @import { Command, Engine, Position, SeekTarget, StopConditions } from '../types.d.ts' */
+/** @import { FilmPart } from './film.js' */
+/** @import { Place } from './film-engine.js' */
+
+const RECORDED = 'This is a recording of what happened, so nothing in it can be changed.';
+
+/** The calls that need nothing of the film. */
+const CALLS = /** @type {const} */ ([
+  'versions',
+  'commands',
+  'commandReference',
+  'scenarios',
+  'scriptTitle',
+  'changePlan',
+  'experiments',
+  'countermeasures',
+  'outcomeWithSeed',
+  'measureWithSeed',
+  'summaryWithSeed',
+  'exportRecording',
+  'summarizeReplays',
+  'countSlowerReplays',
+  'compareReplays',
+  'replayStatistics',
+  'outcomeFrom',
+  'continueCauseSearch',
+  'continueDecisionSearch',
+  'startCauseSearch',
+  'incidentReport',
+  'settings',
+  'opening',
+  'save',
+  'renameBranch',
+  'removeBranch',
+  'compareWithSummary',
+  'summary',
+  'recording',
+  'script',
+  'completeScript',
+  'replayPlan',
+  'page',
+]);
+
+export class RemoteEngine extends FilmEngine {
+  why =
+    'This works only with the sharded cluster of ShardScope, not with an application of your own.';
+
+  constructor() {
+    super(new Film());
+    /** The film of the run in the process, and its number there. */
+    this.live = this.place.film;
+    this.liveId = 0;
+    /** The branches of the run: the film of each, and the one that is shown. */
+    /** @type {Map<number, Film>} */
+    this.films = new Map();
+    this.branch = 0;
+    /** Where the process is: its last position. */
+    /** @type {Position | null} */
+    this.last = null;
+    /** The moment that the process has to reach, or has reached, so that a command can follow there. */
+    /** @type {Place | null} */
+    this.goal = null;
+    this.isThere = false;
+    this.recordingRead = '';
+    for (const name of CALLS)
+      Object.assign(this, {
+        [name]: (/** @type {unknown[]} */ ...args) => this.ask(name, ...args),
+      });
+  }
+
+  /**
+   * Makes a call. Workers may wait for an answer, and everything in this one expects that a call returns its result.
+   * @param {string} name
+   * @param {unknown[]} args
+   * @returns {any}
+   */
+  ask(name, ...args) {
+    const request = new XMLHttpRequest();
+    request.open('POST', new URL('../engine', import.meta.url), false);
+    request.setRequestHeader('Content-Type', 'application/json');
+    try {
+      request.send(JSON.stringify([name, ...args.map((value) => value ?? null)]));
+    } catch {
+      throw new Error('The test that runs the application has ended. Start it again with SHOW.');
+    }
+    const answer = JSON.parse(request.responseText || '{"error":"the simulator gave no answer"}');
+    if (answer.film) this.#receive(answer.film);
+    if (answer.error !== undefined) throw new Error(answer.error);
+    return answer.value;
+  }
+
+  /** @param {{ id: number, branch: number, part: FilmPart }} film */
+  #receive({ id, branch, part }) {
+    if (id !== this.liveId) [this.live, this.liveId] = [new Film(), id];
+    this.live.add(part);
+    this.liveBranch = branch;
+  }
+
+  /** Shows the end of what the process has run. */
+  #showLive() {
+    const { live } = this;
+    this.branch = this.liveBranch ?? 0;
+    this.films.set(this.branch, live);
+    const at = live.frames.length - 1;
+    this.place = { film: live, at, timeNs: this.last?.timeNs ?? live.frames[at]?.[1] ?? 0 };
+    this.goal = null;
+  }
+
+  /**
+   * Makes a call that changes the run, and shows where it is then.
+   * @param {string} name
+   * @param {unknown[]} args
+   */
+  #change(name, ...args) {
+    const value = this.ask(name, ...args);
+    this.last = this.ask('position');
+    this.#showLive();
+    return value;
+  }
+
+  /**
+   * Makes a call that begins another run.
+   * @param {string} name
+   * @param {unknown[]} args
+   */
+  #begin(name, ...args) {
+    const value = this.ask(name, ...args);
+    this.films = new Map();
+    this.last = this.ask('position');
+    this.#showLive();
+    return value;
+  }
+
+  /** @param {unknown[]} args */
+  start(...args) {
+    this.#begin('start', ...args);
+  }
+
+  /** @param {unknown[]} args */
+  startScript(...args) {
+    this.#begin('startScript', ...args);
+  }
+
+  /** @param {unknown[]} args */
+  restart(...args) {
+    this.#begin('restart', ...args);
+  }
+
+  /** @param {string} recording */
+  openRecording(recording) {
+    this.#begin('openRecording', recording);
+  }
+
+  /** @param {string} saved */
+  reopen(saved) {
+    return this.#begin('reopen', saved);
+  }
+
+  /** @param {unknown[]} args */
+  startReplay(...args) {
+    this.#begin('startReplay', ...args);
+  }
+
+  /** Whether the process stands at the moment that is shown. */
+  get isAtLive() {
+    const { film, at } = this.place;
+    return film === this.live && at === film.frames.length - 1;
+  }
+
+  get headNs() {
+    const { film } = this.place;
+    const endNs = film.frames.at(-1)?.[1] ?? 0;
+    return film === this.live ? Math.max(endNs, this.last?.headNs ?? 0) : endNs;
+  }
+
+  position() {
+    return this.positionAfter(this.last?.stop ?? 'targetReached');
+  }
+
+  /**
+   * @param {Position['stop']} stop
+   * @returns {Position}
+   */
+  positionAfter(stop) {
+    const isRunningScript = this.isAtLive && (this.last?.isRunningScript ?? false);
+    return { ...super.positionAfter(stop), isRunningScript };
+  }
+
+  /**
+   * @param {number | null} [branch]
+   * @returns {SeekTarget}
+   */
+  head(branch = null) {
+    const film = branch === null ? this.place.film : this.films.get(branch);
+    const [fired = 0, timeNs = 0, commands = 0, steps = 0, event = 0] = film?.frames.at(-1) ?? [];
+    const endNs = film === this.live ? Math.max(timeNs, this.last?.timeNs ?? 0) : timeNs;
+    return { to: 'moment', at: { fired, timeNs: endNs, commands, steps, event } };
+  }
+
+  /** @param {number | null} [branch] */
+  planSeek(branch = null) {
+    const film = branch === null ? undefined : this.films.get(branch);
+    if (film && branch !== null) {
+      this.branch = branch;
+      this.place = { film, at: 0, timeNs: 0 };
+    }
+    return super.planSeek();
+  }
+
+  /**
+   * @param {SeekTarget} target
+   * @param {StopConditions} stops
+   * @param {number} sliceMs
+   * @returns {Position}
+   */
+  advance(target, stops, sliceMs) {
+    const stop = this.moveTo(target, stops);
+    if (stop) return this.positionAfter(stop);
+    // The film ends here, so the application goes on.
+    if (!this.isAtLive && !this.catchUp(sliceMs)) return this.positionAfter('paused');
+    this.last = /** @type {Position} */ (
+      this.ask('advance', target, stops, Number.isFinite(sliceMs) ? sliceMs : null)
+    );
+    this.#showLive();
+    return this.positionAfter(this.last.stop);
+  }
+
+  /**
+   * @param {number} sliceMs
+   * @returns {boolean}
+   */
+  catchUp(sliceMs) {
+    if (this.isAtLive) return true;
+    const { place } = this;
+    const isNew = this.goal?.film !== place.film || this.goal.timeNs !== place.timeNs;
+    if (isNew || this.goal?.at !== place.at) {
+      [this.goal, this.isThere] = [place, false];
+      this.ask('rerun', this.branch);
+    }
+    if (this.isThere) return true;
+    const [fired, timeNs, commands, steps, event] = this.frame;
+    const at = { fired, timeNs, commands, steps, event };
+    const reached = this.ask('advance', { to: 'moment', at }, NO_STOPS, sliceMs);
+    this.reachedNs = reached.timeNs;
+    if (reached.stop === 'paused') return false;
+    this.last = reached;
+    this.#checkRepetition(place);
+    // Not each step has a frame, so the moment that is shown may be later than its frame.
+    if (place.timeNs > timeNs)
+      this.last = this.ask('advance', { to: 'time', at: place.timeNs }, NO_STOPS, null);
+    this.isThere = true;
+    return true;
+  }
+
+  /**
+   * @param {Place} place what was shown
+   * @throws {Error} if the run has taken another course this time
+   */
+  #checkRepetition({ film, at }) {
+    const { live } = this;
+    if (film.view(at).digest === live.view(live.frames.length - 1).digest) return;
+    const differs = live.marks.find(({ text, timeNs }, i) => {
+      const before = film.marks[i];
+      return before?.text !== text || before.timeNs !== timeNs;
+    });
+    const where = differs ? `, from ${clock(differs.timeNs)} on: ${differs.text}` : '';
+    this.#showLive();
+    throw new Error(
+      `The same seed gave another run this time${where}. Usual reasons are the order of a HashMap, the system's time, and random numbers that do not come from the request's Rng`,
+    );
+  }
+
+  /** @param {Command} command */
+  submit(command) {
+    this.#change('submit', command);
+  }
+
+  /** @param {string} script */
+  runScript(script) {
+    this.#change('runScript', script);
+  }
+
+  branchWithoutRest() {
+    this.#change('branchWithoutRest');
+  }
+
+  /** @param {unknown[]} args */
+  continueWithSeed(...args) {
+    this.#change('continueWithSeed', ...args);
+  }
+
+  beforeLastCommand() {
+    const [fired, timeNs, commands, steps, event] = this.frame;
+    return this.ask('beforeLastCommand', { fired, timeNs, commands, steps, event });
+  }
+
+  /** @param {number} event */
+  causesOf(event) {
+    const known = this.place.film.causes.get(event);
+    return known ?? (this.place.film === this.live ? this.ask('causesOf', event) : []);
+  }
+
+  /** @returns {ReturnType<Engine['branches']>} */
+  branches() {
+    /** @type {ReturnType<Engine['branches']>} */
+    const branches = this.ask('branches');
+    // The process may stand on another one than this page shows.
+    return branches.map((branch) => ({ ...branch, current: branch.id === this.branch }));
+  }
+
+  /** @param {number} branch */
+  compareWithBranch(branch) {
+    return this.ask('compareBranches', this.branch, branch);
+  }
+
+  /** @param {string} recording */
+  async readRecording(recording) {
+    this.recordingRead = recording;
+    return this.ask('readRecording', recording);
+  }
+
+  /** @param {Parameters<Engine['startDecisionSearch']>[0]} question */
+  startDecisionSearch(question) {
+    return this.ask('startDecisionSearch', this.recordingRead, question);
+  }
+
+  /** The text of a recording needs no film: it is only read after a panic of the engine in this tab. */
+  recordingWith() {
+    return '';
+  }
+}
+
+/**
+ * The engine of a film, or that of the process that serves this page.
+ * @param {Film | null} film
+ */
+export function openFilmed(film) {
+  if (!film) return asEngine(new RemoteEngine());
+  const engine = new FilmEngine(film);
+  if (isRecorded()) engine.why = RECORDED;
+  return asEngine(engine);
+}

@@ -1,0 +1,235 @@
+// The Report panel: what users felt, what happened, what caused it, and what would have helped. The engine writes it. Replays with other seeds
+// find the causes, so these come on request.
+
+import { copy } from '../clipboard.js';
+import { save } from '../controls/files.js';
+import { byId } from '../dom.js';
+import { embeddedReport, hasFilm } from '../engine/embedded.js';
+import { addToSeed, ReplayWorkers } from '../engine/replays.js';
+import { sentenceOf } from '../format.js';
+import { html, nothing, render } from '../vendor/lit-html.js';
+import { drawSettings } from './settings.js';
+
+/** @import { Session } from '../session.js' */
+/** @import { Store } from '../state.js' */
+/** @import { Countermeasure, IncidentReport, ReplayFindings, ReportSection, Setting, State } from '../types.d.ts' */
+
+/** With how many seeds each change is tried. */
+const SEEDS = 20;
+/** While the run plays, wall time between two reports. */
+const EVERY_MS = 1_000;
+
+/** A table with more columns takes the whole width. */
+const COLUMNS_MAX = 5;
+
+const NO_CAUSE =
+  'Nothing failed for long in this run, or nobody gave a command that could be the cause.';
+
+/** @type {ReplayFindings} */
+const NO_FINDINGS = { causes: '', preventions: [] };
+
+export class ReportPanel {
+  /**
+   * @param {Store} store
+   * @param {Session} session
+   */
+  constructor(store, session) {
+    this.store = store;
+    this.session = session;
+    this.workers = new ReplayWorkers();
+    this.root = byId('panel-report');
+    /** @type {IncidentReport | null} */
+    this.report = null;
+    this.findings = NO_FINDINGS;
+    /** What the replays do now; '' if none run. */
+    this.work = '';
+    /** Whether the search for causes and for what would have helped is complete. */
+    this.hasSearched = false;
+    /** @type {Setting[]} */
+    this.settings = [];
+    /** The run and the step that the report is about, and when it was written. */
+    this.of = '';
+    this.writtenMs = 0;
+  }
+
+  /** @param {State} state */
+  update({ tab, view, runId, playing }) {
+    if (tab !== 'report' || !view) return;
+    const of = `${runId} ${view.steps}`;
+    const isEarly = playing && performance.now() < this.writtenMs + EVERY_MS;
+    if (of === this.of || isEarly) return;
+    this.of = of;
+    this.writtenMs = performance.now();
+    // They are about an earlier moment, or about another run.
+    this.findings = NO_FINDINGS;
+    this.hasSearched = false;
+    this.#cancel();
+    this.#write();
+  }
+
+  async #write() {
+    const { of } = this;
+    if (hasFilm()) {
+      this.report = embeddedReport();
+      return this.#draw();
+    }
+    try {
+      const report = await this.session.query(
+        'incidentReport',
+        this.findings,
+        location.href.split(/[?#]/, 1).join(),
+      );
+      const settings = await this.session.query('settings');
+      if (of === this.of) [this.report, this.settings] = [report, settings];
+    } catch (error) {
+      this.store.set({ problem: sentenceOf(error) });
+    }
+    this.#draw();
+  }
+
+  #cancel() {
+    this.workers.cancel();
+    this.work = '';
+  }
+
+  /**
+   * Pauses the run, and replays it in other workers.
+   * @param {(plan: string, seed: string) => Promise<void>} work
+   */
+  async #replay(work) {
+    await this.session.pause();
+    const { view, runId } = this.store.state;
+    if (!view) return;
+    this.of = `${runId} ${view.steps}`;
+    this.store.set({ problem: '' });
+    this.#show('Runs it again');
+    try {
+      await this.workers.during(async () => {
+        const { plan } = await this.workers.waitFor(this.session.query('replaySource'));
+        await work(plan, view.seed);
+      });
+    } catch (error) {
+      this.store.set({ problem: sentenceOf(error) });
+    }
+    this.#show('');
+  }
+
+  /** @param {string} work */
+  #show(work) {
+    this.work = work;
+    this.#draw();
+  }
+
+  #findCauses() {
+    return this.#replay(async (plan, seed) => {
+      const causes =
+        this.findings.causes ||
+        (await this.workers.searchCauses(plan, seed, (replays) =>
+          this.#show(`Runs it again without each command: ${replays} runs so far`),
+        ));
+      this.findings = { ...this.findings, causes };
+      await this.workers.waitFor(this.#write());
+      if (causes) await this.#compare(plan, seed, await this.workers.call('countermeasures', plan));
+      this.hasSearched = true;
+    });
+  }
+
+  /** @param {Countermeasure} measure */
+  #try(measure) {
+    return this.#replay(async (plan, seed) => {
+      if (measure.change === '')
+        throw new Error('These are the settings of this run: change one first.');
+      // A mistake is reported before the first replay.
+      await this.workers.call('changePlan', plan, measure.change);
+      await this.#compare(plan, seed, [measure]);
+      this.root.querySelector('.wide')?.scrollIntoView({ block: 'nearest' });
+    });
+  }
+
+  /**
+   * Adds a row for each change to the report.
+   * @param {string} plan
+   * @param {string} seed
+   * @param {Countermeasure[]} measures
+   */
+  async #compare(plan, seed, measures) {
+    const seeds = Array.from({ length: SEEDS }, (_, i) => addToSeed(seed, i));
+    const tried = await this.workers.tryPreventions(plan, measures, seeds, (replays) =>
+      this.#show(
+        `Tries what could have prevented it: ${replays} of ${SEEDS * (measures.length + 1)} runs`,
+      ),
+    );
+    const { causes, preventions } = this.findings;
+    const others = preventions.filter(({ measure }) =>
+      measures.every(({ change }) => change !== measure.change),
+    );
+    this.findings = { causes, preventions: [...others, ...tried] };
+    await this.workers.waitFor(this.#write());
+  }
+
+  /** @param {IncidentReport} report */
+  #save(report) {
+    save(new Blob([report.html]), `shardscope-report-${this.store.state.view?.seed}.html`);
+  }
+
+  #draw() {
+    const { report, work, findings } = this;
+    if (!report) return;
+    const stop = () => {
+      this.#cancel();
+      this.#draw();
+    };
+    /** @type {(text: string, what: string) => () => Promise<void>} */
+    const copying = (text, what) => async () => {
+      if (await copy(text)) this.store.set({ notice: `${what} copied` });
+    };
+    const tests = report.sections
+      .map(({ code }) => code)
+      .filter((code) => code.startsWith('#[test]'));
+    const canFind = work === '' && !this.hasSearched && !hasFilm();
+    const find = html`<button type="button" class="primary" ?hidden=${!canFind} @click=${() => this.#findCauses()}>Find the cause</button>`;
+    render(
+      html`<h2>${report.title}</h2>
+        <p class="row">
+          ${find}
+          <button type="button" ?hidden=${work === ''} @click=${stop}>Cancel</button>
+          <button type="button" @click=${copying(report.markdown, 'Report')}>Copy as Markdown</button>
+          <button type="button" @click=${() => this.#save(report)}>Save as a page</button>
+          <button type="button" ?hidden=${tests.length === 0} @click=${copying(tests.join('\n'), 'Test')}>Copy the test for your application</button>
+        </p>
+        <details ?hidden=${this.settings.length === 0}>
+          <summary>Try other settings</summary>
+          ${drawSettings(this.settings, (measure) => this.#try(measure))}
+        </details>
+        <p class="soft" role="status">${work === '' ? (this.hasSearched && !findings.causes ? NO_CAUSE : '') : `${work}.`}</p>
+        <div class="sections">${report.sections.map(drawSection)}</div>`,
+      this.root,
+    );
+  }
+}
+
+/** @param {ReportSection} section */
+function drawSection({ heading, text, table, picture, code }) {
+  const [heads = [], ...rows] = table;
+  return html`<section class=${heads.length > COLUMNS_MAX ? 'wide' : nothing}>
+    <h3>${heading}</h3>
+    ${text.map((sentence) => html`<p>${sentence}</p>`)}
+    ${picture ? drawPicture(picture) : nothing}
+    ${
+      rows.length > 0
+        ? html`<div class="scroll" tabindex="0" role="group" aria-label=${heading}><table>
+            <thead><tr>${heads.map((head) => html`<th scope="col">${head}</th>`)}</tr></thead>
+            <tbody>${rows.map(([name, ...cells]) => html`<tr><th scope="row">${name}</th>${cells.map((cell) => html`<td>${cell}</td>`)}</tr>`)}</tbody>
+          </table></div>`
+        : nothing
+    }
+    ${code ? html`<pre class="scroll" tabindex="0" aria-label=${heading}>${code}</pre>` : nothing}
+  </section>`;
+}
+
+/** @param {string} picture the engine's own SVG, in which text of users is escaped */
+function drawPicture(picture) {
+  const { documentElement } = new DOMParser().parseFromString(picture, 'image/svg+xml');
+  documentElement.setAttribute('aria-hidden', 'true');
+  return document.importNode(documentElement, true);
+}
