@@ -1,8 +1,9 @@
 //! The file of a recording, format 1.
 //!
-//! All numbers are little-endian. The first 4,096 bytes are the head: the magic number, the size of the file, and from byte 1,024 on
-//! up to 48 names of nodes, with 64 bytes each. The first name is that of the node itself. A name has its length in the first
-//! byte, then its text, and a checksum in the last four bytes.
+//! All numbers are little-endian, and a word has eight bytes. The first 4,096 bytes are the head. It begins with four words: the magic
+//! number, the size of the file, and for each ring the number of its newest slot. From byte 1,024 on, it has up to 48 names of nodes,
+//! with 64 bytes each. The first name is that of the node itself. A name has its length in the first byte, then its text, and a
+//! checksum in the last four bytes.
 //!
 //! Two rings of slots follow, with 64 bytes each: a sixth of the space for what happens seldom, and the rest for messages and entries. So
 //! a busy minute does not overwrite the last elections. See [`Slot`].
@@ -11,6 +12,8 @@
 pub(crate) const MAGIC: u64 = u64::from_le_bytes(*b"RAFTREC1");
 /// The size of the head.
 pub(crate) const HEAD: usize = 4096;
+/// Where the head has the number of the newest slot of each ring. A reader sees from it whether the end of a ring is missing.
+pub(crate) const NEWEST_AT: [usize; 2] = [16, 24];
 pub(crate) const SLOT: usize = 64;
 pub(crate) const NAME: usize = 64;
 pub(crate) const NAMES_FROM: usize = 1024;
@@ -91,13 +94,15 @@ stored! {
         Text = 13,
         /// The disk takes long for a flush, which may be that of another group. `d`: see [`Ending`].
         SlowFlush = 14,
+        /// Raft has refused writes of clients since the last state. `a`: how many.
+        RefusedWrites = 15,
     }
 }
 
 impl Kind {
     /// Whether it is in the larger ring.
     pub(crate) fn is_frequent(self) -> bool {
-        matches!(self, Self::Append | Self::Applied | Self::Exchange)
+        matches!(self, Self::Append | Self::Applied | Self::Exchange | Self::RefusedWrites)
     }
 }
 
@@ -176,8 +181,16 @@ impl Ending {
     }
 }
 
-/// One slot, as eight numbers: the position of the record in its ring with a checksum, its time in nanoseconds since 1970, its kind with
-/// flag, start of the process and peer, and the fields `a` to `e`.
+/// One slot, as eight words:
+///
+/// | word | from its lowest bits on |
+/// | --- | --- |
+/// | 0 | `start` (16 bits), and the upper 48 bits of the [`checksum`] of `start` and the other words |
+/// | 1 | the time in nanoseconds since 1970 |
+/// | 2 | `kind`, `flag` and `peer` (8 bits each; the peer 255 is nobody), and `number` (40 bits) |
+/// | 3 to 7 | the fields `a` to `e` |
+///
+/// A writer sets word 0 to zero, writes the others, and word 0 last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Slot {
     /// From 1 on.
@@ -191,25 +204,26 @@ pub(crate) struct Slot {
     pub(crate) fields: [u64; 5],
 }
 
-/// The bits of a slot's first number that are the checksum.
-const CHECK_BITS: u32 = 24;
+/// The bits of a slot's first word that are the checksum. They are so many that no damaged slot passes, even among billions.
+const CHECKSUM: u64 = u64::MAX << 16;
 
 impl Slot {
-    /// All words after the first one.
-    pub(crate) fn words(&self) -> [u64; 7] {
+    /// The slot as it is stored.
+    pub(crate) fn words(&self) -> [u64; 8] {
         let [a, b, c, d, e] = self.fields;
         let head = u64::from(self.kind as u8)
             | u64::from(self.flag) << 8
-            | u64::from(self.start) << 16
-            | u64::from(self.peer) << 32;
-        [self.time_ns, head, a, b, c, d, e]
+            | u64::from(self.peer.min(u8::MAX.into())) << 16
+            | self.number << 24;
+        let first = first_word(self.start, &[self.time_ns, head, a, b, c, d, e]);
+        [first, self.time_ns, head, a, b, c, d, e]
     }
 
     /// The record in a slot; `None` if it is empty, damaged or half written.
     pub(crate) fn read([first, words @ ..]: [u64; 8]) -> Option<Self> {
-        let number = first >> CHECK_BITS;
         let [time_ns, head, fields @ ..] = words;
-        if number == 0 || first != first_word(number, &words) {
+        let (number, start) = (head >> 24, first as u16);
+        if number == 0 || first != first_word(start, &words) {
             return None;
         }
         Some(Self {
@@ -217,16 +231,15 @@ impl Slot {
             time_ns,
             kind: Kind::from_number(head as u8)?,
             flag: (head >> 8) as u8,
-            start: (head >> 16) as u16,
-            peer: (head >> 32) as u32,
+            start,
+            peer: u32::from((head >> 16) as u8),
             fields,
         })
     }
 }
 
-/// The first word of a slot: it makes the others valid, so it is written last.
-pub(crate) fn first_word(number: u64, words: &[u64; 7]) -> u64 {
-    number << CHECK_BITS | checksum(number, words) & ((1 << CHECK_BITS) - 1)
+fn first_word(start: u16, words: &[u64; 7]) -> u64 {
+    u64::from(start) | checksum(start.into(), words) & CHECKSUM
 }
 
 /// Mixes all bits, in a few nanoseconds.
@@ -263,9 +276,14 @@ pub(crate) fn places(size: usize) -> [Place; 2] {
     ]
 }
 
-/// A name as it is stored. Longer ones are cut off.
+/// As much of a name as the file has room for.
+pub(crate) fn short_name(name: &str) -> &str {
+    &name[..name.floor_char_boundary(NAME_MAX)]
+}
+
+/// A name as it is stored.
 pub(crate) fn pack_name(name: &str) -> [u64; NAME / 8] {
-    let length = name.floor_char_boundary(NAME_MAX);
+    let length = short_name(name).len();
     let mut bytes = [0; NAME];
     bytes[0] = length as u8;
     bytes[1..=length].copy_from_slice(&name.as_bytes()[..length]);
@@ -309,22 +327,16 @@ mod tests {
         }
     }
 
-    fn stored(slot: &Slot) -> [u64; 8] {
-        let words = slot.words();
-        let [a, b, c, d, e, f, g] = words;
-        [first_word(slot.number, &words), a, b, c, d, e, f, g]
-    }
-
     #[test]
     fn a_slot_reads_as_it_was_written() {
-        assert_eq!(Slot::read(stored(&slot())), Some(slot()));
+        assert_eq!(Slot::read(slot().words()), Some(slot()));
         assert_eq!(Slot::read([0; 8]), None);
     }
 
     #[test]
     fn no_single_wrong_bit_passes() {
         for bit in 0..512 {
-            let mut words = stored(&slot());
+            let mut words = slot().words();
             words[bit / 64] ^= 1 << (bit % 64);
             assert_eq!(Slot::read(words), None, "bit {bit}");
         }

@@ -26,16 +26,20 @@ use std::fmt::Display;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
-use openraft::RaftTypeConfig;
 use openraft::alias::{CommittedLeaderIdOf, LogIdOf};
+use openraft::errors::{ClientWriteError, RaftError};
+use openraft::raft::ClientWriteResponse;
+use openraft::storage::RaftStateMachine;
 use openraft::vote::{RaftLeaderId, RaftTerm, RaftVote};
+use openraft::{Raft, RaftTypeConfig};
 
 pub use format::{ASLEEP, Ending, Kind, NEVER_ANSWERED, Outcome, Request, State};
 pub use log::RecordedLog;
 pub use machine::{RecordedBuilder, RecordedMachine};
 pub use network::{RecordedConnection, RecordedNetwork};
-pub use recording::{Record, Recording};
+pub use recording::{Gap, Record, Recording, Timestamp};
 pub use watch::{STATES_PER_MEMBERS, TICK};
 
 use ring::{Entry, Open, Ring};
@@ -98,6 +102,23 @@ impl Recorder {
     /// Records when entries are applied, and snapshots. This changes the type of your `Raft`, and an outage can be understood without it.
     pub fn machine<S>(&self, machine: S) -> RecordedMachine<S> {
         RecordedMachine { machine, recorder: self.clone() }
+    }
+
+    /// Calls [`Raft::client_write`], and counts the writes that raft refuses. [`watch`](Self::watch) records their number, so a flood of
+    /// retries does not overwrite the messages.
+    ///
+    /// # Errors
+    /// As for [`Raft::client_write`].
+    pub async fn client_write<C: RaftTypeConfig, S: RaftStateMachine<C>>(
+        &self,
+        raft: &Raft<C, S>,
+        request: C::D,
+    ) -> Result<ClientWriteResponse<C>, RaftError<C, ClientWriteError<C>>> {
+        let reply = raft.client_write(request).await;
+        if let Some(ring) = self.ring.as_ref().filter(|_| reply.is_err()) {
+            ring.refused_writes.fetch_add(1, Ordering::Relaxed);
+        }
+        reply
     }
 
     /// Writes a record, for hosts that cannot wrap their network and their stores. [`Kind`] says what the numbers mean, and

@@ -4,8 +4,8 @@ use std::io::{self, Read as _};
 use std::path::Path;
 
 use crate::format::{
-    Ending, HEAD, Kind, MAGIC, NAME, NAMES_FROM, NAMES_MAX, SIZES, SLOT, Slot, TEXT, places,
-    to_words, unpack_name,
+    Ending, HEAD, Kind, MAGIC, NAME, NAMES_FROM, NAMES_MAX, NEWEST_AT, SIZES, SLOT, Slot, TEXT,
+    places, to_words, unpack_name,
 };
 
 /// A record, with the text that follows it.
@@ -33,6 +33,29 @@ impl Record {
     pub fn ending(&self) -> Option<Ending> {
         Ending::from_field(self.fields[3])
     }
+
+    /// Makes it the record that it was before it ended.
+    pub fn forget_ending(&mut self) {
+        self.fields[3] = 0;
+    }
+}
+
+/// A moment by the clock of one process.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Timestamp {
+    /// How often the process had started.
+    pub start: u16,
+    /// Nanoseconds since 1970.
+    pub time_ns: u64,
+}
+
+/// A time of which records are missing, because they are damaged or overwritten.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Gap {
+    /// The last record before it; `None` if the beginning is missing.
+    pub from: Option<Timestamp>,
+    /// The first record after it; `None` if the end is missing.
+    pub to: Option<Timestamp>,
 }
 
 /// What the file of a node tells.
@@ -42,10 +65,10 @@ pub struct Recording {
     pub names: Vec<String>,
     /// All records that can be read, in the order of their times.
     pub records: Vec<Record>,
-    /// Since when it has all messages and entries, in nanoseconds since 1970; `None` if it never lost any.
-    pub complete_since_ns: Option<u64>,
-    /// The number of records that are damaged, or were being written when the process ended.
-    pub damaged: usize,
+    /// Since when it has messages and entries, if older ones are overwritten.
+    pub messages_since: Option<Timestamp>,
+    /// Where other records are missing. A single one is no gap: a process can be killed while it writes one.
+    pub gaps: Vec<Gap>,
 }
 
 impl Recording {
@@ -74,9 +97,10 @@ impl Recording {
             }
             _ => return Err("this is not a recording"),
         }
-        let size = |at: usize| bytes.get(at..at + 8).map(|size| to_words::<1>(size)[0] as usize);
+        let word = |at: usize| bytes.get(at..at + 8).map_or(0, |word| to_words::<1>(word)[0]);
         // If its end is missing, the head still tells where the rings are.
-        let size = size(8).filter(|size| SIZES.contains(size)).unwrap_or(bytes.len());
+        let size =
+            Some(word(8) as usize).filter(|size| SIZES.contains(size)).unwrap_or(bytes.len());
         if bytes.len() < HEAD || !SIZES.contains(&size) {
             return Err("nearly all of this recording is missing");
         }
@@ -85,28 +109,38 @@ impl Recording {
         let known = (1..NAMES_MAX).rev().find(|i| name(*i).is_some()).unwrap_or(0);
         names.extend((1..=known).map(|i| name(i).unwrap_or_default()));
         let mut recording = Self { names, ..Self::default() };
-        for (i, place) in places(size).into_iter().enumerate() {
+        for (ring, place) in places(size).into_iter().enumerate() {
             let slots = bytes.get(place.from..).unwrap_or_default().chunks_exact(SLOT);
             let slots = slots.take(place.slots as usize).enumerate();
-            let mut found = Vec::new();
-            for (i, bytes) in slots {
-                match Slot::read(to_words(bytes)) {
-                    // A record is always in the slot of its number.
-                    Some(slot) if place.of(slot.number) == place.from + i * SLOT => {
-                        found.push(slot);
-                    }
-                    _ => recording.damaged += usize::from(bytes.iter().any(|byte| *byte != 0)),
-                }
-            }
-            found.sort_unstable_by_key(|slot| slot.number);
-            let has_lost = found.last().is_some_and(|last| last.number > place.slots);
-            if i == 1 && has_lost {
-                recording.complete_since_ns = found.first().map(|first| first.time_ns);
-            }
+            // A record is always in the slot of its number.
+            let read = |(i, bytes)| {
+                let slot = Slot::read(to_words(bytes));
+                slot.filter(|slot| place.of(slot.number) == place.from + i * SLOT)
+            };
+            let mut found: Vec<Slot> = slots.filter_map(read).collect();
+            found.sort_by_key(|slot| slot.number);
+            recording.add_gaps(&found, word(NEWEST_AT[ring]), ring == 1);
             recording.add(&found);
         }
         recording.records.sort_by_key(|record| record.time_ns);
         Ok(recording)
+    }
+
+    /// Notes what is missing of a ring whose newest slot has this number.
+    fn add_gaps(&mut self, slots: &[Slot], newest: u64, is_frequent: bool) {
+        let (mut from, mut expected) = (None, 1);
+        for slot in slots {
+            let at = Some(Timestamp { start: slot.start, time_ns: slot.time_ns });
+            match from {
+                _ if slot.number <= expected + 1 => {}
+                None if is_frequent => self.messages_since = at,
+                _ => self.gaps.push(Gap { from, to: at }),
+            }
+            (from, expected) = (at, slot.number + 1);
+        }
+        if newest > expected {
+            self.gaps.push(Gap { from, to: None });
+        }
     }
 
     /// Adds the records of a ring, each with its text.
@@ -184,7 +218,7 @@ mod tests {
         }
         let recording = Recording::read(&path).expect("it is a recording");
         assert_eq!(recording.names, ["n1", "n2"]);
-        assert_eq!((recording.damaged, recording.complete_since_ns), (0, None));
+        assert_eq!((&recording.gaps[..], recording.messages_since), (&[][..], None));
         let kinds = |start: u16| -> Vec<Kind> {
             let of_start = recording.records.iter().filter(|record| record.start == start);
             of_start.map(|record| record.kind).collect()
@@ -207,7 +241,36 @@ mod tests {
         assert!(recording.records.iter().any(|record| record.kind == Kind::Vote));
         let last = recording.records.last().expect("there are records");
         assert_eq!(last.fields[1], 4_999);
-        assert!(recording.complete_since_ns.is_some_and(|since| since <= last.time_ns));
+        assert!(recording.messages_since.is_some_and(|since| since.time_ns <= last.time_ns));
+        assert_eq!(recording.gaps, []);
+    }
+
+    #[test]
+    fn missing_records_are_gaps() {
+        let (_folder, path) = file();
+        record(&open(&path), 100);
+        let whole = std::fs::read(&path).expect("it can be read");
+        let messages = places(SIZE)[1];
+        let gaps_without = |first, last: u64| {
+            let mut bytes = whole.clone();
+            bytes[messages.of(first)..messages.of(last + 1)].fill(0);
+            let gaps = Recording::from_bytes(&bytes).expect("it is a recording").gaps;
+            gaps.iter().map(|gap| (gap.from.is_some(), gap.to.is_some())).collect::<Vec<_>>()
+        };
+        assert_eq!(gaps_without(50, 50), []);
+        assert_eq!(gaps_without(100, 100), []);
+        assert_eq!(gaps_without(50, 51), [(true, true)]);
+        assert_eq!(gaps_without(99, 100), [(true, false)]);
+        assert_eq!(gaps_without(1, 100), [(false, false)]);
+    }
+
+    #[test]
+    fn a_node_with_a_long_name_can_start_again() {
+        let (_folder, path) = file();
+        let (own, other) = ("a".repeat(100), "b".repeat(100));
+        for _ in 0..2 {
+            assert_eq!(Ring::open(&path, SIZE, &own).expect("it is its file").name(&other), 1);
+        }
     }
 
     #[test]

@@ -11,14 +11,16 @@ use std::time::{Instant, SystemTime, UNIX_EPOCH};
 use memmap2::{MmapOptions, MmapRaw};
 
 use crate::format::{
-    Ending, HEAD, Kind, MAGIC, NAME, NAMES_FROM, NAMES_MAX, Outcome, Place, SIZES, SLOT, Slot,
-    TEXT, TEXTS_MAX, first_word, pack_name, places, to_words, unpack_name,
+    Ending, HEAD, Kind, MAGIC, NAME, NAMES_FROM, NAMES_MAX, NEWEST_AT, Outcome, Place, SIZES, SLOT,
+    Slot, TEXT, TEXTS_MAX, pack_name, places, short_name, to_words, unpack_name,
 };
 
 /// The file of a node, which one process writes at a time.
 pub(crate) struct Ring {
     map: MmapRaw,
-    rings: [(Place, AtomicU64); 2],
+    rings: [Place; 2],
+    /// The writes of clients that raft has refused since the last state.
+    pub(crate) refused_writes: AtomicU64,
     /// How often the process has started.
     start: u16,
     began: Instant,
@@ -103,11 +105,12 @@ impl Ring {
             unpack_name(&words.map(u64::to_le_bytes).concat())
         };
         let names: Vec<String> = (0..NAMES_MAX).map_while(name_at).collect();
-        if let Some(other) = names.first().filter(|own| *own != node) {
+        if let Some(other) = names.first().filter(|own| *own != short_name(node)) {
             return Err(wrong(format!("it is the recording of node {other}, not of {node}")));
         }
         let mut starts = 0;
-        let rings = places(map.len()).map(|place| {
+        let rings = places(map.len());
+        for (place, newest_at) in rings.iter().zip(NEWEST_AT) {
             let mut last = 0;
             for i in 0..place.slots as usize {
                 let words = std::array::from_fn(|word| read(place.from + i * SLOT + word * 8));
@@ -116,12 +119,13 @@ impl Ring {
                     starts = starts.max(slot.start);
                 }
             }
-            (place, AtomicU64::new(last + 1))
-        });
+            word(&map, newest_at).store(last, Ordering::Relaxed);
+        }
         let began_ns = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_nanos();
         let ring = Self {
             map,
             rings,
+            refused_writes: AtomicU64::new(0),
             start: starts.wrapping_add(1),
             began: Instant::now(),
             began_ns: began_ns as u64,
@@ -141,6 +145,7 @@ impl Ring {
 
     /// The number of a node's name. Names have a place of their own, so that nothing overwrites them.
     pub(crate) fn name(&self, name: &str) -> u32 {
+        let name = short_name(name);
         let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
         let at = names.iter().position(|known| known == name).unwrap_or_else(|| {
             if names.len() < NAMES_MAX {
@@ -167,9 +172,10 @@ impl Ring {
     /// Writes a record of something that began at `time_ns`.
     pub(crate) fn write_at(&self, time_ns: u64, entry: &Entry<'_>) -> Open {
         let Entry { kind, flag, peer, fields, text } = *entry;
-        let (place, next) = &self.rings[usize::from(kind.is_frequent())];
+        let ring = usize::from(kind.is_frequent());
+        let (place, newest) = (self.rings[ring], self.word(NEWEST_AT[ring]));
         let texts = text.as_bytes().chunks(TEXT).take(TEXTS_MAX);
-        let number = next.fetch_add(1 + texts.len() as u64, Ordering::Relaxed);
+        let number = newest.fetch_add(1 + texts.len() as u64, Ordering::Relaxed) + 1;
         let slot = Slot { number, time_ns, kind, flag, peer, start: self.start, fields };
         self.fill(place.of(number), &slot);
         for (i, text) in texts.enumerate() {
@@ -183,13 +189,12 @@ impl Ring {
     }
 
     fn fill(&self, at: usize, slot: &Slot) {
-        let words = slot.words();
-        // A slot with the number 0 is empty, whatever else it contains.
+        let [first, words @ ..] = slot.words();
         self.word(at).store(0, Ordering::Release);
         for (i, word) in words.into_iter().enumerate() {
             self.word(at + 8 + i * 8).store(word, Ordering::Relaxed);
         }
-        self.word(at).store(first_word(slot.number, &words), Ordering::Release);
+        self.word(at).store(first, Ordering::Release);
     }
 
     /// Adds to a record how it ended. So a request and its answer need one slot only.

@@ -1,5 +1,6 @@
 //! Records the state of raft, ten times a second and at each change. So a gap tells that the process did not run.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures::future::{Either, select};
@@ -60,6 +61,7 @@ impl Recorder {
                 let flush = flushed.get().and_then(|point| point.last_log_id);
                 known.on_disk = flush.as_ref().map(openraft::LogId::index).or(known.on_disk);
                 let is_running = recorder.note_state(&metrics.borrow_watched(), &mut known);
+                recorder.note_refused_writes();
                 let change = std::pin::pin!(changes.changed());
                 let tick = std::pin::pin!(C::sleep(TICK));
                 let is_gone = matches!(select(change, tick).await, Either::Left((Err(_), _)));
@@ -70,6 +72,14 @@ impl Recorder {
             let flag = State::Stopped as u8;
             recorder.write(&Entry { flag, peer: u32::MAX, ..Entry::new(Kind::State, [0; 5]) });
         }));
+    }
+
+    fn note_refused_writes(&self) {
+        let count =
+            self.ring.as_ref().map_or(0, |ring| ring.refused_writes.swap(0, Ordering::Relaxed));
+        if count > 0 {
+            self.write(&Entry::new(Kind::RefusedWrites, [count, 0, 0, 0, 0]));
+        }
     }
 
     /// Returns whether raft still runs.

@@ -8,20 +8,22 @@ use std::io::Read as _;
 
 use flate2::read::GzDecoder;
 use openraft_recorder::Recording;
+use shardscope_core::runtime::{Runtime, WakeOrder};
 use shardscope_incident::Incident;
 use shardscope_sim::view::Fault;
 use shardscope_tests::sentences::contradictions_in_flights;
 
+fn file(shard: &str, node: u16) -> Vec<u8> {
+    let path = format!("{}/golden/flights/{shard}-n{node}.flight.gz", env!("CARGO_MANIFEST_DIR"));
+    let mut bytes = Vec::new();
+    GzDecoder::new(File::open(path).expect("it exists"))
+        .read_to_end(&mut bytes)
+        .expect("it is whole");
+    bytes
+}
+
 fn recordings(shard: &str, nodes: &[u16]) -> Vec<Recording> {
-    let read = |node| {
-        let path =
-            format!("{}/golden/flights/{shard}-n{node}.flight.gz", env!("CARGO_MANIFEST_DIR"));
-        let mut bytes = Vec::new();
-        GzDecoder::new(File::open(path).expect("it exists"))
-            .read_to_end(&mut bytes)
-            .expect("it is whole");
-        Recording::from_bytes(&bytes).expect("it is a recording")
-    };
+    let read = |node: &u16| Recording::from_bytes(&file(shard, *node)).expect("it is a recording");
     nodes.iter().map(read).collect()
 }
 
@@ -74,4 +76,70 @@ fn no_sentence_contradicts_the_records_whichever_files_are_there() {
             "{shard} on {nodes:?}"
         );
     }
+}
+
+/// Damages a file as disks and copies do: single bytes, a block of zeros, or a missing end. `used` are the positions of its records.
+fn damage(bytes: &mut Vec<u8>, used: &[usize], mut below: impl FnMut(usize) -> usize) {
+    let at = used[below(used.len())];
+    match below(3) {
+        0 => (0..=below(20)).for_each(|_| bytes[used[below(used.len())]] ^= 1 << below(8)),
+        1 => bytes[at..][..1 << below(14)].fill(0),
+        _ => bytes.truncate(at),
+    }
+}
+
+/// Given one damaged file of three, then faults and outages can be missing, with a note, and none is invented. The variable `DAMAGES`
+/// sets the number of damaged files.
+#[test]
+fn a_damaged_file_shows_nothing_that_did_not_happen() {
+    /// If a single record is missing, a fault begins or ends at its neighbour.
+    const TOLERANCE_NS: u64 = 500_000_000;
+    let whole = recordings("shard_a", &[1, 2, 3]);
+    let truth = Incident::new(whole.clone()).expect("there are records");
+    let files = [1, 2, 3].map(|node| file("shard_a", node));
+    let used = files
+        .each_ref()
+        .map(|bytes| (0..bytes.len()).filter(|at| bytes[*at] != 0).collect::<Vec<_>>());
+    let mut random = Runtime::new(1, WakeOrder::Fifo).rng("damage", &[]);
+    let mut below = |limit: usize| random.below(limit as u64) as usize;
+    let mut with_faults = 0;
+    let count = std::env::var("DAMAGES").map_or(100, |n| n.parse().expect("a number"));
+    for round in 0..count {
+        let (node, mut recordings) = (round % 3, whole.clone());
+        let mut bytes = files[node].clone();
+        damage(&mut bytes, &used[node], &mut below);
+        let Ok(recording) = Recording::from_bytes(&bytes) else { continue };
+        recordings[node] = recording;
+        let Ok(shown) = Incident::new(recordings) else { continue };
+        let is_same = |shown_ns: u64, true_ns: u64| {
+            // What began earlier is shown from the start.
+            let true_ns = (truth.start_ns + true_ns).max(shown.start_ns);
+            (shown.start_ns + shown_ns).abs_diff(true_ns) < TOLERANCE_NS
+        };
+        let ends_alike = |shown_ns: Option<u64>, true_ns: Option<u64>| {
+            shown_ns.is_none_or(|ns| true_ns.is_some_and(|true_ns| is_same(ns, true_ns)))
+        };
+        let Incident { faults, outages, notes, .. } = &shown;
+        for fault in faults {
+            let happened = truth.faults.iter().any(|real| {
+                let is_open = fault.what == "the process of n3 ended or froze";
+                (real.fault == fault.fault || is_open && real.fault == FAULTS[0])
+                    && is_same(fault.at_ns, real.at_ns)
+                    && ends_alike(fault.ended_ns, real.ended_ns)
+            });
+            assert!(happened, "round {round}: {fault:?} {notes:?}");
+        }
+        for outage in outages.iter().filter(|outage| outage.leader_before.is_some()) {
+            let happened = truth.outages.iter().any(|real| {
+                is_same(outage.from_ns, real.from_ns) && ends_alike(outage.to_ns, real.to_ns)
+            });
+            assert!(happened, "round {round}: {outage:?} {notes:?}");
+        }
+        assert!(
+            faults.len() == truth.faults.len() || notes.len() > truth.notes.len(),
+            "round {round}"
+        );
+        with_faults += usize::from(!faults.is_empty());
+    }
+    assert!(with_faults > count / 3, "{with_faults} of {count} still show a fault");
 }

@@ -166,7 +166,7 @@ impl<'a> Cluster<'a> {
     /// Something happened to a node or a link.
     fn happen(&mut self, event: EventKind) {
         match event {
-            EventKind::ProcessEnded { node } => self.set_status(node, NodeStatus::Down),
+            EventKind::ProcessEnded { node, .. } => self.set_status(node, NodeStatus::Down),
             EventKind::NodePaused { node } => self.set_status(node, NodeStatus::Paused),
             EventKind::NodeResumed { node } => self.set_status(node, NodeStatus::Up),
             EventKind::LinkCut { traffic } => self.links.push(traffic),
@@ -272,7 +272,7 @@ impl<'a> Cluster<'a> {
             }
             Kind::Members => self.learn_members(id, first, &record.text),
             Kind::Failed => self.note(format!("{id}: {}", record.text)),
-            Kind::Exchange | Kind::SlowFlush | Kind::Text => {}
+            Kind::Exchange | Kind::SlowFlush | Kind::RefusedWrites | Kind::Text => {}
         }
     }
 

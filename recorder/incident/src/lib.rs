@@ -1,6 +1,6 @@
 //! Shows what several nodes have recorded with [`openraft_recorder`], as one run.
 //!
-//! The recordings are put on one clock (`clocks`), and then read together (`facts`): which processes ran, which messages got lost, and when
+//! The recordings are put on one clock (`clocks`), cut to a time without gaps (`window`), and then read together (`facts`): which processes ran, which messages got lost, and when
 //! nobody could write. `replay` repeats that on the engine of the simulator, which finds causes and makes the page's sentences.
 
 mod clocks;
@@ -8,6 +8,7 @@ mod cluster;
 mod facts;
 mod replay;
 mod sources;
+mod window;
 
 use openraft_recorder::Recording;
 use openraft_simulator_base::cluster::Filmed;
@@ -52,14 +53,15 @@ impl Incident {
         recordings: Vec<Recording>,
         look: impl FnMut(&dyn Filmed),
     ) -> Result<Self, String> {
-        let sources = Sources::new(recordings)?;
+        let mut sources = Sources::new(recordings)?;
         if sources.all.iter().all(|source| source.recording.records.is_empty()) {
             return Err("nothing is recorded in these files".into());
         }
         let effects = Effects::new(&sources);
         let clocks = Clocks::align(&sources, &effects);
+        let missing = window::cut(&mut sources, &clocks)?;
         let facts = Facts::new(&sources, &effects, &clocks);
-        let mut notes = [clocks.notes.clone(), facts.notes.clone()].concat();
+        let mut notes = [missing, clocks.notes.clone(), facts.notes.clone()].concat();
         for node in sources.names.keys().filter(|node| sources.all.iter().all(|s| s.node != **node))
         {
             notes.push(format!(
@@ -67,9 +69,9 @@ impl Incident {
             ));
         }
         for source in &sources.all {
-            let Some(since_ns) = source.recording.complete_since_ns else { continue };
-            let start = source.recording.records.last().map_or(0, |record| record.start);
-            let since = clocks.time((source.node, start), since_ns).saturating_sub(facts.start_ns);
+            let Some(since) = source.recording.messages_since else { continue };
+            let since = clocks.time((source.node, since.start), since.time_ns);
+            let Some(since) = since.checked_sub(facts.start_ns) else { continue };
             let seconds = since / 1_000_000_000;
             notes.push(format!(
                 "messages and entries of {} are only known from {seconds} s on",
@@ -91,13 +93,13 @@ impl Incident {
 
 #[cfg(test)]
 mod tests {
-    use openraft_recorder::{Kind, Record};
+    use openraft_recorder::{Gap, Kind, Record, Timestamp};
     use rand::{Rng, RngExt as _, SeedableRng as _};
     use rand_xoshiro::Xoshiro256PlusPlus;
 
     use super::*;
 
-    const KINDS: [Kind; 12] = [
+    const KINDS: [Kind; 13] = [
         Kind::Started,
         Kind::State,
         Kind::Vote,
@@ -110,6 +112,7 @@ mod tests {
         Kind::SnapshotInstalled,
         Kind::Members,
         Kind::Failed,
+        Kind::RefusedWrites,
     ];
 
     /// Mostly a small number, and sometimes any.
@@ -145,8 +148,13 @@ mod tests {
                 let count = random.random_range(0..150);
                 let mut records: Vec<Record> = (0..count).map(|_| record(&mut random)).collect();
                 records.sort_by_key(|record| record.time_ns);
-                let complete_since_ns = records.first().map(|first| first.time_ns);
-                Recording { names, records, complete_since_ns, damaged: 0 }
+                let mut moment = || {
+                    let Record { start, time_ns, .. } = record(&mut random);
+                    Some(Timestamp { start, time_ns }).filter(|_| time_ns % 4 > 0)
+                };
+                let gaps =
+                    moment().map(|at| Gap { from: moment(), to: Some(at) }).into_iter().collect();
+                Recording { names, records, messages_since: moment(), gaps }
             });
             if let Ok(incident) = Incident::new(recordings.collect()) {
                 assert!(incident.film.contains("frames"));
@@ -238,6 +246,26 @@ mod tests {
             let incident = Incident::new(vec![recording]).expect("there are records");
             assert_eq!(incident.faults.len(), 2, "{set_to}: {:?}", incident.faults);
         }
+    }
+
+    /// Given a follower whose oldest states are overwritten, and which stored one entry a second before them, then it was not frozen in
+    /// between.
+    #[test]
+    fn overwritten_states_are_no_fault() {
+        let append = |second: u64| Record {
+            kind: Kind::Append,
+            flag: 0,
+            fields: [1, second, second, 1 << 56 | 1_000, 0],
+            ..follower(1_000 * second, 1)
+        };
+        let states = (50..100).map(|i| follower(100 * i, 1));
+        let records = (0..5).map(append).chain(states).collect();
+        let to = Some(Timestamp { start: 1, time_ns: follower(5_000, 1).time_ns });
+        let gaps = vec![Gap { from: None, to }];
+        let recording = Recording { names: vec!["1".into()], records, gaps, messages_since: None };
+        let incident = Incident::new(vec![recording]).expect("there are records");
+        assert_eq!((incident.faults, incident.length_ns), (vec![], 4_900_000_000));
+        assert!(incident.notes[0].starts_with("older records are overwritten"));
     }
 
     #[test]

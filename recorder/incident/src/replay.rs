@@ -114,7 +114,8 @@ fn steps_of(facts: &Facts<'_>) -> Vec<(u64, Step)> {
             let text = format!("{node} was shut down");
             steps.push((absence.period.from, one(EventKind::Noted { text })));
         }
-        steps.push((absence.period.from, one(EventKind::ProcessEnded { node })));
+        let may_be_frozen = absence.period.to.is_none() && !absence.was_shut_down;
+        steps.push((absence.period.from, one(EventKind::ProcessEnded { node, may_be_frozen })));
     }
     let mut links: BTreeMap<u64, Vec<EventKind>> = BTreeMap::new();
     for cut in &facts.cuts {

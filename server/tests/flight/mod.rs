@@ -30,8 +30,9 @@ fn the_recordings_of_a_shard_name_its_killed_leader() {
 
     wait_for("the end of the process, and an outage that another node has ended", || {
         incident().is_some_and(|Incident { faults, outages, .. }| {
-            let ended =
-                faults.iter().find(|fault| fault.what == format!("the process of {leader} ended"));
+            let ended = faults
+                .iter()
+                .find(|fault| fault.what == format!("the process of {leader} ended or froze"));
             ended.is_some_and(|fault| {
                 outages.iter().any(|outage| {
                     outage.to_ns > Some(fault.at_ns) && outage.leader_after != Some(leader.0)

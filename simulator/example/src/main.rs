@@ -68,7 +68,7 @@ async fn node(id: u64, folder: &Path, base: u16, recorder: Recorder) -> Result<(
     let raft =
         Raft::new(id, Arc::new(config.validate()?), network, recorder.log(log), bank).await?;
     recorder.watch(&raft);
-    Ok(network::serve(base + id as u16, raft).await?)
+    Ok(network::serve(base + id as u16, raft, recorder).await?)
 }
 
 /// Pays until the time is over, and prints each time in which nobody could, in milliseconds.

@@ -16,6 +16,7 @@ use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse,
 };
 use openraft::{BasicNode, OptionalSend, Raft};
+use openraft_recorder::Recorder;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
@@ -196,24 +197,24 @@ impl RaftNetworkV2<C> for Connection {
 }
 
 /// Answers nodes and clients until the process ends.
-pub async fn serve(port: u16, raft: Raft<C, Bank<C>>) -> io::Result<()> {
+pub async fn serve(port: u16, raft: Raft<C, Bank<C>>, recorder: Recorder) -> io::Result<()> {
     let listener = TcpListener::bind(("127.0.0.1", port)).await?;
     loop {
         let (stream, _) = listener.accept().await?;
-        let raft = raft.clone();
+        let (raft, recorder) = (raft.clone(), recorder.clone());
         tokio::spawn(async move {
             stream.set_nodelay(true)?;
             let mut stream = BufReader::new(stream);
             // Ends when the other side closes the connection.
             while let Ok(question) = receive(&mut stream).await {
-                send(&mut stream, &answer(&raft, question).await).await?;
+                send(&mut stream, &answer(&raft, &recorder, question).await).await?;
             }
             Ok::<_, io::Error>(())
         });
     }
 }
 
-async fn answer(raft: &Raft<C, Bank<C>>, question: Question) -> Answer {
+async fn answer(raft: &Raft<C, Bank<C>>, recorder: &Recorder, question: Question) -> Answer {
     fn failed(error: impl ToString) -> Answer {
         Answer::Failed(error.to_string())
     }
@@ -227,7 +228,7 @@ async fn answer(raft: &Raft<C, Bank<C>>, question: Question) -> Answer {
             let reply = raft.install_full_snapshot(vote, snapshot).await;
             reply.map_or_else(failed, Answer::Installed)
         }
-        Question::Pay(request) => match raft.client_write(request).await {
+        Question::Pay(request) => match recorder.client_write(raft, request).await {
             Ok(reply) => Answer::Paid(reply.data),
             Err(RaftError::APIError(ClientWriteError::ForwardToLeader(to))) => {
                 Answer::NotLeader(to.leader_id)

@@ -123,6 +123,9 @@ fn check(name: &str, recordings: Vec<Recording>, felt: Duration, expected: &[Fau
         .iter()
         .filter(|outage| outage.leader_before.is_some())
         .all(|outage| outage.length_ns().is_some_and(|length| length <= caused));
+    // While the leader is gone, clients try the other nodes.
+    let is_refused = notes.iter().any(|note| note.contains("writes of clients were refused"));
+    assert!(is_refused || !name.starts_with("killed"), "{name}: {notes:#?}");
     assert!(
         are_right && is_right && is_complete,
         "{name}: clients waited for {felt:?}, but {faults:#?} {outages:#?} {notes:#?}"

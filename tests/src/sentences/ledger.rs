@@ -57,7 +57,7 @@ impl Ledger {
             EventKind::NodeStarted { node, .. } | EventKind::ProcessStarted { node } => {
                 self.node(node).is_down = false;
             }
-            EventKind::NodeCrashed { node, .. } | EventKind::ProcessEnded { node } => {
+            EventKind::NodeCrashed { node, .. } | EventKind::ProcessEnded { node, .. } => {
                 let facts = self.node(node);
                 (facts.is_down, facts.is_paused) = (true, false);
                 self.roles.retain(|(on, _), _| *on != node);

@@ -2,11 +2,14 @@
 //! the run.
 
 mod claims;
+#[cfg(not(target_arch = "wasm32"))]
+mod flights;
 mod ledger;
 
-use shardscope_incident::Incident;
 use shardscope_sim::{Recording, Run, SeekTarget, StopConditions};
 
+#[cfg(not(target_arch = "wasm32"))]
+pub use flights::contradictions_in_flights;
 use ledger::Ledger;
 
 /// The trace keeps enough events for this time.
@@ -44,28 +47,5 @@ pub fn contradictions(recording: &Recording, looks: u64) -> Vec<String> {
         let new = claims::contradictions(&view, &ledger);
         found.extend(new.into_iter().map(|claim| format!("{at}: {claim}")));
     }
-    found
-}
-
-/// The same for the flight recordings of real nodes, after each major event and each [`SLICE_NS`].
-#[must_use]
-pub fn contradictions_in_flights(recordings: Vec<openraft_recorder::Recording>) -> Vec<String> {
-    let mut ledger = Ledger::default();
-    let (mut seen, mut next_ns, mut found) = (0, 0, Vec::new());
-    let incident = Incident::with_observer(recordings, |run| {
-        let (log, at) = (run.log(), run.log().time());
-        let is_due = log.has_major_event_since(seen) || at.as_nanos() >= next_ns;
-        log.trace().for_each_since(seen, |event| ledger.note(event));
-        seen = log.trace().seq();
-        if is_due {
-            let view = run.view();
-            view.nodes.iter().for_each(|node| _ = ledger.nodes.entry(node.id).or_default());
-            let new = claims::contradictions(&view, &ledger).into_iter();
-            let violation = view.safety.violation.map(|violation| violation.text);
-            found.extend(new.chain(violation).map(|claim| format!("{at}: {claim}")));
-            next_ns = at.as_nanos() + SLICE_NS;
-        }
-    });
-    found.extend(incident.err());
     found
 }

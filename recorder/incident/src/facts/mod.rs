@@ -204,6 +204,7 @@ impl<'a> Facts<'a> {
         facts.find_stalls();
         facts.find_cuts();
         facts.find_outages();
+        facts.note_refused_writes();
         facts
     }
 

@@ -19,8 +19,10 @@ impl Facts<'_> {
     /// The times at which a majority had answered a leader.
     fn proofs(&self, patience: u64) -> Vec<u64> {
         let members = self.facts.iter().filter(|fact| fact.record.kind == Kind::Members);
-        let voters: BTreeMap<u64, usize> =
-            members.map(|fact| (fact.at, voters_in(&fact.record.text).len())).collect();
+        let voters: BTreeMap<u64, usize> = members
+            .map(|fact| (fact.at, voters_in(&fact.record.text).len()))
+            .filter(|(_, count)| *count > 0)
+            .collect();
         let mut answered: BTreeMap<(u64, NodeId), BTreeMap<NodeId, u64>> = BTreeMap::new();
         let mut answers: Vec<(u64, &Flight)> = Vec::new();
         for flight in &self.flights {
@@ -116,6 +118,28 @@ impl Facts<'_> {
             let first = faults.iter().copied().find(|at| near.contains(at));
             if let Some(at) = first.filter(|at| outage.to.is_none_or(|to| *at < to)) {
                 outage.from = at;
+            }
+        }
+    }
+
+    /// Notes how many writes each node has refused in each outage. At other times, it only sends clients on to the leader.
+    pub(super) fn note_refused_writes(&mut self) {
+        for outage in self.outages.iter().filter(|outage| outage.from > 0) {
+            let mut counts: BTreeMap<NodeId, u64> = BTreeMap::new();
+            let first = self.facts.partition_point(|fact| fact.at < outage.from);
+            let during = self.facts[first..].iter().take_while(|fact| outage.has(fact.at));
+            for fact in during.filter(|fact| fact.record.kind == Kind::RefusedWrites) {
+                let count = counts.entry(fact.node).or_default();
+                *count = count.saturating_add(fact.record.fields[0]);
+            }
+            let counts: Vec<String> =
+                counts.iter().map(|(node, count)| format!("{count} by {node}")).collect();
+            if !counts.is_empty() {
+                let (seconds, tenths) = (outage.from / (1_000 * MS), outage.from / (100 * MS) % 10);
+                self.notes.push(format!(
+                    "in the outage at {seconds}.{tenths} s, writes of clients were refused: at least {}",
+                    counts.join(", ")
+                ));
             }
         }
     }

@@ -420,7 +420,7 @@ impl RunLog {
         let is_from = |node: &NodeId| from.map_or(*node != to, |(from, _)| *node == from);
         let fault = self.last_event(first.seq, |kind| match kind {
             E::NodeCrashed { node, .. }
-            | E::ProcessEnded { node }
+            | E::ProcessEnded { node, .. }
             | E::NodePaused { node }
             | E::DiskHeld { node }
             | E::StoreStuck { node }

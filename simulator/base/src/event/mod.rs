@@ -300,8 +300,8 @@ pub enum EventKind {
     Noted { text: String },
     /// The process of a node started. Only a recording of real processes has this event, and the next ones.
     ProcessStarted { node: NodeId },
-    /// The process of a node ended, whatever ended it.
-    ProcessEnded { node: NodeId },
+    /// The process of a node ended, whatever ended it. If it never recorded anything again, it may be frozen instead.
+    ProcessEnded { node: NodeId, may_be_frozen: bool },
     /// A log store does not get on.
     StoreStuck { node: NodeId },
     /// It works again.

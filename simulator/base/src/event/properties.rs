@@ -32,7 +32,7 @@ impl EventKind {
         match self {
             Self::NodeStarted { node, .. }
             | Self::ProcessStarted { node }
-            | Self::ProcessEnded { node }
+            | Self::ProcessEnded { node, .. }
             | Self::StoreStuck { node }
             | Self::StoreReleased { node }
             | Self::NodeCrashed { node, .. }

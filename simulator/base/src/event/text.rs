@@ -39,7 +39,13 @@ fn world(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
         }
         E::Noted { text } => f.write_str(text),
         E::ProcessStarted { node } => write!(f, "a process of {node} is recorded from here on"),
-        E::ProcessEnded { node } => write!(f, "the process of {node} ended"),
+        E::ProcessEnded { node, may_be_frozen } => {
+            write!(
+                f,
+                "the process of {node} ended{}",
+                if *may_be_frozen { " or froze" } else { "" }
+            )
+        }
         E::StoreStuck { node } => write!(f, "the log store of {node} is stuck"),
         E::StoreReleased { node } => write!(f, "the log store of {node} works again"),
         E::NodePaused { node } => write!(f, "{node} paused"),

@@ -55,7 +55,7 @@ impl Activities {
             | EventKind::ReplicaDestroyed { node, shard, .. } => {
                 self.end(node, now_ns, |open| open.shard == shard.0);
             }
-            EventKind::NodeCrashed { node, .. } | EventKind::ProcessEnded { node } => {
+            EventKind::NodeCrashed { node, .. } | EventKind::ProcessEnded { node, .. } => {
                 self.end(node, now_ns, |_| true);
             }
             _ => {}

@@ -219,7 +219,7 @@ impl Availability {
                 self.ordered.insert(shard, (node, event.time));
             }
             EventKind::ReplicaDestroyed { node, shard, .. } => self.forget(node, shard),
-            EventKind::NodeCrashed { node, .. } | EventKind::ProcessEnded { node } => {
+            EventKind::NodeCrashed { node, .. } | EventKind::ProcessEnded { node, .. } => {
                 self.forget_node(node);
             }
             EventKind::NodeStarted { .. }

@@ -14,7 +14,7 @@ impl Fault {
     pub fn of(event: &EventKind) -> Option<Self> {
         let disk = |node: NodeId, state| Self::Disk { node: node.0, state };
         Some(match *event {
-            EventKind::NodeCrashed { node, .. } | EventKind::ProcessEnded { node } => {
+            EventKind::NodeCrashed { node, .. } | EventKind::ProcessEnded { node, .. } => {
                 Self::Crash { node: node.0 }
             }
             EventKind::NodePaused { node } => Self::Pause { node: node.0 },

@@ -69,7 +69,7 @@ impl Incidents {
                 self.end(at, |fault| *fault == Fault::Pause { node: node.0 });
             }
             // A node that crashes is no longer paused, and applies entries again after its restart.
-            EventKind::NodeCrashed { node, .. } | EventKind::ProcessEnded { node } => {
+            EventKind::NodeCrashed { node, .. } | EventKind::ProcessEnded { node, .. } => {
                 self.end(at, |fault| match fault {
                     Fault::Pause { node: failed } | Fault::Apply { node: failed, .. } => {
                         *failed == node.0

@@ -23,7 +23,7 @@ impl VoteCounts {
             }
             EventKind::RoleChanged { node, shard, .. }
             | EventKind::ReplicaDestroyed { node, shard, .. } => _ = self.0.remove(&(node, shard)),
-            EventKind::NodeCrashed { node, .. } | EventKind::ProcessEnded { node } => {
+            EventKind::NodeCrashed { node, .. } | EventKind::ProcessEnded { node, .. } => {
                 self.0.retain(|(at, _), _| *at != node);
             }
             EventKind::MessageDelivered {
