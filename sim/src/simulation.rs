@@ -250,6 +250,13 @@ impl Simulation {
         SimulatedCluster::outcome(self)
     }
 
+    /// How many operations of all clients have ended, successfully or not. A view has only the first clients.
+    #[must_use]
+    pub fn operations_ended(&self) -> u64 {
+        let clients = self.cluster.clients.iter().map(Client::activity);
+        clients.map(|client| client.ok + client.failed + client.unknown).sum()
+    }
+
     /// The outcome so far, as users felt it.
     #[must_use]
     pub fn outcome_view(&self) -> OutcomeView {

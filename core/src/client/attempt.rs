@@ -13,7 +13,7 @@ use crate::raft::entry::Write;
 use crate::router::{Repair, Route};
 use crate::traffic::Endpoint;
 
-/// After this many attempts at a leader that is not ready, the client tries another voter. The
+/// After this many attempts at a leader that is busy or not ready, the client tries another voter. The
 /// pauses until then are longer than a new leader needs to get its lease.
 const ATTEMPTS_PER_LEADER: u32 = 4;
 /// After this many attempts, a read that any replica may serve goes to the leader (TiKV's clients
@@ -230,8 +230,9 @@ impl Client {
             Reply::ShardNotFound | Reply::NotLeader(_) | Reply::Unknown => {
                 self.0.state.borrow_mut().router.record_failure(key, node);
             }
-            // The node may be an old leader without a quorum, which would give this reply for ever.
-            Reply::NotReady | Reply::NotYet
+            // The node may be an old leader without a quorum, or with a stuck disk or apply loop. It would give
+            // this reply for ever.
+            Reply::NotReady | Reply::NotYet | Reply::Busy
                 if (op.attempts + 1).is_multiple_of(ATTEMPTS_PER_LEADER) =>
             {
                 self.0.state.borrow_mut().router.record_failure(key, node);

@@ -6,7 +6,8 @@
 //! Availability follows from the true state of the cluster (`servable_keys`), not from who leads or
 //! whom the client asks. If the quorum is lost while an operation waits, the bound starts again
 //! when the quorum is back. It also starts again when a fault hits the leader, because the shard may
-//! need another election. Each part of a scan gets the full bound. Only operations that had a quorum
+//! need another election. Elections that an operator has forced wait for a stuck disk, so the bound grows by the time that
+//! they take. Each part of a scan gets the full bound. Only operations that had a quorum
 //! all the time count as compared.
 
 use std::time::Duration;
@@ -17,8 +18,8 @@ use super::disks::Disks;
 use super::servable_keys::ServableKeys;
 use super::{Property, PropertyInfo, Topic};
 use crate::options::Options;
-use shardscope_core::event::{Event, EventKind};
-use shardscope_core::id::ClientId;
+use shardscope_core::event::{Event, EventKind, Role};
+use shardscope_core::id::{ClientId, ShardId};
 use shardscope_core::key::Key;
 use shardscope_core::probe::Fact;
 use shardscope_core::runtime::Time;
@@ -33,9 +34,16 @@ const SLACK: Duration = Duration::from_millis(200);
 /// if the request is redirected.
 const LINK_CROSSINGS: u32 = 12;
 
+/// A candidate waits for a flush in progress, and then flushes its vote.
+const FLUSHES_PER_CAMPAIGN: u32 = 2;
+
 /// The checker for `T1`.
 pub(crate) struct AnsweredInTime {
     bound: Duration,
+    /// How long a replica needs to start an election.
+    campaign: Duration,
+    /// How many elections were forced in each shard since it last elected a leader. Raft starts them one by one.
+    forced: LiteMap<ShardId, u32>,
     servable: ServableKeys,
     waiting: LiteMap<ClientId, Waiting>,
     /// The last operation reported as late.
@@ -68,7 +76,18 @@ impl AnsweredInTime {
         let servable = Default::default();
         let waiting = Default::default();
         let late = Default::default();
-        Self { bound, servable, waiting, late, next_deadline: Time::ZERO, now: Time::ZERO }
+        let campaign = Duration::from_nanos(options.flush_latency_ns) * FLUSHES_PER_CAMPAIGN;
+        let forced = Default::default();
+        Self {
+            bound,
+            campaign,
+            forced,
+            servable,
+            waiting,
+            late,
+            next_deadline: Time::ZERO,
+            now: Time::ZERO,
+        }
     }
 
     fn begin(&mut self, client: ClientId, waiting: Waiting) {
@@ -80,9 +99,10 @@ impl AnsweredInTime {
     fn check_deadlines(&mut self) -> Result<(), String> {
         let mut next = self.now + self.bound;
         let mut late = None;
+        let forced = self.campaign * self.forced.values().copied().max().unwrap_or(0);
         for (client, waiting) in &self.waiting {
             let Some(servable) = self.servable.since(waiting.key) else { continue };
-            let due = waiting.since.max(servable) + self.bound;
+            let due = waiting.since.max(servable) + self.bound.saturating_add(forced);
             if due < self.now {
                 late = Some((*client, *waiting));
             } else {
@@ -125,6 +145,10 @@ impl Property for AnsweredInTime {
             EventKind::Invoked { client, serial, key, .. } => {
                 self.begin(client, Waiting { serial, key, since: event.time });
             }
+            EventKind::ElectionForced { shard, .. } => *self.forced.entry(shard).or_default() += 1,
+            EventKind::RoleChanged { shard, role: Role::Leader, .. } => {
+                _ = self.forced.remove(&shard)
+            }
             EventKind::Scanned { client, next, .. } => {
                 if let Some(waiting) = self.waiting.get(&client).copied() {
                     self.begin(client, Waiting { key: next, since: event.time, ..waiting });
@@ -160,7 +184,7 @@ mod tests {
     use super::super::test_events::{CheckerTest, ended, invoked};
     use super::*;
     use shardscope_core::event::OperationOutcome;
-    use shardscope_core::id::{NodeId, ShardId};
+    use shardscope_core::id::{NodeId, ReplicaId};
     use shardscope_core::key::KeyRange;
     use shardscope_core::operation::{Answer, Operation};
     use shardscope_core::traffic::{Endpoint, MessageKind};
@@ -239,6 +263,22 @@ mod tests {
         checker.accepts(heartbeat(8));
         at(&mut checker, 9);
         checker.rejects(heartbeat(9), "c1's operation 1 on key 50 has had no response");
+    }
+
+    #[test]
+    fn forced_elections_extend_the_bound() {
+        let options = Options { flush_latency_ns: 100_000_000, ..Options::default() };
+        let mut checker = CheckerTest::new(AnsweredInTime::new(&options));
+        checker.accepts_fact(&served(&[(1, 200)], 0));
+        checker.accepts(invoked(1, 1, 50, Operation::Read));
+        for _ in 0..10 {
+            let (node, shard, replica) = (NodeId(1), ShardId(1), ReplicaId(1));
+            checker.accepts(EventKind::ElectionForced { node, shard, replica });
+        }
+        at(&mut checker, 6);
+        checker.accepts(heartbeat(1));
+        at(&mut checker, 8);
+        checker.rejects(heartbeat(2), "c1's operation 1 on key 50 has had no response");
     }
 
     #[test]

@@ -42,6 +42,9 @@ pub(crate) struct LiveQuorum {
     held: LiteMap<(NodeId, ShardId), Time>,
     /// The newest membership of each shard, with its log index.
     memberships: LiteMap<ShardId, (u64, Rc<Config>)>,
+    /// A split without a quorum that was just proposed. It counts unless raft drops it at once, as it does after a leader
+    /// was paused between its health check and its proposal.
+    bad_split: Option<(ShardId, Time, String)>,
 }
 
 impl LiveQuorum {
@@ -52,7 +55,7 @@ impl LiveQuorum {
         let held = Default::default();
         let memberships = Default::default();
         let stuck_after = Duration::from_millis(options.election_timeout_ms.1);
-        Self { stuck_after, down, stuck, created, held, memberships }
+        Self { stuck_after, down, stuck, created, held, memberships, bad_split: None }
     }
 
     fn record_membership(&mut self, shard: ShardId, index: u64, config: &Rc<Config>) {
@@ -135,8 +138,12 @@ impl Property for LiveQuorum {
 
     fn check_event(&mut self, event: &Event, compared: &mut u64) -> Result<(), String> {
         match event.kind {
-            EventKind::SplitProposed { shard, .. } => {
-                *compared += u64::from(self.check_split(shard, event.time)?);
+            EventKind::SplitProposed { shard, .. } => match self.check_split(shard, event.time) {
+                Ok(is_compared) => *compared += u64::from(is_compared),
+                Err(why) => _ = self.bad_split.get_or_insert((shard, event.time, why)),
+            },
+            EventKind::SplitDropped { shard, .. } => {
+                self.bad_split.take_if(|(of, at, _)| (*of, *at) == (shard, event.time));
             }
             EventKind::ApplyHeld { node, shard, .. } => {
                 self.held.insert((node, shard), event.time);
@@ -150,7 +157,8 @@ impl Property for LiveQuorum {
             EventKind::DiskReleased { node } => _ = self.stuck.remove(&node),
             _ => {}
         }
-        Ok(())
+        let bad_split = self.bad_split.take_if(|(_, at, _)| *at < event.time);
+        bad_split.map_or(Ok(()), |(.., why)| Err(why))
     }
 
     fn check_fact(&mut self, fact: &Fact, disks: &Disks, compared: &mut u64) -> Result<(), String> {
@@ -260,7 +268,12 @@ mod tests {
         checker.accepts(held(3));
         checker.accepts(split());
         checker.at(4_000_000);
-        checker.rejects(split(), "shard_a is split while n2 n3 cannot apply the split");
+        checker.accepts(split());
+        checker.accepts(EventKind::SplitDropped { node: NodeId(1), shard: ShardId(1) });
+        checker.at(5_000_000);
+        checker.accepts(split());
+        checker.at(6_000_000);
+        checker.rejects(crashed(5), "shard_a is split while n2 n3 cannot apply the split");
         assert_eq!(checker.compared, 2);
     }
 

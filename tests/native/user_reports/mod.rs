@@ -5,6 +5,7 @@ mod many_shards;
 mod moved_replicas;
 mod near_reads;
 mod stuck_apply;
+mod stuck_disk;
 
 use std::time::Duration;
 

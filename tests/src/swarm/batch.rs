@@ -117,6 +117,8 @@ fn seeds(text: &str) -> Result<Range<u64>, String> {
 
 /// The minimum number of runs that must together reach every event and every fault.
 const FULL_BATCH_MIN: u64 = 100;
+/// A longer script is only written to its file: it would hide the rest of the report.
+const PRINTED_COMMANDS_MAX: usize = 100;
 /// The time between two progress lines.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -318,8 +320,8 @@ fn report(run: &SwarmRun, minimised: Option<&(RunScript, Recording)>, cli: &Cli)
     match minimised {
         Some((script, recording)) => {
             println!("  reduced to {} commands:", script.commands.len());
-            for line in script.to_text().lines() {
-                println!("    {line}");
+            if script.commands.len() <= PRINTED_COMMANDS_MAX {
+                script.to_text().lines().for_each(|line| println!("    {line}"));
             }
             write_recording(&name("-minimised"), recording, planted);
         }

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use shardscope_sim::{Command, EventKind, Simulation};
 
 use super::fault::FaultKind;
-use super::liveness::operations_ended;
 
 /// The events that every full batch must reach.
 const EVENTS: [&str; 15] = [
@@ -73,7 +72,7 @@ impl Coverage {
         }
         let view = simulation.view();
         self.operations += view.clients.iter().map(|c| c.ok).sum::<u64>();
-        self.ended += operations_ended(&view);
+        self.ended += simulation.operations_ended();
     }
 
     /// Adds the counts of another run.

@@ -19,11 +19,6 @@ pub(super) fn time_limit(options: &Options) -> Duration {
     Duration::from_millis(longest * ELECTION_TIMEOUTS) + Duration::from_nanos(CLOCK_OFFSET_MAX_NS)
 }
 
-/// The number of operations of all clients that have ended, successfully or not.
-pub(super) fn operations_ended(view: &View) -> u64 {
-    view.clients.iter().map(|c| c.ok + c.failed + c.unknown).sum()
-}
-
 /// The first condition that does not hold yet; `None` if all hold.
 pub(super) fn unmet_condition(
     simulation: &Simulation,

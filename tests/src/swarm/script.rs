@@ -70,7 +70,7 @@ pub(super) fn wait_for_liveness(
         let view = simulation.view();
         let unmet = liveness::unmet_condition(simulation, &view, ending)?;
         let now = simulation.time();
-        let ended_now = Some(liveness::operations_ended(&view));
+        let ended_now = Some(simulation.operations_ended());
         if ended_now != ended {
             (ended, until) = (ended_now, now + limit);
         }

@@ -1,0 +1,28 @@
+//! Clients leave a node whose disk is stuck, whatever it answers.
+
+use shardscope_sim::Options;
+use shardscope_sim::view::ClientView;
+
+use super::{continue_with, run};
+
+/// Given a sleeping leader that cannot wake, because its disk is stuck with an entry of another shard: so many messages
+/// wait that it replies "busy". Its clients still find the new leader in time, as property `T1` checks.
+#[test]
+fn clients_leave_a_leader_that_cannot_wake() {
+    let script = "load on\nwait 1 s\nload off\nwait 5 s\nhold_disk n2\nwrite 1 1\nwait 500 ms\nread 150\nwait 15 s\n\
+                  load on\nwait 10 ms";
+    for seed in 1..=3 {
+        let options = Options {
+            nodes: 3,
+            clients: 12,
+            initial_shards: 2,
+            sleep_after_ms: 1_500,
+            node_capacity: 0,
+            ..Options::seeded(seed)
+        };
+        let mut simulation = run(&options, script);
+        let is_told_busy = |client: &ClientView| client.setback.contains("queued on n2");
+        assert!(simulation.view().clients.iter().any(is_told_busy), "seed {seed}");
+        continue_with(&mut simulation, "wait 6 s");
+    }
+}
