@@ -21,6 +21,9 @@ const PERIOD_NS: u64 = 10_000_000_000;
 /// A smaller difference of two clocks is not worth a word.
 const NOTABLE_NS: u64 = 10_000_000;
 
+/// Two clocks drift apart by at most this part of the time.
+const DRIFT_DIVISOR: u64 = 1_000;
+
 /// What a request makes its receiver record: node, whether it is a vote, term, and the last entry or the candidate. The receiver may have
 /// had the first entries before.
 type Effect = (NodeId, bool, u64, u64);
@@ -95,6 +98,14 @@ struct Limits {
     high: i64,
     /// A moment of the period, by both clocks.
     at: (u64, u64),
+}
+
+impl Limits {
+    /// Whether both can be right, if the clocks drift.
+    fn agrees_with(&self, other: &Self) -> bool {
+        let drift = (self.at.0.abs_diff(other.at.0) / DRIFT_DIVISOR).saturating_add(NOTABLE_NS);
+        self.low.max(other.low) <= self.high.min(other.high).saturating_add_unsigned(drift)
+    }
 }
 
 /// How to get from a process's time to that of another one.
@@ -241,7 +252,7 @@ fn limits(
     sources: &Sources,
     effects: &Effects,
 ) -> BTreeMap<(Process, Process), BTreeMap<u64, Limits>> {
-    let mut all: BTreeMap<(Process, Process), BTreeMap<u64, Limits>> = BTreeMap::new();
+    let mut all: BTreeMap<(Process, Process), Vec<Limits>> = BTreeMap::new();
     for source in &sources.all {
         for record in source.recording.records.iter().filter(|record| record.kind == Kind::Exchange)
         {
@@ -257,11 +268,27 @@ fn limits(
             } else {
                 ((to, from), Limits { low: -high, high: -low, at: (at.1, at.0) })
             };
-            let periods = all.entry(pair).or_default();
-            let limits = periods.entry(new.at.0 / PERIOD_NS).or_insert(new);
+            all.entry(pair).or_default().push(new);
+        }
+    }
+    let by_period = all.into_iter().map(|(pair, limits)| (pair, narrowest(limits)));
+    by_period.filter(|(_, periods)| !periods.is_empty()).collect()
+}
+
+/// The narrowest limits of each period.
+///
+/// If the record of a request is lost, its repetition seems to have caused what happened long before. So limits that agree with
+/// neither of their neighbours do not count.
+fn narrowest(mut all: Vec<Limits>) -> BTreeMap<u64, Limits> {
+    all.sort_by_key(|limits| limits.at.0);
+    let mut periods = BTreeMap::new();
+    for (i, new) in all.iter().enumerate() {
+        let mut neighbours = all[..i].last().into_iter().chain(all.get(i + 1));
+        if all.len() == 1 || neighbours.any(|other| other.agrees_with(new)) {
+            let limits = periods.entry(new.at.0 / PERIOD_NS).or_insert(*new);
             limits.low = limits.low.max(new.low);
             limits.high = limits.high.min(new.high);
         }
     }
-    all
+    periods
 }
