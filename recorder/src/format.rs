@@ -3,10 +3,12 @@
 //! All numbers are little-endian, and a word has eight bytes. The first 4,096 bytes are the head. It begins with four words: the magic
 //! number, the size of the file, and for each ring the number of its newest slot. From byte 1,024 on, it has up to 48 names of nodes,
 //! with 64 bytes each. The first name is that of the node itself. A name has its length in the first byte, then its text, and a
-//! checksum in the last four bytes.
+//! checksum in the last four bytes: the lower half of the XXH3 of the other 60.
 //!
 //! Two rings of slots follow, with 64 bytes each: a sixth of the space for what happens seldom, and the rest for messages and entries. So
 //! a busy minute does not overwrite the last elections. See [`Slot`].
+
+use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// How the file begins. Its last byte is the number of the format.
 pub(crate) const MAGIC: u64 = u64::from_le_bytes(*b"RAFTREC1");
@@ -185,7 +187,7 @@ impl Ending {
 ///
 /// | word | from its lowest bits on |
 /// | --- | --- |
-/// | 0 | `start` (16 bits), and the upper 48 bits of the [`checksum`] of `start` and the other words |
+/// | 0 | `start` (16 bits), and the upper 48 bits of the XXH3 of the other words, with `start` as its seed |
 /// | 1 | the time in nanoseconds since 1970 |
 /// | 2 | `kind`, `flag` and `peer` (8 bits each; the peer 255 is nobody), and `number` (40 bits) |
 /// | 3 to 7 | the fields `a` to `e` |
@@ -239,17 +241,8 @@ impl Slot {
 }
 
 fn first_word(start: u16, words: &[u64; 7]) -> u64 {
-    u64::from(start) | checksum(start.into(), words) & CHECKSUM
-}
-
-/// Mixes all bits, in a few nanoseconds.
-pub(crate) fn checksum(seed: u64, words: &[u64]) -> u64 {
-    let mix = |hash: u64, word: &u64| {
-        let product = (hash ^ word).wrapping_mul(0x9E37_79B9_7F4A_7C15);
-        product ^ product >> 32
-    };
-    // The last round spreads the highest bits of the last word.
-    words.iter().chain([&0]).fold(seed.wrapping_add(1), mix)
+    let bytes = words.map(u64::to_le_bytes);
+    u64::from(start) | xxh3_64_with_seed(bytes.as_flattened(), start.into()) & CHECKSUM
 }
 
 /// Where a ring begins, and its number of slots.
@@ -287,7 +280,7 @@ pub(crate) fn pack_name(name: &str) -> [u64; NAME / 8] {
     let mut bytes = [0; NAME];
     bytes[0] = length as u8;
     bytes[1..=length].copy_from_slice(&name.as_bytes()[..length]);
-    let check = checksum(0, &to_words::<{ NAME / 8 }>(&bytes)) as u32;
+    let check = xxh3_64_with_seed(&bytes[..NAME - 4], 0) as u32;
     bytes[NAME - 4..].copy_from_slice(&check.to_le_bytes());
     to_words(&bytes)
 }
