@@ -72,12 +72,20 @@ struct Driver {
     shard: ShardId,
     /// The last ordered step.
     last_attempt: Option<Attempt>,
-    /// Learners that lag: the index up to which each matches the leader, and when that last grew.
-    learners: LiteMap<ReplicaId, (u64, Time)>,
+    /// The learners that lag.
+    learners: LiteMap<ReplicaId, LearnerProgress>,
     /// The last index of the leader's log at the last reports, oldest first.
     log_history: VecDeque<(Time, u64)>,
     /// The last recorded refusal. The same one is recorded only once.
     refused: Option<(PlacementStep, Refusal)>,
+}
+
+/// How a learner that lags gets on.
+struct LearnerProgress {
+    /// The index up to which it matches the leader, and when that last grew.
+    matched: (u64, Time),
+    /// The fewest entries that it has lacked, and when.
+    least_lag: (u64, Time),
 }
 
 /// An ordered step, and the state of the shard for which it was planned. If the state is still the same
@@ -294,17 +302,24 @@ impl Driver {
         let now = self.placement.0.runtime.now();
         let learner_timeout = self.placement.0.policy.get().learner_timeout;
         let old_log = self.old_log(report.last_log);
-        let behind: Vec<Member> = plan::behind(report, layout, old_log).map(|(m, _)| m).collect();
-        self.learners.retain(|replica, _| behind.iter().any(|m| m.replica == *replica));
+        let behind: Vec<(Member, u64)> = plan::behind(report, layout, old_log).collect();
+        self.learners.retain(|replica, _| behind.iter().any(|(m, _)| m.replica == *replica));
         let mut overdue = BTreeSet::new();
-        for m in behind {
+        for (m, lag) in behind {
             let matched = plan::matched(report, m.replica);
-            let (best, since) = self.learners.entry(m.replica).or_insert((matched, now));
-            if matched > *best {
-                (*best, *since) = (matched, now);
+            let first = LearnerProgress { matched: (matched, now), least_lag: (lag, now) };
+            let progress = self.learners.entry(m.replica).or_insert(first);
+            if matched > progress.matched.0 {
+                progress.matched = (matched, now);
             }
-            if now.since(*since) >= learner_timeout {
+            if lag < progress.least_lag.0 {
+                progress.least_lag = (lag, now);
+            }
+            if now.since(progress.matched.1) >= learner_timeout {
                 overdue.insert(m.replica);
+            }
+            // A learner that stores entries more slowly than they come stays, unless another node can take its place.
+            if now.since(progress.least_lag.1) >= learner_timeout {
                 self.placement.record_node_failure(m.node);
             }
         }
@@ -445,8 +460,8 @@ impl Driver {
                 return self.retry_after_stale(&now, report.descriptor.epoch);
             }
             Some(OrderReply::Refused(why)) => {
-                if let PlacementStep::Transfer { to } = step {
-                    placement.record_node_failure(to);
+                for node in failed_nodes(&step, why, &report.descriptor) {
+                    placement.record_node_failure(*node);
                 }
                 return self.refuse(step, why);
             }
@@ -500,5 +515,20 @@ impl Driver {
             PlacementStep::Split { .. } | PlacementStep::Destroy { .. } => return None,
         };
         Some((step, order))
+    }
+}
+
+/// The nodes because of which a leader has refused a step.
+fn failed_nodes<'a>(step: &'a PlacementStep, why: Refusal, shard: &Descriptor) -> &'a [NodeId] {
+    let voters_now = shard.members.iter().filter(|member| member.voter).count();
+    match (step, why) {
+        (PlacementStep::Transfer { to }, _) => std::slice::from_ref(to),
+        // The present voters have a quorum, so the learners are too slow.
+        (PlacementStep::Promote { nodes }, Refusal::NoQuorum { voters, .. })
+            if usize::from(voters) > voters_now =>
+        {
+            nodes
+        }
+        _ => &[],
     }
 }

@@ -221,7 +221,11 @@ impl Placement {
         // The driver that started this change may be gone, and the child of a split has never had one. If a driver
         // is running, it finishes the change.
         let target = self.0.store.layout(shard);
-        let misses_target = target.is_some_and(|layout| !layout.is_reached(&descriptor.members));
+        // A learner that was ordered can exist without being a member: its entry was not committed.
+        let misses_target = target.is_some_and(|layout| {
+            !layout.is_reached(&descriptor.members)
+                || !self.0.store.ordered_learners(shard).is_empty()
+        });
         plant!(ChildInheritsLayout => let misses_target = false);
         let unfinished =
             descriptor.joint || misses_target || !self.lost_with_disk(descriptor).is_empty();

@@ -60,14 +60,17 @@ impl Placement {
     }
 
     /// The node to replace in the target layout. This is `lost`, or the node that has already taken its place
-    /// in the layout but fails to take the replica.
+    /// in the layout but fails to take the replica, or to become a voter.
     fn leaving_node(&self, shard: &Descriptor, target: &Layout, lost: NodeId) -> Option<NodeId> {
         if target.nodes().any(|node| node == lost) {
             return Some(lost);
         }
         shard.member_on(lost)?;
         let impaired = self.impaired_nodes();
-        target.nodes().find(|node| shard.member_on(*node).is_none() && impaired.contains(node))
+        let lacks_role = |node: &NodeId| {
+            shard.member_on(*node).is_none_or(|m| !m.voter && target.voters.contains(node))
+        };
+        target.nodes().find(|node| lacks_role(node) && impaired.contains(node))
     }
 
     /// The healthy node with the fewest replicas, among those that neither have a replica of this shard nor

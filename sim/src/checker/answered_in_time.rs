@@ -27,13 +27,16 @@ use shardscope_core::runtime::Time;
 /// How many of the longest election timeouts a failover may take: one until the followers miss the
 /// leader, up to two for split votes, and one for clients that back off before they retry.
 const ELECTION_TIMEOUTS: u32 = 4;
-/// Everything else that a client waits for when links are short: its back-off and the response.
+/// Everything else that a client waits for when links and disks are fast: its back-off and the response.
 const SLACK: Duration = Duration::from_millis(200);
 /// How often messages cross the longest link meanwhile: a round trip each for the pre-vote, the
 /// vote, the new leader's first entry, the operation's entry and the client's request, and one more
 /// if the request is redirected.
 const LINK_CROSSINGS: u32 = 12;
 
+/// How many flushes follow each other meanwhile: four for the election, and two each for the new leader's first entry
+/// and the operation's entry.
+const FLUSHES: u32 = 8;
 /// A candidate waits for a flush in progress, and then flushes its vote.
 const FLUSHES_PER_CAMPAIGN: u32 = 2;
 
@@ -65,7 +68,8 @@ impl AnsweredInTime {
     pub(crate) fn new(options: &Options) -> Self {
         let longest = Duration::from_millis(options.election_timeout_ms.1);
         let crossings = Duration::from_nanos(options.max_latency_ns()) * LINK_CROSSINGS;
-        let mut bound = longest * ELECTION_TIMEOUTS + SLACK.max(crossings);
+        let flush = Duration::from_nanos(options.flush_latency_ns);
+        let mut bound = longest * ELECTION_TIMEOUTS + SLACK.max(crossings + flush * FLUSHES);
         // With more clients than a node can serve within its queueing limit, some requests are
         // always rejected, so no bound holds.
         let queueing =
@@ -76,7 +80,7 @@ impl AnsweredInTime {
         let servable = Default::default();
         let waiting = Default::default();
         let late = Default::default();
-        let campaign = Duration::from_nanos(options.flush_latency_ns) * FLUSHES_PER_CAMPAIGN;
+        let campaign = flush * FLUSHES_PER_CAMPAIGN;
         let forced = Default::default();
         Self {
             bound,

@@ -3,7 +3,8 @@
 //! without a pause, redpanda#2092).
 //!
 //! Every event other than placement's own orders and refusals may be a reason to try again, so it
-//! restarts the count.
+//! restarts the count. So may the silence of a node, which placement notices a while after its cause and without an event.
+//! Until then only fast repetitions count, and then the count starts again.
 
 use std::time::Duration;
 
@@ -21,12 +22,18 @@ const FIRST_CHECKED: u32 = 5;
 const DURATION_MIN: Duration = Duration::from_millis(20);
 /// How often the time doubles. The retry delay has a maximum too.
 const DOUBLINGS_MAX: u32 = 8;
+/// How long after an event placement may notice that a node is silent.
+const NOTICED_WITHIN: Duration = Duration::from_millis(2_500);
+/// How often the time doubles until then.
+const EARLY_DOUBLINGS_MAX: u32 = 4;
 
 /// The checker for `T3`.
 #[derive(Default)]
 pub(crate) struct RetriesBackOff {
     /// The last order for each shard.
     orders: LiteMap<ShardId, Repeated>,
+    /// When the last event happened that was no order.
+    changed_at: Time,
 }
 
 /// A step that was ordered again and again.
@@ -51,10 +58,15 @@ impl Property for RetriesBackOff {
             EventKind::StepRefused { .. } => return Ok(()),
             _ => {
                 self.orders.clear();
+                self.changed_at = event.time;
                 return Ok(());
             }
         };
-        let last = self.orders.get_mut(&shard).filter(|last| last.step == *step);
+        let is_early = |at: Time| at < self.changed_at + NOTICED_WITHIN;
+        let goes_on = |last: &&mut Repeated| {
+            last.step == *step && is_early(last.since) == is_early(event.time)
+        };
+        let last = self.orders.get_mut(&shard).filter(goes_on);
         let Some(last) = last else {
             let (step, since) = (step.clone(), event.time);
             self.orders.insert(shard, Repeated { step, since, count: 1 });
@@ -64,7 +76,8 @@ impl Property for RetriesBackOff {
         let Some(further) = last.count.checked_sub(FIRST_CHECKED) else { return Ok(()) };
         *compared += 1;
         let (count, took) = (last.count, event.time.since(last.since));
-        if took >= DURATION_MIN * 2_u32.pow(further.min(DOUBLINGS_MAX)) {
+        let doublings = if is_early(event.time) { EARLY_DOUBLINGS_MAX } else { DOUBLINGS_MAX };
+        if took >= DURATION_MIN * 2_u32.pow(further.min(doublings)) {
             return Ok(());
         }
         // Each futile step is reported once.
@@ -92,7 +105,7 @@ mod tests {
     #[test]
     fn accepts_pauses_that_grow() {
         let mut checker = CheckerTest::new(RetriesBackOff::default());
-        for attempt in 0..12 {
+        for attempt in 0..16 {
             checker.at(250_000 * (1 << attempt));
             checker.accepts(transfer());
         }
@@ -102,19 +115,26 @@ mod tests {
     #[test]
     fn rejects_a_steady_pace_unless_something_changes() {
         let mut checker = CheckerTest::new(RetriesBackOff::default());
-        for attempt in 1..=10 {
+        for attempt in 1..=25 {
             checker.at(250_000 * attempt);
             if attempt == 4 {
                 checker.accepts(crashed(3));
             }
             checker.accepts(transfer());
         }
-        // The count begins again with the crash.
-        for attempt in 11..=15 {
-            checker.at(250_000 * attempt);
+        // The count begins again 2.5 s after the crash.
+        checker.at(250_000 * 26);
+        checker.rejects(transfer(), "ordered the same step of shard_a 13 times in 3000 ms");
+    }
+
+    #[test]
+    fn rejects_a_tight_loop_at_once() {
+        let mut checker = CheckerTest::new(RetriesBackOff::default());
+        for attempt in 1..=4 {
+            checker.at(2_000 * attempt);
             checker.accepts(transfer());
         }
-        checker.at(250_000 * 16);
-        checker.rejects(transfer(), "ordered the same step of shard_a 13 times in 3000 ms");
+        checker.at(10_000);
+        checker.rejects(transfer(), "5 times in 8 ms");
     }
 }

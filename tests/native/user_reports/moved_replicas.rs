@@ -1,6 +1,6 @@
 //! Once nothing changes, each shard has all its replicas and no others, awake or asleep.
 
-use shardscope_sim::{AutoSplit, Options};
+use shardscope_sim::{AutoSplit, NodeId, Options};
 
 use super::{assert_complete, run};
 
@@ -48,5 +48,37 @@ fn a_split_during_a_move_to_a_lost_machine_ends_on_others() {
         let script = "load on\nwait 100 ms\nmove shard_a n1 n2 n4\nwhen membership_applied crash n4\n\
                       wait 6 s\nload off\nwait 90 s";
         assert_complete(&run(&one_hot_shard(seed), script));
+    }
+}
+
+/// Given a lost machine, and a spare one whose disk is too slow to become a voter: the other spare one takes its place.
+#[test]
+fn a_learner_that_is_too_slow_to_vote_makes_room_for_another() {
+    for seed in 1..=3 {
+        let options = Options {
+            initial_shards: 5,
+            replace_after_ms: 10_000,
+            balance: true,
+            node_capacity: 1_000,
+            ..Options::seeded(seed)
+        };
+        let script = "load on\nwait 1 s\npause n1\nslow_disk n5 350 ms\nwait 40 s";
+        for shard in run(&options, script).descriptors() {
+            assert!(shard.member_on(NodeId(1)).is_none(), "seed {seed}: {shard:?}");
+        }
+    }
+}
+
+/// Given a learner whose entry was never committed, and which nobody wants any more: placement destroys it, also after
+/// its own crash.
+#[test]
+fn a_learner_that_never_became_a_member_is_destroyed() {
+    let script = "wait 1 s\nseparate groups=1,4/2,3 one_way=false\nmove shard_a voters n1 n2 n3 n4\nwait 200 ms\n\
+                  move shard_a voters n1 n2 n3\nwait 50 ms\ncrash_placement\nwait 4 s\nheal\nwait 2 s\n\
+                  restart_placement\nwait 10 s";
+    for seed in 1..=3 {
+        let simulation = run(&Options::seeded(seed), script);
+        assert_complete(&simulation);
+        assert_eq!(simulation.view().replicas.len(), 3, "seed {seed}");
     }
 }

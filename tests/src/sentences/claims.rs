@@ -245,7 +245,9 @@ impl Claims<'_> {
             }
             Obstacle::Campaign { node, term } => {
                 let role = self.ledger.role(*node, shard.id);
-                self.expect(role == Some((Role::Candidate, *term)), || format!("{say}: {role:?}"));
+                // Events name the term on the disk, which may not have stored the new one yet.
+                let campaigns = matches!(role, Some((Role::Candidate, stored)) if stored <= *term);
+                self.expect(campaigns, || format!("{say}: {role:?}"));
             }
             Obstacle::UnconfirmedLeader { node } => {
                 let leads = self.ledger.leads(*node, Some(shard.id));
