@@ -151,7 +151,7 @@ impl Property for AnsweredInTime {
             }
             EventKind::ElectionForced { shard, .. } => *self.forced.entry(shard).or_default() += 1,
             EventKind::RoleChanged { shard, role: Role::Leader, .. } => {
-                _ = self.forced.remove(&shard)
+                self.forced.remove(&shard);
             }
             EventKind::Scanned { client, next, .. } => {
                 if let Some(waiting) = self.waiting.get(&client).copied() {
