@@ -188,6 +188,8 @@ export class Session {
       this.store.receive(await this.client.call('poll', speed, stopsAtEvents), true);
       await this.#inTurn(() => this.#followTarget());
     } catch (error) {
+      // The next frame would fail in the same way.
+      this.store.set({ playing: false });
       this.#showProblem(error);
     } finally {
       this.isPolling = false;

@@ -12,7 +12,7 @@ import { button, openTab } from './scope.js';
 /** @import { Browser, Page } from '@playwright/test' */
 
 /** What ends the processes of a test, and the errors of its pages. */
-/** @type {(() => void)[]} */
+/** @type {(() => unknown)[]} */
 let ends = [];
 /** @type {string[]} */
 let errors = [];
@@ -20,8 +20,9 @@ let errors = [];
 // Each test has to run the application first, and one looks at it in slow motion.
 test.describe.configure({ timeout: 240_000 });
 
-test.afterEach(() => {
-  for (const end of ends) end();
+test.afterEach(async () => {
+  // Pages close before their processes end: each call would fail afterwards.
+  for (const end of ends.toReversed()) await end();
   const found = errors;
   [ends, errors] = [[], []];
   expect(found).toEqual([]);
@@ -37,6 +38,7 @@ async function show(browser, seed, name) {
   const { url, end } = await start(seed, name);
   ends.push(end);
   const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
+  ends.push(() => page.close());
   page.on('pageerror', ({ message }) => errors.push(message));
   await page.goto(url);
   await expect(page.locator('body')).toHaveAttribute('data-ready', 'true', { timeout: 60_000 });
@@ -87,6 +89,15 @@ test('one crashes the leader of an application, goes back, and tries something e
   await expect(page.locator('#headline')).toContainText('n3 is down');
 });
 
+test('the page stops playing when its test ends, and says why', async ({ browser }) => {
+  const page = await show(browser, '2', 'stores::the_usual_stores_pass');
+  await button(page, 'Play').click();
+  await expect(button(page, 'Pause')).toBeVisible();
+  ends.shift()?.();
+  await expect(page.getByText('Start it again with SHOW')).toBeVisible();
+  await expect(button(page, 'Play')).toBeVisible();
+});
+
 test('requests, entries and events have the words of the application', async ({ browser }) => {
   const page = await show(browser, '2', 'stores::the_usual_stores_pass');
   await expect(page.locator('.contents')).toContainText(/c\d \+= \d+/);
@@ -135,6 +146,7 @@ test('a failure opens from a file, without its test', async ({ browser }) => {
   const file = join(await mkdtemp(join(tmpdir(), 'shardscope-')), 'run.html');
   await download.saveAs(file);
   const phone = await browser.newPage({ viewport: { width: 375, height: 667 } });
+  ends.push(() => phone.close());
   await phone.goto(`file://${file}`);
   await expect(phone.locator('body')).toHaveAttribute('data-ready', 'true');
   await expect(phone.locator('.chip.leader')).toBeVisible();

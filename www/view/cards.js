@@ -174,7 +174,7 @@ function drawHead(node, geometry, look, isSelected, isDetailed) {
   const { x, y, w, h } = geometry.head(id - 1);
   const power = geometry.power(id - 1);
   const trouble = faultsOf(node)[0] ?? '';
-  const clock = isDetailed && roomy ? offset(clockOffsetNs) : '';
+  const clock = isDetailed && roomy && clockOffsetNs !== 0 ? offset(clockOffsetNs) : '';
   const room = power.x - SWITCH_WIDTH / 2 - x - BESIDE_NAME;
   const isBelow = turned || trouble.length * LETTER_WIDTH > room;
   // Without room for a word there either, the card and its switch show the trouble.
