@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use shardscope_sim::view::{Obstacle, Outage, Statement, View};
 use shardscope_sim::{
-    Options, Recording, ReplayComparison, ReplayOutcome, ReplayPlan, ReplaySummary, Scenario,
-    Script, Simulation,
+    Event, EventKind, Options, Recording, ReplayComparison, ReplayOutcome, ReplayPlan,
+    ReplaySummary, Scenario, Script, Simulation,
 };
 use shardscope_tests::sentences::contradictions;
 use shardscope_tests::swarm::run_seed;
@@ -327,4 +327,18 @@ fn a_crash_during_a_split_has_an_outage() {
         assert!(longest_ns > Some(1_000 * MS), "seed {seed}: {longest_ns:?}");
         assert_eq!(view.incidents[0].outage_ns, longest_ns, "seed {seed}");
     }
+}
+
+/// Given a raft that waits for its disk while its state machine goes on, then the page shows what it has applied.
+#[test]
+fn the_applied_index_is_shown_while_a_raft_waits_for_its_disk() {
+    let script = "phase 1; hold_apply n3 shard_a; wait 300 ms; hold_disk n3; elect n3 shard_a; wait 10 ms; release_apply n3 shard_a; wait 10 ms";
+    let run = run(7, script);
+    let applied = |event: &Event| match event.kind {
+        EventKind::Applied { node, index, .. } if node.0 == 3 => Some(index),
+        _ => None,
+    };
+    let last = crate::single_client::events_since(&run, 0).iter().filter_map(applied).max();
+    let shown = run.view().replicas.iter().find(|replica| replica.node == 3).map(|r| r.applied);
+    assert_eq!(shown, last);
 }

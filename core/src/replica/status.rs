@@ -112,6 +112,14 @@ impl Replica {
             Some(raft) => raft.machine().state(|s| s.data.len() as u64),
             None => slept.as_ref().map(|slept| slept.keys),
         };
+        // While a raft waits for its disk, its metrics stand still, and its state machine goes on.
+        let applied = raft.as_ref().map_or(0, |raft| raft.machine().applied_index());
+        let with_applied = |status: RaftStatus| RaftStatus {
+            last_log: status.last_log.max(applied),
+            committed: status.committed.max(applied),
+            applied: status.applied.max(applied),
+            ..status
+        };
         let log = LogStore::new(context.disk.clone(), address.replica);
         let quorum_ack = raft.as_ref().and_then(RaftHandle::last_quorum_ack);
         ReplicaStatus {
@@ -120,7 +128,7 @@ impl Replica {
                 true => self.descriptor(),
                 false => rows::descriptor(&context.disk, address.replica),
             },
-            raft: self.raft_status(),
+            raft: self.raft_status().map(with_applied),
             since_leader_message: self
                 .0
                 .leader_heard
