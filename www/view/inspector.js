@@ -300,7 +300,7 @@ function describeCost({ durationNs, messages, bytes: sent, unwritableNs, roundTr
       : 'Every key stayed writable.';
   const clients =
     served.operations > 0
-      ? ` Since its start, clients have completed ${count(served.operations)} operations: in its last second ${count(served.operationsPerSecond)}, ${latencyOf(served)}.`
+      ? ` Since its start, clients have completed ${count(served.operations)} operations, lately at a rate of ${count(served.operationsPerSecond)} a second, ${latencyOf(served)}.`
       : '';
   return `${span(durationNs)}, ${count(messages)} messages, ${bytes(sent)}. ${gap}${clients}`;
 }
