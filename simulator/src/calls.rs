@@ -46,6 +46,25 @@ impl Calls {
         catch_unwind(poll).unwrap_or_else(|panic| self.panicked(panic))
     }
 
+    /// Waits until a thread has woken the call, or until no thread works.
+    fn wait_for_threads(&self, woken: &Woken) {
+        let start = Instant::now();
+        // Asking the system about all threads takes longer than most calls, so a call that is likely to be woken waits first.
+        let quiet =
+            if self.use_threads.load(Ordering::Relaxed) { THREAD_ANSWERS } else { Duration::ZERO };
+        while !woken.by_thread.load(Ordering::SeqCst) {
+            let waited = start.elapsed();
+            if waited < quiet {
+                thread::park_timeout(quiet - waited);
+            } else if self.threads.are_idle(waited) {
+                return;
+            } else if waited > SPIN {
+                // Each look takes a processor from the threads, so the pauses grow.
+                thread::park_timeout(waited.min(THREAD_ANSWERS));
+            }
+        }
+    }
+
     /// A store may end its process if a file operation fails.
     pub(crate) fn panicked<T>(&self, panic: Box<dyn Any + Send>) -> Poll<T> {
         if !self.failure.has_happened() {
@@ -108,17 +127,7 @@ pub(crate) async fn complete<F: Future>(calls: &Arc<Calls>, call: F) -> F::Outpu
             if poll.is_ready() {
                 return poll;
             }
-            let start = Instant::now();
-            // Asking the system about all threads takes longer than most calls.
-            let is_early =
-                || calls.use_threads.load(Ordering::Relaxed) && start.elapsed() < THREAD_ANSWERS;
-            while !woken.by_thread.load(Ordering::SeqCst)
-                && (is_early() || !calls.threads.are_idle(start.elapsed()))
-            {
-                if is_early() || start.elapsed() > SPIN {
-                    thread::park_timeout(SPIN);
-                }
-            }
+            calls.wait_for_threads(woken);
             let by_thread = woken.by_thread.swap(false, Ordering::SeqCst);
             calls.use_threads.store(by_thread, Ordering::Relaxed);
             if !by_thread {
