@@ -222,6 +222,26 @@ mod tests {
 
     /// Given a process that reads its stores for two seconds, then it was not frozen.
     #[test]
+    fn a_moment_between_two_outages_does_not_end_the_first() {
+        for (answered_until_ms, outages) in [(2_050, 1), (2_500, 2)] {
+            let leader = |ms: u64| {
+                let answered_ms = match ms {
+                    1_000..2_000 => 1_000,
+                    2_000..3_500 => ms.min(answered_until_ms),
+                    _ => ms,
+                };
+                let fields = [1, 0, 0, 0, (ms - answered_ms) * 1_000];
+                Record { flag: openraft_recorder::State::Leader as u8, fields, ..follower(ms, 1) }
+            };
+            let records = (0..80).map(|i| leader(50 * i)).collect();
+            let recording = Recording { names: vec!["1".into()], records, ..Recording::default() };
+            let incident = Incident::new(vec![recording]).expect("there are records");
+            let later = incident.outages.iter().filter(|outage| outage.from_ns > 0);
+            assert_eq!(later.count(), outages, "{:?}", incident.outages);
+        }
+    }
+
+    #[test]
     fn a_slow_start_is_no_fault() {
         let recording = |node: &str| {
             let started = Record { kind: Kind::Started, ..follower(0, 1) };

@@ -3,8 +3,8 @@
 //! ```text
 //! bank node ID FOLDER BASE_PORT               # starts node 1, 2 or 3; its recording is FOLDER/ID.flight
 //! bank node ID FOLDER BASE_PORT off           # the same without a recording
-//! bank clients BASE_PORT NUMBER SECONDS       # pays, and prints when nobody could
-//! bank clients BASE_PORT NUMBER SECONDS fast  # the same without pauses
+//! bank clients BASE_PORT NUMBER SECONDS       # pays, each client at its own node, and prints when nobody could
+//! bank clients BASE_PORT NUMBER SECONDS fast  # pays at the leader, without pauses
 //! ```
 //!
 //! To break something, kill or freeze a process, write to FOLDER/slow-ID how many milliseconds each append of its log takes, or
@@ -92,7 +92,8 @@ async fn clients(
     let tasks = (0..number).map(|client| {
         let last = Arc::clone(&last);
         tokio::spawn(async move {
-            let (mut leader, mut connection, mut paid) = (1, Connection::new(base + 1), 0_u64);
+            let mut node = if is_fast { 1 } else { client % 3 + 1 };
+            let (mut connection, mut paid) = (Connection::new(base + node as u16), 0_u64);
             while began.elapsed() < time {
                 let from = (client % u64::from(ACCOUNTS)) as u32;
                 let request = Request { from, to: (from + 1) % ACCOUNTS, amount: paid % 7 };
@@ -109,13 +110,14 @@ async fn clients(
                         } else if now > before + PAUSE.as_millis() as u64 {
                             println!("nobody could pay for {} ms", now - before);
                         }
-                        leader
+                        node
                     }
                     Ok(Answer::NotLeader(Some(leader))) => leader,
-                    _ => leader % 3 + 1,
+                    _ => node % 3 + 1,
                 };
-                if next != leader {
-                    (leader, connection) = (next, Connection::new(base + next as u16));
+                // Clients that look for the leader can all wait for a silent node while another one would take payments.
+                if is_fast && next != node {
+                    (node, connection) = (next, Connection::new(base + next as u16));
                 }
                 if !may_go_on {
                     tokio::time::sleep(Duration::from_millis(10)).await;

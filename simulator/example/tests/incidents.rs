@@ -14,6 +14,9 @@ use tempfile::TempDir;
 /// For how long a fault lasts.
 const FAULT: Duration = Duration::from_millis(1_500);
 
+/// Other tests can delay the clients for so long. `docs/figures.md` has the differences on an idle machine.
+const BUSY_MACHINE: Duration = Duration::from_millis(250);
+
 /// Three nodes and their clients.
 struct Stage {
     folder: TempDir,
@@ -117,13 +120,14 @@ fn check(name: &str, recordings: Vec<Recording>, felt: Duration, expected: &[Fau
     let are_right = expected.iter().all(|fault| found.contains(&fault))
         && others == expected.iter().filter(|fault| is_other(fault)).count();
     let caused = faults.iter().filter_map(|fault| fault.outage_ns).max().unwrap_or_default();
-    let is_right =
-        Duration::from_nanos(caused).abs_diff(felt) < Duration::from_millis(250) + felt / 10;
+    let recorded = Duration::from_nanos(caused);
+    println!("{name}: clients waited for {felt:.3?}, the recordings say {recorded:.3?}");
+    let is_right = recorded.abs_diff(felt) < BUSY_MACHINE + felt / 10;
     let is_complete = outages
         .iter()
         .filter(|outage| outage.leader_before.is_some())
         .all(|outage| outage.length_ns().is_some_and(|length| length <= caused));
-    // While the leader is gone, clients try the other nodes.
+    // While the leader is gone, clients ask the other nodes.
     let is_refused = notes.iter().any(|note| note.contains("writes of clients were refused"));
     assert!(is_refused || !name.starts_with("killed"), "{name}: {notes:#?}");
     assert!(

@@ -8,6 +8,9 @@ use openraft_simulator_base::traffic::MessageKind;
 
 use super::{ANSWERED_WITHIN_NS, Facts, Flight, LONGEST_NS, MS, Period, SlowCall, voters_in};
 
+/// Outages with less time between them are one. A leader that is answered for a moment and then deposed has served nobody.
+const RESPITE_NS: u64 = 100 * MS;
+
 impl Facts<'_> {
     /// How long a leader may wait for answers before it counts as cut off.
     fn patience(&self) -> u64 {
@@ -101,8 +104,9 @@ impl Facts<'_> {
         outages.extend(self.waits(patience));
         outages.sort_by_key(|outage| outage.from);
         for outage in outages {
-            match self.outages.last_mut().filter(|last| last.to.is_none_or(|to| to >= outage.from))
-            {
+            let is_near =
+                |last: &&mut Period| last.to.is_none_or(|to| to + RESPITE_NS >= outage.from);
+            match self.outages.last_mut().filter(is_near) {
                 Some(last) => last.to = last.to.zip(outage.to).map(|(one, other)| one.max(other)),
                 None => self.outages.push(outage),
             }
