@@ -1,6 +1,6 @@
 // Needs this in Cargo.toml, with the path of ShardScope's source:
 // [dev-dependencies]
-// shardscope-sim = { path = "../shardscope/sim" }
+// shardscope-sim = { path = "../shardscope/core/sim" }
 use shardscope_sim::{Recording, Run};
 
 /// ```text

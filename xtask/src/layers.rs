@@ -10,7 +10,7 @@ use std::path::Path;
 use anyhow::{Context, Result, bail};
 
 /// The crates whose modules are checked.
-const CRATES: [&str; 4] = ["core", "server", "sim", "simulator/base"];
+const CRATES: [&str; 4] = ["core", "core/sim", "server", "simulator/base"];
 
 /// What each module imports, by name.
 type Imports = BTreeMap<String, BTreeSet<String>>;

@@ -15,28 +15,12 @@ use crate::fault::Fault;
 use crate::machine::SimulatedRaft;
 use crate::observer::SHARD;
 
-/// The commands that every application has, as the page names them.
-pub(crate) const COMMANDS: [&str; 32] = [
+/// The commands that a group has besides those of its network.
+const OF_NODES: [&str; 16] = [
     "crash",
     "restart",
     "pause",
     "resume",
-    "isolate",
-    "separate",
-    "heal",
-    "heal_node",
-    "cut",
-    "hold",
-    "release",
-    "heal_link",
-    "slow_link",
-    "lossy_link",
-    "cut_off",
-    "reconnect",
-    "drop_message",
-    "delay_message",
-    "duplicate_message",
-    "release_message",
     "elect",
     "transfer_leader",
     "move",
@@ -50,6 +34,11 @@ pub(crate) const COMMANDS: [&str; 32] = [
     "title",
     "say",
 ];
+
+/// The commands that every application has, as the page names them.
+pub(crate) fn names() -> Vec<&'static str> {
+    OF_NODES.into_iter().chain(Command::names_of_network()).collect()
+}
 
 impl<C, D, L, S> Cluster<C, D, L, S>
 where

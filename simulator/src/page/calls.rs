@@ -25,7 +25,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::{BEFORE_FAILURE, film_page};
-use crate::cluster::commands::COMMANDS;
+use crate::cluster::commands;
 use crate::options::Options;
 use crate::quiet::catch_panic;
 use crate::run::Run;
@@ -137,13 +137,12 @@ pub(super) fn answer_without_run(name: &str, arguments: Vec<Value>) -> Result<Va
         fn versions() {
             json!({ "shardscope": env!("CARGO_PKG_VERSION"), "engine": "", "openraft": OPENRAFT })
         }
-        fn commands() { COMMANDS }
+        fn commands() { commands::names() }
         fn commandReference() {
             let known = |line: &&_| -> bool {
                 let openraft_simulator_base::script::CommandReference { example, .. } = line;
                 let name = example.split(' ').next().unwrap_or_default();
-                // Lines such as `wait 1 s` are no commands of the cluster.
-                COMMANDS.contains(&name) || !Script::command_names().contains(&name)
+                commands::names().contains(&name)
             };
             let lines = Script::reference().iter().filter(known).map(|line| {
                 let own = |text: &str| text.replace("shard_a", "group");

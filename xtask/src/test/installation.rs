@@ -33,6 +33,7 @@ pub(super) fn test(project: &Project) -> Result<Tally> {
 
 fn test_in(project: &Project, folder: &Path) -> Result<Tally> {
     forget_program(project)?;
+    depend_on_old_path(project, folder)?;
     let address = format!("file://{}", project.root.display());
     let from_git = install(project, folder, "git", &["--git", &address, "shardscope"])?;
     let tally = four_phases(project, &from_git)?;
@@ -44,6 +45,24 @@ fn test_in(project: &Project, folder: &Path) -> Result<Tally> {
     let path = format!("{archive}/{}", package::FOLDER);
     let from_package = install(project, folder, "package", &["--path", &path])?;
     Ok(tally + four_phases(project, &from_package)?)
+}
+
+/// Rust tests that earlier versions of the page have copied name the folder `sim`, which is a link now.
+fn depend_on_old_path(project: &Project, folder: &Path) -> Result<()> {
+    let package = folder.join("copied");
+    fs::create_dir_all(package.join("src"))?;
+    fs::copy(project.root.join("Cargo.lock"), package.join("Cargo.lock"))?;
+    fs::copy(project.root.join("tests/golden/copied_test_0_1.rs"), package.join("src/lib.rs"))?;
+    let path = project.root.join("sim");
+    let manifest = format!(
+        "[package]\nname = \"copied\"\nedition = \"2024\"\n[dev-dependencies]\nshardscope-sim = {{ path = {path:?} }}\n"
+    );
+    fs::write(package.join("Cargo.toml"), manifest)?;
+    let command = cmd!("cargo", "check", "--tests").dir(package);
+    process::run(
+        &command.env("CARGO_TARGET_DIR", project.target.join("installation")),
+        "cargo check",
+    )
 }
 
 /// Removes what earlier tests have built of our own crates. To cargo, those of the checkout, of the package and of other commits are the same,

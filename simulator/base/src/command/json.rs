@@ -3,7 +3,7 @@
 //!
 //! Serde's derived code for internally tagged enums would be a third of the page's module, as it is
 //! generated for every format and every command. This code first reads any format into a JSON
-//! object, and then takes its fields by the table below.
+//! object, and then takes its fields by the table of commands.
 
 use serde::de::{self, DeserializeOwned, Error as _};
 use serde::ser::{Error as _, SerializeMap};
@@ -16,11 +16,11 @@ use super::Command;
 const TAG: &str = "type";
 
 /// The fields of a command that have not been read yet.
-struct Fields(Map<String, Value>);
+pub(super) struct Fields(Map<String, Value>);
 
 impl Fields {
     /// Takes a required field. An `Option` may be missing.
-    fn take<T: DeserializeOwned>(&mut self, name: &'static str) -> Result<T, Error> {
+    pub(super) fn take<T: DeserializeOwned>(&mut self, name: &'static str) -> Result<T, Error> {
         match self.0.remove(name) {
             Some(value) => parse(name, value),
             None => T::deserialize(Value::Null).map_err(|_| Error::missing_field(name)),
@@ -28,7 +28,7 @@ impl Fields {
     }
 
     /// Takes an optional field.
-    fn or_default<T: DeserializeOwned + Default>(
+    pub(super) fn or_default<T: DeserializeOwned + Default>(
         &mut self,
         name: &'static str,
     ) -> Result<T, Error> {
@@ -36,7 +36,7 @@ impl Fields {
     }
 
     /// Takes all remaining fields as one value.
-    fn rest<T: DeserializeOwned>(&mut self) -> Result<T, Error> {
+    pub(super) fn rest<T: DeserializeOwned>(&mut self) -> Result<T, Error> {
         T::deserialize(Value::Object(std::mem::take(&mut self.0)))
     }
 }
@@ -45,100 +45,13 @@ fn parse<T: DeserializeOwned>(name: &str, value: Value) -> Result<T, Error> {
     T::deserialize(value).map_err(|error| de::Error::custom(format_args!("{name}: {error}")))
 }
 
-/// Builds one command from its fields. Fields after the semicolon are optional.
-macro_rules! command {
-    ($from:ident, $command:ident { $($field:ident),* $(; $($optional:ident),*)? }) => {
-        Command::$command {
-            $($field: $from.take(stringify!($field))?,)*
-            $($($optional: $from.or_default(stringify!($optional))?,)*)?
-        }
-    };
-    ($from:ident, $command:ident (rest)) => {
-        Command::$command($from.rest()?)
-    };
-}
-
-/// Defines the name and the fields of each command. The code does not compile if a command is
-/// missing.
-macro_rules! commands {
-    ($($name:literal: $command:ident $fields:tt,)*) => {
-        impl Command {
-            /// The names of all commands.
-            pub const NAMES: &[&str] = &[$($name),*];
-
-            /// Its name, as in scripts.
-            pub fn name(&self) -> &'static str {
-                match self {
-                    $(Self::$command { .. } => $name,)*
-                }
-            }
-        }
-
-        fn read(name: &str, from: &mut Fields) -> Result<Command, Error> {
-            Ok(match name {
-                $($name => command!(from, $command $fields),)*
-                _ => return Err(Error::unknown_variant(name, Command::NAMES)),
-            })
-        }
-    };
-}
-
-commands! {
-    "next_phase": NextPhase {},
-    "phase": Phase { phase },
-    "crash": Crash { node },
-    "restart": Restart { node },
-    "pause": Pause { node },
-    "resume": Resume { node },
-    "isolate": Isolate { node },
-    "separate": Separate { groups; one_way },
-    "cut": Cut(rest),
-    "hold": Hold(rest),
-    "release": Release(rest),
-    "heal_link": HealLink(rest),
-    "slow_link": SlowLink { from, to, by_ns },
-    "lossy_link": LossyLink { from, to; loss_permille, duplicate_permille, reorder_ns },
-    "cut_off": CutOff { node, from },
-    "reconnect": Reconnect { node, to },
-    "heal": Heal {},
-    "heal_node": HealNode { node },
-    "drop_message": DropMessage { id },
-    "delay_message": DelayMessage { id, by_ns },
-    "duplicate_message": DuplicateMessage { id },
-    "release_message": ReleaseMessage { id },
-    "elect": Elect { shard, node },
-    "hold_apply": HoldApply { node, shard },
-    "release_apply": ReleaseApply { node, shard },
-    "slow_disk": SlowDisk { node, flush_latency_ns },
-    "hold_disk": HoldDisk { node },
-    "release_disk": ReleaseDisk { node },
-    "fill_disk": FillDisk { node },
-    "free_disk": FreeDisk { node },
-    "lose_disk": LoseDisk { node },
-    "set_clock": SetClock { node, offset_ns; drift_ppm },
-    "split": Split { shard, key },
-    "transfer_leader": TransferLeader { shard, node },
-    "move": Move { shard, voters, learners },
-    "crash_placement": CrashPlacement {},
-    "restart_placement": RestartPlacement {},
-    "write": Write { key, value },
-    "read": Read { key },
-    "delete": Delete { key },
-    "compare_and_set": CompareAndSet { key, expected, value },
-    "scan": Scan { start, end },
-    "load": Load { on },
-    "luck": Luck { salt },
-    "title": Title { text },
-    "say": Say { text },
-}
-
 impl<'de> Deserialize<'de> for Command {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
         let mut fields = Fields(Map::deserialize(from)?);
         let Some(Value::String(name)) = fields.0.remove(TAG) else {
             return Err(D::Error::missing_field(TAG));
         };
-        let command = read(&name, &mut fields).map_err(D::Error::custom)?;
+        let command = Self::read(&name, &mut fields).map_err(D::Error::custom)?;
         match fields.0.keys().next() {
             Some(field) => Err(D::Error::custom(format_args!("{name}: unknown field `{field}`"))),
             None => Ok(command),
@@ -224,11 +137,7 @@ mod tests {
     fn an_error_names_the_command_and_the_field() {
         let cases = [
             (r#"{"node":1}"#, "missing field `type`"),
-            (
-                r#"{"type":"crush","node":1}"#,
-                "unknown variant `crush`, expected one of `next_phase`",
-            ),
-            (r#"{"type":"crush"}"#, "unknown variant `crush`, expected one of `next_phase`"),
+            (r#"{"type":"crush"}"#, "unknown variant `crush`, expected one of `crash`"),
             (r#"{"type":"crash"}"#, "missing field `node`"),
             (r#"{"type":"crash","node":"one"}"#, "node: invalid type: string \"one\""),
             (r#"{"type":"crash","node":1,"harder":true}"#, "unknown field `harder`"),

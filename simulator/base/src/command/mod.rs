@@ -2,11 +2,16 @@
 //! simulation.
 //!
 //! Commands are plain data. `cluster` carries them out, and a recording stores them with their
-//! times.
+//! times. This file has all that the engine knows about each of them.
 
 mod json;
+mod table;
 
 use serde::Serialize;
+
+pub use table::CommandReference;
+
+use table::commands;
 
 use crate::error::CommandError;
 use crate::id::{NodeId, ShardId};
@@ -286,6 +291,92 @@ pub enum Command {
     },
 }
 
+const MACHINES: &str = "Machines";
+const NETWORK: &str = "Network";
+const MESSAGES: &str = "Messages";
+const DISKS: &str = "Disks and clocks";
+const SHARDS: &str = "Shards";
+const CLIENTS: &str = "Clients";
+const STORY: &str = "Story";
+
+// Each command with its name and fields, an example, and what the example does. Fields after a semicolon are optional.
+commands! {
+    MACHINES {
+        "crash": Crash { node } => "crash n1", "stops n1 at once: what its disk has not flushed is lost";
+        "restart": Restart { node } => "restart n1", "starts n1 again from its disk";
+        "pause": Pause { node } => "pause n1", "freezes n1, which keeps its memory";
+        "resume": Resume { node } => "resume n1", "lets n1 continue where it stopped";
+        "crash_placement": CrashPlacement {} => "crash_placement", "stops placement, which splits and moves shards";
+        "restart_placement": RestartPlacement {} => "restart_placement", "starts placement again from its disk";
+    }
+    NETWORK {
+        "isolate": Isolate { node } => "isolate n1", "cuts all links between n1 and the other nodes";
+        "heal_node": HealNode { node } => "heal_node n1", "ends the faults of all links of n1";
+        "separate": Separate { groups; one_way } =>
+            "separate groups=n1,n2/n3,n4,n5",
+            "cuts all links between the two groups; a node in both groups is a bridge";
+        "cut": Cut(rest) => "cut n1 n2", "loses all messages from n1 to n2, but not those back";
+        "hold": Hold(rest) => "hold n1 n2 shard_a", "holds the messages of shard_a from n1 to n2";
+        "release": Release(rest) => "release n1 n2 shard_a", "delivers the messages that the same hold has held";
+        "slow_link": SlowLink { from, to, by_ns } => "slow_link n1 n2 by_ns=20ms", "delays all messages from n1 to n2; 0ms ends it";
+        "lossy_link": LossyLink { from, to; loss_permille, duplicate_permille, reorder_ns } =>
+            "lossy_link n1 n2 loss_permille=300 duplicate_permille=100 reorder_ns=5ms",
+            "loses 30 % of the messages from n1 to n2, doubles 10 %, and lets others overtake";
+        "heal_link": HealLink(rest) => "heal_link n1 n2", "ends all faults from n1 to n2";
+        "cut_off": CutOff { node, from } => "cut_off n1 from=clients", "cuts n1 off from all clients, or from=placement";
+        "reconnect": Reconnect { node, to } => "reconnect n1 to=clients", "ends that";
+        "heal": Heal {} => "heal", "ends the faults of all links";
+    }
+    MESSAGES {
+        "drop_message": DropMessage { id } => "drop_message append n1 n2", "loses the next append from n1 to n2";
+        "delay_message": DelayMessage { id, by_ns } => "delay_message heartbeat n1 n2 by_ns=20ms", "delays the next heartbeat";
+        "duplicate_message": DuplicateMessage { id } => "duplicate_message append n1 n3", "delivers the next append twice";
+        "release_message": ReleaseMessage { id } => "release_message append n1 n2", "delivers a single message that is held";
+    }
+    DISKS {
+        "slow_disk": SlowDisk { node, flush_latency_ns } =>
+            "slow_disk n1 flush_latency_ns=20ms",
+            "sets how long each flush of a disk takes";
+        "hold_disk": HoldDisk { node } => "hold_disk n1", "stops all flushes: a crash then loses all later writes";
+        "release_disk": ReleaseDisk { node } => "release_disk n1", "lets the disk flush again";
+        "fill_disk": FillDisk { node } => "fill_disk n1", "fills the disk: writes wait until there is space";
+        "free_disk": FreeDisk { node } => "free_disk n1", "makes space on the disk";
+        "lose_disk": LoseDisk { node } => "lose_disk n1", "crashes n1 and deletes its data";
+        "hold_apply": HoldApply { node, shard } => "hold_apply n2 shard_a", "lets n2 store new entries of shard_a, but apply none";
+        "release_apply": ReleaseApply { node, shard } => "release_apply n2 shard_a", "lets n2 apply entries again";
+        "set_clock": SetClock { node, offset_ns; drift_ppm } =>
+            "set_clock n1 offset_ns=300ms drift_ppm=100",
+            "sets the clock of n1 ahead, and makes it faster by 100 millionths";
+    }
+    SHARDS {
+        "split": Split { shard, key } => "split shard_a 101", "splits shard_a: the new shard begins with key 101";
+        "move": Move { shard, voters, learners } =>
+            "move shard_a n1 n2 n4 learners n5",
+            "moves shard_a to n1, n2 and n4, with a copy without a vote on n5";
+        "transfer_leader": TransferLeader { shard, node } => "transfer_leader shard_a n2", "lets n2 lead shard_a";
+        "elect": Elect { shard, node } => "elect shard_a n3", "lets n3 ask for votes now";
+    }
+    CLIENTS {
+        "write": Write { key, value } => "write 17 4", "client 1 writes 4 to key 17";
+        "read": Read { key } => "read 17", "client 1 reads key 17";
+        "delete": Delete { key } => "delete 17", "client 1 deletes key 17";
+        "compare_and_set": CompareAndSet { key, expected, value } =>
+            "compare_and_set key=17 value=5 expected=4",
+            "client 1 writes 5 to key 17, if its value is 4";
+        "scan": Scan { start, end } => "scan 10 20", "client 1 reads the keys from 10 to 19";
+        "load": Load { on } => "load on", "lets all clients send requests, or off";
+    }
+    STORY {
+        "phase": Phase { phase } => "phase 2", "runs the phases up to this one; the next line waits for the end";
+        "next_phase": NextPhase {} => "next_phase", "runs the next phase";
+        "luck": Luck { salt } => "luck 17", "changes all later random choices; each number gives others";
+        "title": Title { text } => "title \"A crash\"", "names the script, with at most 60 characters";
+        "say": Say { text } =>
+            "say \"**n1** is down\"",
+            "shows a caption with at most 120 characters; important words stand between two stars";
+    }
+}
+
 impl Command {
     /// The node that the command is about.
     pub fn node_mut(&mut self) -> Option<&mut NodeId> {
@@ -358,16 +449,8 @@ impl Command {
     /// The node that the command harms.
     pub fn harmed_node(&self) -> Option<NodeId> {
         match self {
-            Self::Crash { node }
-            | Self::Pause { node }
-            | Self::Isolate { node }
-            | Self::CutOff { node, .. }
-            | Self::HoldApply { node, .. }
-            | Self::SlowDisk { node, .. }
-            | Self::HoldDisk { node }
-            | Self::FillDisk { node }
-            | Self::LoseDisk { node } => Some(*node),
-            _ => None,
+            Self::SlowDisk { node, .. } | Self::LoseDisk { node } => Some(*node),
+            _ => self.inverse()?.node_mut().copied(),
         }
     }
 
@@ -379,6 +462,17 @@ impl Command {
                 self,
                 Self::Separate { .. } | Self::LossyLink { .. } | Self::SetClock { .. }
             )
+    }
+
+    /// Whether the command is about links. The simulated network carries these out, for every application.
+    pub(crate) fn is_about_links(&self) -> bool {
+        self.topic() == NETWORK
+    }
+
+    /// The names of the commands about links and messages, which every application has.
+    pub fn names_of_network() -> impl Iterator<Item = &'static str> {
+        let all = Self::NAMES.iter().zip(Self::REFERENCE);
+        all.filter(|(_, line)| [NETWORK, MESSAGES].contains(&line.topic)).map(|(name, _)| *name)
     }
 
     /// Whether the command only tells people something, and changes nothing in the cluster.

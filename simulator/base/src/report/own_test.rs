@@ -111,24 +111,18 @@ fn for_one_group(command: &Command) -> Option<Command> {
         C::Cut(link) | C::Hold(link) | C::Release(link) | C::HealLink(link) => {
             link.is_whole().then(|| command.clone())
         }
+        C::CutOff { from: ExternalPeer::Placement, .. }
+        | C::Reconnect { to: ExternalPeer::Placement, .. } => None,
         C::Crash { .. }
         | C::Restart { .. }
         | C::Pause { .. }
         | C::Resume { .. }
-        | C::Isolate { .. }
-        | C::Separate { .. }
-        | C::SlowLink { .. }
-        | C::LossyLink { .. }
-        | C::Heal
-        | C::HealNode { .. }
         | C::SlowDisk { .. }
         | C::HoldDisk { .. }
         | C::ReleaseDisk { .. }
         | C::SetClock { .. }
-        | C::Move { .. }
-        | C::CutOff { from: ExternalPeer::Clients, .. }
-        | C::Reconnect { to: ExternalPeer::Clients, .. } => Some(command.clone()),
-        _ => None,
+        | C::Move { .. } => Some(command.clone()),
+        _ => command.is_about_links().then(|| command.clone()),
     }
 }
 

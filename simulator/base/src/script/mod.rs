@@ -29,17 +29,16 @@
 mod file;
 mod format;
 mod quoted_text;
-mod reference;
 mod runner;
 mod syntax;
 mod words;
 
 use std::time::Duration;
 
+pub use crate::command::CommandReference;
 pub use file::ScriptFile;
 pub(crate) use file::{option_text, parse_value};
 pub(crate) use format::ScriptWriter;
-pub use reference::CommandReference;
 pub(crate) use runner::{CAUGHT_UP, NextStep, ScriptRunner};
 use serde::{Deserialize, Serialize};
 
@@ -208,7 +207,7 @@ impl Script {
     /// An example of every command, by topic.
     #[must_use]
     pub fn reference() -> &'static [CommandReference] {
-        reference::REFERENCE
+        Command::REFERENCE
     }
 
     /// The text of a script that gives a run's commands at the same times. Where several things
@@ -527,7 +526,7 @@ mod tests {
         let cases = [
             (
                 "heal\nexplode",
-                "line 2: there is no command \"explode\"; the commands are next_phase, phase",
+                "line 2: there is no command \"explode\"; the commands are crash, restart",
             ),
             ("craash n1", "line 1: there is no command \"craash\": did you mean \"crash\"?"),
             ("when split_aplied heal", "line 1: there is no event \"split_aplied\": did you mean"),

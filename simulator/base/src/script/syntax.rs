@@ -7,7 +7,7 @@
 use serde_json::{Map, Value, json};
 
 use super::words::{self, closest, is_time};
-use super::{MessageMatcher, quoted_text, reference};
+use super::{MessageMatcher, quoted_text};
 use crate::command::Command;
 use crate::id::{NodeId, ShardId};
 use crate::traffic::{Endpoint, MessageKind};
@@ -31,7 +31,7 @@ enum FieldType {
 }
 
 /// A command's name, an example, and its fields in the order in which they are written. All others are read by their example in
-/// `reference`.
+/// the table of commands.
 type Syntax = (&'static str, &'static str, &'static [(&'static str, FieldType)]);
 
 const COMMANDS: &[Syntax] = &[
@@ -261,7 +261,8 @@ fn parse_by_example(
     words: &[&str],
     mut command: Map<String, Value>,
 ) -> Result<Command, String> {
-    let example = reference::example_of(name);
+    let mut all = Command::NAMES.iter().zip(Command::REFERENCE);
+    let example = all.find(|(known, _)| **known == name).map_or("", |(_, line)| line.example);
     let mut unnamed = Vec::new();
     let add_example = |error: String| format!("{error}; write, for example: {example}");
     let words = name_fields(words, example);
@@ -558,6 +559,6 @@ mod tests {
         let error = parse("crash n1 harder=on").expect_err("crash has no such field");
         assert!(error.contains("harder"), "{error}");
         let error = parse("explode n1").expect_err("there is no such command");
-        assert!(error.contains("the commands are next_phase, phase, crash"), "{error}");
+        assert!(error.contains("the commands are crash, restart"), "{error}");
     }
 }

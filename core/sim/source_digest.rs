@@ -8,11 +8,11 @@ use std::path::{Path, PathBuf};
 
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-/// Everything that determines the course of a run, relative to the folder `sim`.
+/// Everything that determines the course of a run, relative to this crate's folder.
 pub(crate) const SOURCES: [&str; 4] =
-    ["../simulator/base/src", "../core/src", "src", "../Cargo.lock"];
+    ["../../simulator/base/src", "../src", "src", "../../Cargo.lock"];
 
-/// The first digits of the digest. `sim` is the folder of the simulator.
+/// The first digits of the digest. `sim` is this crate's folder.
 pub(crate) fn source_digest(sim: &Path) -> String {
     let mut files = Vec::new();
     for source in SOURCES {

@@ -8,7 +8,7 @@ use crate::error::CommandError;
 use crate::medium::Stall;
 use shardscope_core::event::{EventKind, Origin};
 use shardscope_core::id::{NodeId, ShardId};
-use shardscope_core::node::{FaultError, NodeStatus};
+use shardscope_core::node::{FaultError, Node, NodeStatus};
 
 /// Refuses a command that does not fit the current state.
 fn not_now(text: String) -> Result<(), CommandError> {
@@ -16,7 +16,35 @@ fn not_now(text: String) -> Result<(), CommandError> {
 }
 
 impl Cluster {
-    pub(super) fn crash(&self, id: NodeId) -> Result<(), CommandError> {
+    /// Begins or ends a fault. The network has those of links and messages.
+    pub(super) fn inject(&self, command: &Command) -> Result<(), CommandError> {
+        match *command {
+            Command::Crash { node } => self.crash(node),
+            Command::Restart { node } => self.restart(node),
+            Command::Pause { node } => self.running_node(node).map(Node::pause),
+            Command::Resume { node } => self.resume(node),
+            Command::Elect { shard, node } => self.elect(shard, node),
+            Command::HoldApply { node, shard } => self.hold_apply(node, shard, true),
+            Command::ReleaseApply { node, shard } => self.hold_apply(node, shard, false),
+            Command::SlowDisk { node, flush_latency_ns } => self.slow_disk(node, flush_latency_ns),
+            Command::HoldDisk { node } => self.hold_disk(node, true),
+            Command::ReleaseDisk { node } => self.hold_disk(node, false),
+            Command::FillDisk { node } => self.fill_disk(node, true),
+            Command::FreeDisk { node } => self.fill_disk(node, false),
+            Command::LoseDisk { node } => self.lose_disk(node),
+            Command::SetClock { node, offset_ns, drift_ppm } => {
+                self.set_clock(node, offset_ns, drift_ppm)
+            }
+            Command::CrashPlacement => self.crash_placement(),
+            Command::RestartPlacement => self.restart_placement(),
+            _ => {
+                let done = self.wire.carry_out(self.options.nodes, command);
+                done.unwrap_or_else(|| Err(CommandError::not_here()))
+            }
+        }
+    }
+
+    fn crash(&self, id: NodeId) -> Result<(), CommandError> {
         let node = self.node(id)?;
         if node.status() == NodeStatus::Down {
             return Err(CommandError::NotUp(id));
@@ -28,7 +56,7 @@ impl Cluster {
         Ok(())
     }
 
-    pub(super) fn restart(&self, id: NodeId) -> Result<(), CommandError> {
+    fn restart(&self, id: NodeId) -> Result<(), CommandError> {
         let node = self.node(id)?;
         if node.status() != NodeStatus::Down {
             return Err(CommandError::NotDown(id));
@@ -37,7 +65,7 @@ impl Cluster {
         Ok(())
     }
 
-    pub(super) fn resume(&self, id: NodeId) -> Result<(), CommandError> {
+    fn resume(&self, id: NodeId) -> Result<(), CommandError> {
         let node = self.node(id)?;
         if node.status() != NodeStatus::Paused {
             return Err(CommandError::NotPaused(id));
@@ -46,13 +74,13 @@ impl Cluster {
         Ok(())
     }
 
-    pub(super) fn crash_placement(&self) -> Result<(), CommandError> {
+    fn crash_placement(&self) -> Result<(), CommandError> {
         self.check_placement_up()?;
         self.placement.crash();
         Ok(())
     }
 
-    pub(super) fn restart_placement(&self) -> Result<(), CommandError> {
+    fn restart_placement(&self) -> Result<(), CommandError> {
         if self.placement.is_up() {
             return Err(CommandError::PlacementUp);
         }
@@ -65,20 +93,15 @@ impl Cluster {
         if self.placement.is_up() { Ok(()) } else { Err(CommandError::PlacementDown) }
     }
 
-    pub(super) fn elect(&self, shard: ShardId, node: NodeId) -> Result<(), CommandError> {
+    fn elect(&self, shard: ShardId, node: NodeId) -> Result<(), CommandError> {
         self.running_node(node)?.elect(shard).map_err(|why| refusal(why, shard, node))
     }
 
-    pub(super) fn hold_apply(
-        &self,
-        node: NodeId,
-        shard: ShardId,
-        hold: bool,
-    ) -> Result<(), CommandError> {
+    fn hold_apply(&self, node: NodeId, shard: ShardId, hold: bool) -> Result<(), CommandError> {
         self.running_node(node)?.hold_apply(shard, hold).map_err(|why| refusal(why, shard, node))
     }
 
-    pub(super) fn slow_disk(&self, id: NodeId, flush_latency_ns: u64) -> Result<(), CommandError> {
+    fn slow_disk(&self, id: NodeId, flush_latency_ns: u64) -> Result<(), CommandError> {
         let node = self.node(id)?;
         CommandError::check("flush_latency_ns", flush_latency_ns, Command::DELAY_MAX_NS)?;
         self.medium(node).set_latency(Duration::from_nanos(flush_latency_ns));
@@ -86,7 +109,7 @@ impl Cluster {
         Ok(())
     }
 
-    pub(super) fn hold_disk(&self, id: NodeId, held: bool) -> Result<(), CommandError> {
+    fn hold_disk(&self, id: NodeId, held: bool) -> Result<(), CommandError> {
         let node = self.node(id)?;
         let stall = self.medium(node).stall();
         if stall.held == held {
@@ -102,7 +125,7 @@ impl Cluster {
         Ok(())
     }
 
-    pub(super) fn fill_disk(&self, id: NodeId, full: bool) -> Result<(), CommandError> {
+    fn fill_disk(&self, id: NodeId, full: bool) -> Result<(), CommandError> {
         let node = self.node(id)?;
         let stall = self.medium(node).stall();
         if stall.full == full {
@@ -118,7 +141,7 @@ impl Cluster {
         Ok(())
     }
 
-    pub(super) fn lose_disk(&self, id: NodeId) -> Result<(), CommandError> {
+    fn lose_disk(&self, id: NodeId) -> Result<(), CommandError> {
         let disk = self.node(id)?.disk();
         match self.node(id)?.status() {
             NodeStatus::Up | NodeStatus::Paused => self.crash(id)?,
@@ -132,12 +155,7 @@ impl Cluster {
         Ok(())
     }
 
-    pub(super) fn set_clock(
-        &self,
-        id: NodeId,
-        offset_ns: i64,
-        drift_ppm: i32,
-    ) -> Result<(), CommandError> {
+    fn set_clock(&self, id: NodeId, offset_ns: i64, drift_ppm: i32) -> Result<(), CommandError> {
         self.node(id)?;
         CommandError::check(
             "offset_ns, either way,",

@@ -133,22 +133,6 @@ impl Cluster {
             Command::NextPhase | Command::Phase { .. } => {
                 Err(CommandError::NotNow("phases are run by the scenario".into()))
             }
-            Command::Crash { node } => self.crash(node),
-            Command::Restart { node } => self.restart(node),
-            Command::Pause { node } => self.running_node(node).map(Node::pause),
-            Command::Resume { node } => self.resume(node),
-            Command::Elect { shard, node } => self.elect(shard, node),
-            Command::HoldApply { node, shard } => self.hold_apply(node, shard, true),
-            Command::ReleaseApply { node, shard } => self.hold_apply(node, shard, false),
-            Command::SlowDisk { node, flush_latency_ns } => self.slow_disk(node, flush_latency_ns),
-            Command::HoldDisk { node } => self.hold_disk(node, true),
-            Command::ReleaseDisk { node } => self.hold_disk(node, false),
-            Command::FillDisk { node } => self.fill_disk(node, true),
-            Command::FreeDisk { node } => self.fill_disk(node, false),
-            Command::LoseDisk { node } => self.lose_disk(node),
-            Command::SetClock { node, offset_ns, drift_ppm } => {
-                self.set_clock(node, offset_ns, drift_ppm)
-            }
             Command::Split { shard, key } => self.split(shard, key).map(|_| ()),
             Command::TransferLeader { shard, node } => self.transfer_leader(shard, node),
             Command::Move { shard, ref voters, ref learners } => {
@@ -156,8 +140,6 @@ impl Cluster {
                 self.check_quorum(shard, voters)?;
                 self.move_shard(shard, voters, learners)
             }
-            Command::CrashPlacement => self.crash_placement(),
-            Command::RestartPlacement => self.restart_placement(),
             Command::Write { key, value } => {
                 self.submit_operation(key, Operation::Write(Change::Put { value }))
             }
@@ -177,10 +159,7 @@ impl Cluster {
                 Ok(())
             }
             Command::Title { .. } | Command::Say { .. } => command.check_text(),
-            _ => {
-                let done = self.wire.carry_out(self.options.nodes, command);
-                done.unwrap_or_else(|| Err(CommandError::not_here()))
-            }
+            _ => self.inject(command),
         }
     }
 

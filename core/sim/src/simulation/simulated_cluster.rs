@@ -24,7 +24,7 @@ impl RunOptions for Options {
     type Cluster = Simulation;
 
     const LIBRARY: (&'static str, &'static str) =
-        ("shardscope_sim", r#"shardscope-sim = { path = "../shardscope/sim" }"#);
+        ("shardscope_sim", r#"shardscope-sim = { path = "../shardscope/core/sim" }"#);
 
     fn build() -> String {
         version::this_build()
