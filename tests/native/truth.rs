@@ -161,6 +161,17 @@ fn a_harmless_fault_is_named_for_what_it_is() {
         said("cut n1 n3; cut n3 n1; wait 1 s"),
         "n1 and n3 cannot reach each other. Every key can be written."
     );
+    let (slow, lossy) = ("slow_link n1 n3 by_ns=5ms", "lossy_link n1 n3 loss_permille=100");
+    assert_eq!(
+        said(&format!("{lossy} for 1 s; wait 1 s")),
+        "The link from n1 to n3 works as before."
+    );
+    for (lasts, ends) in [(slow, lossy), (lossy, slow)] {
+        assert_eq!(
+            said(&format!("{lasts}; {ends} for 1 s; wait 1 s")),
+            "The link from n1 to n3 is bad. Every key can be written."
+        );
+    }
     assert_eq!(said("crash n3; wait 1 s"), "n3 is down, and nobody has to wait for it.");
     assert_eq!(
         said("phase 2; phase 3; after 300 ms crash n4; after 300 ms phase 4; at 9 s write 1 1"),

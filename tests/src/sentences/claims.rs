@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use shardscope_sim::view::{
-    Availability, CaptionView, Fault, MissingVoter, NodeStatus, Obstacle, ReplicaView, RoleView,
-    ShardView, Statement, Trouble, View,
+    Availability, CaptionView, DiskFault, Fault, IncidentView, MissingVoter, NodeStatus, Obstacle,
+    ReplicaView, RoleView, ShardView, Statement, Trouble, View,
 };
 use shardscope_sim::{Role, Time};
 
@@ -35,6 +35,7 @@ pub(super) fn contradictions(view: &View, ledger: &Ledger) -> Vec<String> {
     claims.check_headline();
     claims.check_explanations();
     claims.check_incidents();
+    claims.check_ends_of_incidents();
     claims.found
 }
 
@@ -312,6 +313,40 @@ impl Claims<'_> {
             let has_effect = incident.hit.is_some();
             self.expect(can_stop_writes || !has_effect, || {
                 format!("{} stops writes", incident.what)
+            });
+        }
+    }
+
+    /// The newest incident with a fault lasts exactly as long as the fault does.
+    fn check_ends_of_incidents(&mut self) {
+        let (view, ledger) = (self.view, self.ledger);
+        for (i, incident) in view.incidents.iter().enumerate() {
+            // The loss of a disk includes a crash.
+            let replaces = |later: &IncidentView| match later.fault {
+                Fault::Disk { node, state: DiskFault::Lost } => {
+                    incident.fault == Fault::Crash { node }
+                }
+                _ => later.fault == incident.fault,
+            };
+            if view.incidents[i + 1..].iter().any(replaces) {
+                continue;
+            }
+            let lasts = match incident.fault {
+                Fault::Crash { node } => ledger.facts(node).is_down,
+                Fault::Pause { node } => ledger.facts(node).is_paused,
+                Fault::Disk { node, state: DiskFault::Full } => ledger.facts(node).has_full_disk,
+                Fault::Disk { node, state: DiskFault::Stuck } => ledger.facts(node).has_stuck_disk,
+                Fault::NoClients { node } => ledger.facts(node).is_hidden,
+                Fault::PlacementDown => view.placement_down,
+                Fault::SlowLink { from, to } => view.links.iter().any(|link| {
+                    let is_lossy = link.loss_permille > 0 || link.duplicate_permille > 0;
+                    (link.from, link.to) == (from, to)
+                        && (is_lossy || link.slow_ns > 0 || link.reorder_ns > 0)
+                }),
+                _ => continue,
+            };
+            self.expect(lasts == incident.ended_ns.is_none(), || {
+                format!("{} has ended at {:?}", incident.what, incident.ended_ns)
             });
         }
     }

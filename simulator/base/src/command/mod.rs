@@ -300,6 +300,7 @@ const CLIENTS: &str = "Clients";
 const STORY: &str = "Story";
 
 // Each command with its name and fields, an example, and what the example does. Fields after a semicolon are optional.
+// A script may leave out the names of the fields that the example has. Every application has the commands of `NETWORK` and `MESSAGES`.
 commands! {
     MACHINES {
         "crash": Crash { node } => "crash n1", "stops n1 at once: what its disk has not flushed is lost";
@@ -417,7 +418,7 @@ impl Command {
         }
     }
 
-    /// The command that ends this fault.
+    /// The command that ends this fault. Scripts give it after `for 3 s`, and a replay without the fault leaves it out too.
     pub fn inverse(&self) -> Option<Self> {
         Some(match *self {
             Self::Crash { node } => Self::Restart { node },
@@ -426,6 +427,9 @@ impl Command {
             Self::Cut(traffic) => Self::HealLink(traffic),
             Self::Hold(traffic) => Self::Release(traffic),
             Self::SlowLink { from, to, .. } => Self::SlowLink { from, to, by_ns: 0 },
+            Self::LossyLink { from, to, .. } => {
+                Self::LossyLink { from, to, loss_permille: 0, duplicate_permille: 0, reorder_ns: 0 }
+            }
             Self::CutOff { node, from } => Self::Reconnect { node, to: from },
             Self::HoldApply { node, shard } => Self::ReleaseApply { node, shard },
             Self::HoldDisk { node } => Self::ReleaseDisk { node },
@@ -458,10 +462,7 @@ impl Command {
     pub(crate) fn is_fault(&self) -> bool {
         self.harmed_node().is_some()
             || self.inverse().is_some()
-            || matches!(
-                self,
-                Self::Separate { .. } | Self::LossyLink { .. } | Self::SetClock { .. }
-            )
+            || matches!(self, Self::Separate { .. } | Self::SetClock { .. })
     }
 
     /// Whether the command is about links. The simulated network carries these out, for every application.

@@ -9,7 +9,7 @@ use std::collections::{BTreeSet, VecDeque};
 use crate::event::{Event, EventKind};
 use crate::id::{NodeId, ShardId};
 use crate::runtime::Time;
-use crate::traffic::Traffic;
+use crate::traffic::{LinkFaults, Traffic};
 use crate::view::{DiskFault, Fault, HANDOVER_MAX_NS, IncidentView, Outage};
 
 /// Maximum number of incidents that are kept.
@@ -26,6 +26,9 @@ pub struct Incidents {
     nodes: BTreeSet<NodeId>,
     /// The nodes with a copy of each shard.
     copies: BTreeSet<(ShardId, NodeId)>,
+    /// The links that are slow, and those that lose, repeat or reorder messages. The incident of a link ends with the last of both.
+    slow: BTreeSet<Traffic>,
+    lossy: BTreeSet<Traffic>,
 }
 
 struct Incident {
@@ -45,6 +48,7 @@ impl Incidents {
     /// Adds the next event.
     pub fn note(&mut self, event: &Event) {
         self.note_end(event);
+        self.note_bad_links(event);
         if let Some(fault) = Fault::of(&event.kind) {
             self.begin(fault, event);
             let stranded = self.stranded();
@@ -81,21 +85,12 @@ impl Incidents {
             EventKind::LinkHealed { traffic } => {
                 let is_whole = traffic.is_whole();
                 self.heal(at, |link| *link == traffic || is_whole && traffic.includes(link));
-                self.end(at, |fault| is_whole && is_slow_link(fault, traffic));
             }
             EventKind::LinksHealed {} => {
                 self.heal(at, |_| true);
                 self.end(at, |fault| {
-                    matches!(
-                        fault,
-                        Fault::SlowLink { .. }
-                            | Fault::NoClients { .. }
-                            | Fault::NoPlacement { .. }
-                    )
+                    matches!(fault, Fault::NoClients { .. } | Fault::NoPlacement { .. })
                 });
-            }
-            EventKind::LinkSlowed { from, to, by_ns: 0 } => {
-                self.end(at, |fault| is_slow_link(fault, Traffic::between(from, to)));
             }
             // It has another speed now, and may be slow again.
             EventKind::DiskSlowed { node, .. } => self.end_disk(at, node, DiskFault::Slow),
@@ -124,6 +119,37 @@ impl Incidents {
                 self.end(at, |fault| *fault == Fault::Clock { node: node.0 });
             }
             _ => {}
+        }
+    }
+
+    /// Ends the faults of links that are neither slow nor lossy after this event.
+    fn note_bad_links(&mut self, event: &Event) {
+        let set = |links: &mut BTreeSet<Traffic>, link: Traffic, is_bad: bool| {
+            _ = if is_bad { links.insert(link) } else { links.remove(&link) };
+        };
+        match event.kind {
+            EventKind::LinkSlowed { from, to, by_ns } => {
+                set(&mut self.slow, Traffic::between(from, to), by_ns > 0);
+            }
+            EventKind::LinkSpoiled { from, to, lossy } => {
+                set(&mut self.lossy, Traffic::between(from, to), lossy != LinkFaults::default());
+            }
+            EventKind::LinkHealed { traffic } => {
+                self.slow.remove(&traffic);
+                self.lossy.remove(&traffic);
+            }
+            EventKind::LinksHealed {} => {
+                self.slow.clear();
+                self.lossy.clear();
+            }
+            _ => return,
+        }
+        for incident in &mut self.last {
+            let Fault::SlowLink { from, to } = incident.fault else { continue };
+            let link = Traffic::between(NodeId(from), NodeId(to));
+            if !self.slow.contains(&link) && !self.lossy.contains(&link) {
+                incident.ended.get_or_insert(event.time);
+            }
         }
     }
 
@@ -316,10 +342,6 @@ fn shards_hit(fault: &Fault, copies: &BTreeSet<(ShardId, NodeId)>) -> BTreeSet<S
         _ => fault.is_at(node),
     };
     copies.iter().filter(|(shard, node)| is_hit(*shard, node.0)).map(|(shard, _)| *shard).collect()
-}
-
-fn is_slow_link(fault: &Fault, traffic: Traffic) -> bool {
-    *fault == Fault::SlowLink { from: traffic.from.0, to: traffic.to.0 }
 }
 
 /// The fault of broken links: an isolated node, if they are all links of one.

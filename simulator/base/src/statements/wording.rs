@@ -318,7 +318,7 @@ fn over(fault: &Fault, is_behind: bool) -> String {
             _ => format!("**{} links** work again.", links.len()),
         },
         Fault::SlowLink { from, to } => {
-            format!("The link from **n{from}** to **n{to}** is as fast as before.")
+            format!("The link from **n{from}** to **n{to}** works as before.")
         }
         Fault::Disk { node, state: DiskFault::Lost } => {
             format!("**n{node}** is back. Its disk was **empty**.")
