@@ -75,10 +75,10 @@ async fn node(id: u64, folder: &Path, base: u16, recorder: Recorder) -> Result<(
 async fn clients(
     base: u16,
     number: u64,
-    seconds: u64,
+    seconds: f64,
     is_fast: bool,
 ) -> Result<(), Box<dyn Error>> {
-    let time = Duration::from_secs(seconds);
+    let time = Duration::try_from_secs_f64(seconds)?;
     let address = |id: u64| (id, BasicNode::new(format!("127.0.0.1:{}", base + id as u16)));
     let nodes: BTreeMap<u64, BasicNode> = (1..=3).map(address).collect();
     let began = Instant::now();

@@ -189,7 +189,7 @@ fn recordings_name_the_fault_and_its_outage() {
             21_700,
             |stage| {
                 for id in 1..=3 {
-                    stage.restart(&[id], "-TERM", Duration::ZERO);
+                    stage.restart(&[id], "-TERM", FAULT / 3);
                     thread::sleep(Duration::from_secs(1));
                 }
             },

@@ -13,15 +13,16 @@ use tempfile::TempDir;
 use super::processes::cpu_time;
 use super::report::{Figure, Target};
 
-/// The numbers of clients, which write without pauses.
-const CLIENTS: [u32; 3] = [1, 64, 1_024];
+/// The numbers of clients, which write without pauses, and how many turns a measurement has. The speed of a machine changes within a second,
+/// so turns are short, unless many clients have to connect first.
+const CLIENTS: [(u32, u32); 3] = [(1, 20), (64, 20), (1_024, 2)];
 /// The first ports of both groups on this machine.
 const PORTS: [u16; 2] = [7_700, 7_710];
 const NODES: u16 = 3;
-/// The duration of each measurement, in seconds.
-const SECONDS: u32 = 1;
+/// The duration of each measurement, with all its turns.
+const TIME: Duration = Duration::from_secs(2);
 /// The number of measurements of each group in a run. Single ones differ by more than the recorder costs.
-const PAIRS: u32 = 10;
+const PAIRS: u32 = 5;
 /// The minimum of the writes with a recorder, compared with those without one.
 const RATIO_MIN: f64 = 0.98;
 
@@ -36,7 +37,7 @@ pub(crate) fn measure(runs: u32) -> Result<Vec<Figure>, String> {
     Ok(CLIENTS
         .into_iter()
         .zip(&pairs)
-        .flat_map(|(clients, pairs)| figures(clients, pairs))
+        .flat_map(|((clients, _), pairs)| figures(clients, pairs))
         .collect())
 }
 
@@ -53,15 +54,21 @@ fn measure_groups(
     let recorded = Group::start(bank, first, &[])?;
     let plain = Group::start(bank, second, &["off"])?;
     // The first clients elect a leader.
-    recorded.measure(1)?;
-    plain.measure(1)?;
-    for (clients, pairs) in CLIENTS.into_iter().zip(pairs) {
-        for pair in 0..PAIRS {
-            let first =
-                if pair.is_multiple_of(2) { Some(recorded.measure(clients)?) } else { None };
-            let without = plain.measure(clients)?;
-            let with = first.map_or_else(|| recorded.measure(clients), Ok)?;
-            pairs.push([with, without]);
+    recorded.write(1, TIME)?;
+    plain.write(1, TIME)?;
+    for ((clients, turns), pairs) in CLIENTS.into_iter().zip(pairs) {
+        for _ in 0..PAIRS {
+            let mut pair = Pair::default();
+            // Each group comes first as often as the other one.
+            for side in [0, 1, 1, 0].into_iter().cycle().take(2 * turns as usize) {
+                let turn = [&recorded, &plain][side].write(clients, TIME / turns)?;
+                pair[side].writes += turn.writes;
+                pair[side].cpu_time += turn.cpu_time;
+            }
+            if pair.iter().any(|measured| measured.writes == 0) {
+                return Err("the bank takes no payments".into());
+            }
+            pairs.push(pair);
         }
     }
     Ok(())
@@ -72,21 +79,24 @@ fn figures(clients: u32, pairs: &[Pair]) -> [Figure; 3] {
         Figure::new(format!("{clients} clients, {what}"), unit, pairs.iter().map(value).collect())
     };
     let ratio = figure("with : without a recorder", "x", |[with, without]| {
-        with.writes_per_second / without.writes_per_second
+        f64::from(with.writes) / f64::from(without.writes)
     });
     [
         ratio.with_target(Target::AtLeast(RATIO_MIN)),
-        figure("with a recorder", "writes/s", |[with, _]| with.writes_per_second),
+        figure("with a recorder", "writes/s", |[with, _]| {
+            f64::from(with.writes) / TIME.as_secs_f64()
+        }),
         figure("CPU time of a write, with : without", "x", |[with, without]| {
-            with.cpu_per_write.div_duration_f64(without.cpu_per_write)
+            (with.cpu_time / with.writes).div_duration_f64(without.cpu_time / without.writes)
         }),
     ]
 }
 
 /// What clients achieved, and what it cost the nodes.
+#[derive(Default)]
 struct Measured {
-    writes_per_second: f64,
-    cpu_per_write: Duration,
+    writes: u32,
+    cpu_time: Duration,
 }
 
 /// Three nodes of the bank.
@@ -121,21 +131,17 @@ impl<'a> Group<'a> {
         Ok(threads)
     }
 
-    fn measure(&self, clients: u32) -> Result<Measured, Box<dyn Error>> {
+    fn write(&self, clients: u32, time: Duration) -> Result<Measured, Box<dyn Error>> {
         let threads = self.threads()?;
         let before = cpu_time(&threads)?;
-        let numbers = [self.port.to_string(), clients.to_string(), SECONDS.to_string()];
+        let numbers = [self.port.to_string(), clients.to_string(), time.as_secs_f64().to_string()];
         let mut command = Command::new(self.bank);
         let output = command.arg("clients").args(numbers).arg("fast").output()?;
         let cpu_time = cpu_time(&threads)? - before;
         let text = String::from_utf8_lossy(&output.stdout);
         let writes = text.lines().find_map(|line| line.strip_suffix(" payments")?.parse().ok());
-        let writes: u32 =
-            writes.filter(|writes| *writes > 0).ok_or("the bank takes no payments")?;
-        Ok(Measured {
-            writes_per_second: f64::from(writes) / f64::from(SECONDS),
-            cpu_per_write: cpu_time / writes,
-        })
+        let writes = writes.ok_or("the clients of the bank have failed")?;
+        Ok(Measured { writes, cpu_time })
     }
 }
 
