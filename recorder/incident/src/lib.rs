@@ -220,7 +220,6 @@ mod tests {
         }
     }
 
-    /// Given a process that reads its stores for two seconds, then it was not frozen.
     #[test]
     fn a_moment_between_two_outages_does_not_end_the_first() {
         for (answered_until_ms, outages) in [(2_050, 1), (2_500, 2)] {
@@ -241,6 +240,7 @@ mod tests {
         }
     }
 
+    /// Given a process that reads its stores for two seconds, then it was not frozen.
     #[test]
     fn a_slow_start_is_no_fault() {
         let recording = |node: &str| {
