@@ -2,7 +2,7 @@
 //! simulation.
 //!
 //! Commands are plain data. `cluster` carries them out, and a recording stores them with their
-//! times. This file has all that the engine knows about each of them.
+//! times. This file declares each command, its example and the command that ends it.
 
 mod json;
 mod table;

@@ -26,7 +26,7 @@ pub struct Incidents {
     nodes: BTreeSet<NodeId>,
     /// The nodes with a copy of each shard.
     copies: BTreeSet<(ShardId, NodeId)>,
-    /// The links that are slow, and those that lose, repeat or reorder messages. The incident of a link ends with the last of both.
+    /// The links that are slow, and those that lose, repeat or reorder messages. The incident of a link ends when the link is in neither set.
     slow: BTreeSet<Traffic>,
     lossy: BTreeSet<Traffic>,
 }
