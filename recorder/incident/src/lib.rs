@@ -141,6 +141,7 @@ mod tests {
     #[test]
     fn nonsense_is_shown_or_refused() {
         let mut random = Xoshiro256PlusPlus::seed_from_u64(1);
+        let mut shown = 0;
         for _ in 0..100 {
             let recordings = (1..=3).map(|node: u8| {
                 let mut names = vec![node.to_string()];
@@ -158,8 +159,10 @@ mod tests {
             });
             if let Ok(incident) = Incident::new(recordings.collect()) {
                 assert!(incident.film.contains("frames"));
+                shown += 1;
             }
         }
+        assert!(shown >= 20, "only {shown} of 100 were shown");
     }
 
     /// Given a log up to entry 10 of which 4 were not on the disk, then only more than these 4 count as lost.
@@ -237,6 +240,33 @@ mod tests {
             let incident = Incident::new(vec![recording]).expect("there are records");
             let later = incident.outages.iter().filter(|outage| outage.from_ns > 0);
             assert_eq!(later.count(), outages, "{:?}", incident.outages);
+        }
+    }
+
+    /// Given a first leader that is answered only once or for a short time, then the outage that follows is reported, whether it
+    /// ends or not.
+    #[test]
+    fn an_outage_soon_after_the_first_election_is_reported() {
+        for (answered_for_ms, end_ms) in
+            [0, 10, 50, 100, 150, 300].into_iter().flat_map(|ms| [(ms, 2_900), (ms, 4_000)])
+        {
+            let state = |ms: u64| {
+                let answered_ms = if ms < 3_000 { ms.min(500 + answered_for_ms) } else { ms };
+                let leader = Record {
+                    flag: openraft_recorder::State::Leader as u8,
+                    fields: [1, 0, 0, 0, (ms - answered_ms) * 1_000],
+                    ..follower(ms, 1)
+                };
+                if ms < 500 { follower(ms, 1) } else { leader }
+            };
+            let records = (0..end_ms / 50).map(|i| state(50 * i)).collect();
+            let recording = Recording { names: vec!["1".into()], records, ..Recording::default() };
+            let outages = Incident::new(vec![recording]).expect("there are records").outages;
+            let later = outages.iter().filter(|outage| outage.leader_before.is_some());
+            let ms = |ns: u64| ns / 1_000_000;
+            let later: Vec<_> = later.map(|one| (ms(one.from_ns), one.to_ns.map(ms))).collect();
+            let expected = (500 + answered_for_ms, Some(3_000).filter(|ms| *ms < end_ms));
+            assert_eq!(later, [expected], "{outages:?}");
         }
     }
 

@@ -96,28 +96,31 @@ impl Facts<'_> {
         let mut outages: Vec<Period> = Vec::new();
         let gaps = proofs.windows(2).filter(|pair| pair[1] - pair[0] > patience);
         outages.extend(proofs.first().map(|first| Period { from: 0, to: Some(*first) }));
-        outages.extend(gaps.map(|pair| Period { from: pair[0], to: Some(pair[1]) }));
+        outages.extend(gaps.map(|pair| Period { from: pair[0] + 1, to: Some(pair[1]) }));
         let last = proofs.last().copied().unwrap_or(0);
         if self.end > last + patience {
-            outages.push(Period { from: last, to: None });
+            outages.push(Period { from: proofs.last().map_or(0, |last| last + 1), to: None });
         }
         outages.extend(self.waits(patience));
-        outages.sort_by_key(|outage| outage.from);
-        for outage in outages {
-            let is_near =
-                |last: &&mut Period| last.to.is_none_or(|to| to + RESPITE_NS >= outage.from);
-            match self.outages.last_mut().filter(is_near) {
-                Some(last) => last.to = last.to.zip(outage.to).map(|(one, other)| one.max(other)),
-                None => self.outages.push(outage),
-            }
-        }
         // The fault came after the last answer, and before it could be missed.
         let faults = { self.absences.iter().map(|absence| absence.period.from) }
             .chain(self.cuts.iter().map(|cut| cut.period.from))
             .chain(self.slow_calls.iter().map(|call| call.period.from));
         let mut faults: Vec<u64> = faults.collect();
         faults.sort_unstable();
-        for outage in &mut self.outages {
+        outages.sort_by_key(|outage| outage.from);
+        for outage in outages {
+            // The time before the first leader is not reported, so a later outage must not become a part of it.
+            let is_near = |last: &&mut Period| {
+                let respite_ns = if last.from == 0 { 0 } else { RESPITE_NS };
+                last.to.is_none_or(|to| to + respite_ns >= outage.from)
+            };
+            match self.outages.last_mut().filter(is_near) {
+                Some(last) => last.to = last.to.zip(outage.to).map(|(one, other)| one.max(other)),
+                None => self.outages.push(outage),
+            }
+        }
+        for outage in self.outages.iter_mut().filter(|outage| outage.from > 0) {
             let near = outage.from..=outage.from + patience;
             let first = faults.iter().copied().find(|at| near.contains(at));
             if let Some(at) = first.filter(|at| outage.to.is_none_or(|to| *at < to)) {
