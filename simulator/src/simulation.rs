@@ -312,29 +312,35 @@ where
         }
         if let Ok(seed) = std::env::var("SEED") {
             let seed = seed.parse().unwrap_or_else(|_| panic!("SEED={seed} is not a number"));
-            return self.check_seed(seed, &test).unwrap_or_else(|failure| panic!("{failure}"));
+            let checked = self.run_plan(seed, &self.plan(seed));
+            return checked.unwrap_or_else(|failure| panic!("{}", self.explain(failure, &test)));
         }
         self.check_determinism(1);
         let next = AtomicU64::new(1);
-        let failed: Mutex<Option<Failure>> = Mutex::default();
+        let failed: Mutex<Vec<Failure>> = Mutex::default();
         let threads = std::thread::available_parallelism().map_or(1, usize::from);
         std::thread::scope(|scope| {
             for _ in 0..threads {
                 scope.spawn(|| {
                     loop {
-                        let seed = next.fetch_add(1, Ordering::Relaxed);
-                        if seed > seeds || failed.lock().expect("no thread panics").is_some() {
+                        if !failed.lock().expect("no thread panics").is_empty() {
                             return;
                         }
-                        if let Err(failure) = self.check_seed(seed, &test) {
-                            failed.lock().expect("no thread panics").get_or_insert(failure);
+                        let seed = next.fetch_add(1, Ordering::Relaxed);
+                        if seed > seeds {
+                            return;
+                        }
+                        if let Err(failure) = self.run_plan(seed, &self.plan(seed)) {
+                            failed.lock().expect("no thread panics").push(failure);
                         }
                     }
                 });
             }
         });
-        if let Some(failure) = failed.into_inner().expect("no thread panics") {
-            panic!("{failure}");
+        // All smaller seeds have run to their end, so the report does not depend on which thread was faster.
+        let failed = failed.into_inner().expect("no thread panics");
+        if let Some(failure) = failed.into_iter().min_by_key(|failure| failure.seed) {
+            panic!("{}", self.explain(failure, &test));
         }
     }
 
@@ -405,18 +411,17 @@ where
         self.run_plan(seed, &faults.iter().map(timed).collect::<Vec<_>>())
     }
 
-    fn check_seed(&self, seed: u64, test: &TestName) -> Result<(), Failure> {
-        let plan = self.plan(seed);
-        let Err(mut failure) = self.run_plan(seed, &plan) else { return Ok(()) };
+    /// Shortens a failure, and saves it with its page.
+    fn explain(&self, mut failure: Failure, test: &TestName) -> Failure {
         self.shorten(&mut failure);
         // It fails again, and only now with the words and states that a report shows.
         let record = Rc::new(Record::with_film(failure.time));
-        if let Err(same) = self.run_recorded(seed, &failure.faults, &record) {
+        if let Err(same) = self.run_recorded(failure.seed, &failure.faults, &record) {
             failure = same;
         }
         failure.save(test);
         failure.save_page(test, "seed", record.take_film());
-        Err(failure)
+        failure
     }
 
     fn plan(&self, seed: u64) -> Vec<TimedFault> {
