@@ -194,6 +194,9 @@ mod tests {
         let link = SlowLink::start(([127, 0, 0, 1], 0).into(), target).expect("a free port");
         let client = TcpStream::connect(link.address()).expect("the link listens");
         let (server, _) = listener.accept().expect("the link connects");
+        for stream in [&client, &server] {
+            stream.set_read_timeout(Some(Duration::from_secs(60))).expect("it is not zero");
+        }
         (link, client, server)
     }
 

@@ -1,11 +1,12 @@
 //! Runs five nodes and placement as real processes on this machine, and uses them as a new user would.
 //!
-//! The tests wait for conditions, not for fixed times. Each condition must hold within five minutes.
+//! The tests wait for conditions, not for fixed times. Each condition must hold within a minute.
 
 mod cluster;
 mod counters;
 mod flight;
 mod upgrade;
+mod waiting;
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -34,6 +35,7 @@ use shardscope_server::node::NodeConfig;
 use shardscope_server::placement::PlacementConfig;
 use shardscope_server::slow_link::SlowLink;
 use tokio::sync::oneshot;
+use waiting::{Folder, wait_for};
 
 /// Given a cluster with some keys: after a split, a move, the loss of a leader and a restart of all processes, all keys
 /// are still there and can be written.
@@ -175,7 +177,7 @@ fn a_large_shard_moves_over_a_slow_link_while_another_one_keeps_its_leader() {
 /// The same with a shard of the maximum size, 64 MB, and 20 Mbit/s. No node ever needs more than twice the memory of the
 /// shard's keys, which have 24 bytes each.
 #[test]
-#[ignore = "long: runs with `cargo xtask test --all`"]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_shard_of_maximum_size_needs_at_most_twice_its_memory_to_move() {
     let keys = 4_350_000;
     let memory = move_over_slow_link(keys, 2_500_000);
@@ -342,7 +344,7 @@ fn greeting_of_version_3() -> Vec<u8> {
 /// Given a node, when a process of another version connects, then the node's log says which version that is.
 #[test]
 fn a_node_logs_the_version_of_another_process() {
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let folder = Folder::new();
     let ports = cluster::free_ports(2);
     let [address, placement] = [0, 1].map(|at| format!("127.0.0.1:{}", ports[at]));
     let log = folder.path().join("log");
@@ -350,11 +352,12 @@ fn a_node_logs_the_version_of_another_process() {
     n1.args(["node", "--id", "1", "--peers", &address, "--placement", &placement, "--data"]);
     n1.arg(folder.path().join("n1")).stderr(File::create(&log).expect("a writable folder"));
     let _n1 = Running::start(&mut n1);
-    cluster::wait_for("a warning with the version", || {
+    wait_for("a warning with the version", || {
         if let Ok(mut stream) = TcpStream::connect(&address) {
             stream.write_all(&greeting_of_version_3()).expect("it is connected");
         }
-        fs::read_to_string(&log).unwrap_or_default().contains("uses version 3 of the protocol")
+        let log = fs::read_to_string(&log).unwrap_or_default();
+        log.contains("uses version 3 of the protocol").then_some(()).ok_or(log)
     });
 }
 

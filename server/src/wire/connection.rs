@@ -332,19 +332,18 @@ mod tests {
     use std::num::NonZeroU64;
 
     use tokio::net::TcpListener;
-    use tokio::task::{LocalSet, spawn_local};
+    use tokio::task::spawn_local;
     use tokio::time::sleep;
 
     use super::*;
     use crate::slow_link::SlowLink;
+    use crate::wire::tests::block_on;
 
     /// Given a link of 20 Mbit/s: a frame that takes longer than the read timeout arrives, and heartbeats arrive
     /// meanwhile.
     #[test]
     fn a_long_frame_arrives_over_a_slow_link_between_heartbeats() {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        let tasks = LocalSet::new();
-        let work = tasks.run_until(async {
+        block_on(async {
             let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
             let target = listener.local_addr().expect("it is bound");
             let link = SlowLink::start(([127, 0, 0, 1], 0).into(), target).expect("a free port");
@@ -386,6 +385,5 @@ mod tests {
             assert!(started.elapsed() > READ_TIMEOUT, "the link is too fast for this test");
             assert!(longest.get() < Duration::from_secs(2), "no heartbeat for {:?}", longest.get());
         });
-        runtime.expect("a tokio runtime").block_on(work);
     }
 }

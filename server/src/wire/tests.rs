@@ -20,9 +20,12 @@ use crate::watch::{ProcessStatus, WatchCursor};
 const N1: Endpoint = Endpoint::Node(NodeId(1));
 const CLIENT: Endpoint = Endpoint::Client(ClientId(7));
 
-fn block_on<T>(work: impl Future<Output = T>) -> T {
+/// Runs a test, and gives up after a minute.
+pub(super) fn block_on<T>(work: impl Future<Output = T>) -> T {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    runtime.expect("a tokio runtime").block_on(LocalSet::new().run_until(work))
+    let work = async { tokio::time::timeout(Duration::from_secs(60), work).await };
+    let ended = runtime.expect("a tokio runtime").block_on(LocalSet::new().run_until(work));
+    ended.expect("the test still waits for a connection or a frame after a minute")
 }
 
 async fn listener() -> (TcpListener, HostPort) {

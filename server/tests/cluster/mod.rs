@@ -6,26 +6,22 @@ use std::net::{TcpListener, TcpStream};
 use std::process::{Child, Command};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::thread::JoinHandle;
-use std::time::{Duration, Instant};
 
 use shardscope_core::id::NodeId;
 use shardscope_core::traffic::Endpoint;
 use shardscope_server::addresses::{Addresses, HostPort};
 use shardscope_server::processes::Processes;
 use shardscope_server::secret::Secret;
-use tempfile::TempDir;
 use tokio::task::LocalSet;
+
+use crate::waiting::{Folder, wait_for};
 
 pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_shardscope-server");
 const NODES: u16 = 5;
-/// Far longer than any step takes, also on a busy machine.
-const TIMEOUT: Duration = Duration::from_secs(300);
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 pub(crate) struct Cluster {
     pub(crate) processes: Processes,
-    /// Deleted when the cluster is dropped.
-    _folder: TempDir,
+    _folder: Folder,
 }
 
 /// The output of `status`.
@@ -45,7 +41,7 @@ impl Cluster {
 
     /// The same with another program.
     pub(crate) fn start_with(program: &str) -> Self {
-        let folder = tempfile::tempdir().expect("a temporary folder");
+        let folder = Folder::new();
         let address =
             |port: u16| format!("127.0.0.1:{port}").parse().expect("the address is valid");
         let mut nodes: Vec<HostPort> = free_ports(NODES + 1).into_iter().map(address).collect();
@@ -88,17 +84,14 @@ impl Cluster {
         description: &str,
         condition: impl Fn(&Status) -> bool,
     ) -> Status {
-        let started = Instant::now();
-        loop {
+        wait_for(description, || {
             let output = self.processes.command().arg("status").output().expect("the program runs");
             let status = Status(text(&output.stdout));
             if output.status.success() && condition(&status) {
-                return status;
+                return Ok(status);
             }
-            let in_time = started.elapsed() < TIMEOUT;
-            assert!(in_time, "timed out until {description}:\n{}\n{}", status.0, self.logs());
-            std::thread::sleep(POLL_INTERVAL);
-        }
+            Err(format!("{}{}\n{}", status.0, text(&output.stderr), self.logs()))
+        })
     }
 
     fn logs(&self) -> String {
@@ -141,15 +134,6 @@ impl Status {
 
 fn text(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).trim().to_owned()
-}
-
-/// Waits until the condition holds. `description` names it in the error.
-pub(crate) fn wait_for(description: &str, condition: impl Fn() -> bool) {
-    let started = Instant::now();
-    while !condition() {
-        assert!(started.elapsed() < TIMEOUT, "timed out while waiting for {description}");
-        std::thread::sleep(POLL_INTERVAL);
-    }
 }
 
 /// Runs clients in a thread of their own.

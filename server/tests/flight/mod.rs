@@ -4,20 +4,26 @@ use openraft_recorder::Recording;
 use shardscope_core::traffic::Endpoint;
 use shardscope_incident::Incident;
 
-use crate::cluster::{Cluster, wait_for};
+use crate::cluster::Cluster;
+use crate::waiting::wait_for;
 
 #[test]
 fn the_recordings_of_a_shard_name_its_killed_leader() {
     let mut cluster = Cluster::start();
     let folder = cluster.processes.folder().to_owned();
-    let incident = || {
-        let read = |node| Recording::read(folder.join(format!("n{node}/shard_a.flight"))).ok();
-        Incident::new((1..=3).map(read).collect::<Option<_>>()?).ok()
+    let wait_until = |description: &str, condition: &dyn Fn(&Incident) -> bool| {
+        wait_for(description, || {
+            let read = |node| Recording::read(folder.join(format!("n{node}/shard_a.flight")));
+            let recordings = (1..=3).map(read).collect::<Result<_, _>>();
+            let incident = Incident::new(recordings.map_err(|error| error.to_string())?)?;
+            let Incident { faults, outages, notes, .. } = &incident;
+            let state = || format!("{faults:#?}\n{outages:#?}\n{notes:#?}");
+            condition(&incident).then_some(()).ok_or_else(state)
+        });
     };
     cluster.run(&["put", "1", "7"]);
-    wait_for("a recorded leader", || {
-        incident()
-            .is_some_and(|incident| incident.outages.iter().all(|outage| outage.to_ns.is_some()))
+    wait_until("a leader is recorded", &|incident| {
+        incident.outages.iter().all(|outage| outage.to_ns.is_some())
     });
     let status =
         cluster.wait_until("shard_a has a leader", |status| status.leader("shard_a").is_some());
@@ -28,16 +34,11 @@ fn the_recordings_of_a_shard_name_its_killed_leader() {
     cluster.processes.kill(Endpoint::Node(leader));
     cluster.run(&["put", "1", "8"]);
 
-    wait_for("the end of the process, and an outage that another node has ended", || {
-        incident().is_some_and(|Incident { faults, outages, .. }| {
-            let ended = faults
-                .iter()
-                .find(|fault| fault.what == format!("the process of {leader} ended or froze"));
-            ended.is_some_and(|fault| {
-                outages.iter().any(|outage| {
-                    outage.to_ns > Some(fault.at_ns) && outage.leader_after != Some(leader.0)
-                })
-            })
+    wait_until("the process has ended, and another node has ended the outage", &|incident| {
+        let what = format!("the process of {leader} ended or froze");
+        incident.faults.iter().find(|fault| fault.what == what).is_some_and(|fault| {
+            let mut outages = incident.outages.iter();
+            outages.any(|one| one.to_ns > Some(fault.at_ns) && one.leader_after != Some(leader.0))
         })
     });
 }

@@ -1,16 +1,9 @@
 //! Upgrades a cluster of the version before, commit `9a94c08`, process by process while clients write.
 //!
-//! These tests need the old program, and are skipped without it:
-//!
-//! ```text
-//! git worktree add /tmp/old 9a94c08
-//! (cd /tmp/old && cargo build -p shardscope-server)
-//! SHARDSCOPE_OLD_SERVER=/tmp/old/target/debug/shardscope-server cargo test -p shardscope-server upgrade::
-//! ```
+//! These tests need the old program in `SHARDSCOPE_OLD_SERVER`. `cargo xtask test --all` builds it and runs them.
 
 use std::time::Duration;
 
-use shardscope_cli::eprintln;
 use shardscope_core::traffic::Endpoint;
 use shardscope_server::client::{allocate_session, client_id};
 use shardscope_server::node::NodeConfig;
@@ -25,11 +18,13 @@ const COUNTERS: &[u64] = &[1, 2, 901, 902];
 const OUTAGE_MAX: Duration = Duration::from_secs(15);
 
 #[test]
+#[ignore = "needs the old program: runs with `cargo xtask test --all`"]
 fn placement_can_be_upgraded_last() {
     upgrade((1..=5).map(node).chain([Endpoint::Placement]));
 }
 
 #[test]
+#[ignore = "needs the old program: runs with `cargo xtask test --all`"]
 fn placement_can_be_upgraded_first() {
     upgrade([Endpoint::Placement].into_iter().chain((1..=5).map(node)));
 }
@@ -38,7 +33,7 @@ fn placement_can_be_upgraded_first() {
 /// the time: each process is replaced by one of this version. No write is lost, repeated or refused, and a shard moves
 /// between nodes of both versions.
 fn upgrade(order: impl Iterator<Item = Endpoint>) {
-    let Some(old) = old_program() else { return };
+    let old = old_program();
     let mut cluster = Cluster::start_with(&old);
     // Processes and commands from now on have this version.
     cluster.processes.set_program(PROGRAM.into());
@@ -83,8 +78,9 @@ fn upgrade(order: impl Iterator<Item = Endpoint>) {
 
 /// Given an upgrade that has begun: a node goes back to the old version with an empty folder, and gets its shard again.
 #[test]
+#[ignore = "needs the old program: runs with `cargo xtask test --all`"]
 fn a_node_can_go_back_with_an_empty_folder() {
-    let Some(old) = old_program() else { return };
+    let old = old_program();
     let mut cluster = Cluster::start_with(&old);
     cluster.processes.set_program(PROGRAM.into());
     assert_eq!(cluster.run(&["put", "1", "2"]), "done");
@@ -106,12 +102,8 @@ fn a_node_can_go_back_with_an_empty_folder() {
     assert_eq!(cluster.run(&["put", "1", "3"]), "done");
 }
 
-fn old_program() -> Option<String> {
-    let old = std::env::var("SHARDSCOPE_OLD_SERVER").ok();
-    if old.is_none() {
-        eprintln!("skipped: SHARDSCOPE_OLD_SERVER does not name the old program");
-    }
-    old
+fn old_program() -> String {
+    std::env::var("SHARDSCOPE_OLD_SERVER").expect("SHARDSCOPE_OLD_SERVER names the old program")
 }
 
 fn is_at_rest(status: &Status) -> bool {

@@ -82,15 +82,19 @@ impl Drop for Stage {
             let _ = node.kill();
             let _ = node.wait();
         }
+        if thread::panicking() {
+            self.folder.disable_cleanup(true);
+            println!("The recordings are kept in {}", self.folder.path().display());
+        }
     }
 }
 
 /// A name, the first port, what breaks, and the faults that the recordings have to name.
 type Staged<'a> = (&'a str, u16, fn(&mut Stage), &'a [Fault]);
 
-/// Lets clients pay while `break_it` does something to the first leader, n1, or to others. Returns the recordings, and the longest time in
-/// which nobody could pay.
-fn stage(base: u16, break_it: fn(&mut Stage)) -> (Vec<Recording>, Duration) {
+/// Lets clients pay while `break_it` does something to the first leader, n1, or to others. Returns the stage, the recordings, and the longest
+/// time in which nobody could pay.
+fn stage(base: u16, break_it: fn(&mut Stage)) -> (Stage, Vec<Recording>, Duration) {
     let mut stage = Stage::new(base);
     let clients = bank(&["clients", &base.to_string(), "3", "9"]).stdout(Stdio::piped()).spawn();
     let mut clients = clients.expect("the program starts");
@@ -106,7 +110,8 @@ fn stage(base: u16, break_it: fn(&mut Stage)) -> (Vec<Recording>, Duration) {
     clients.wait().expect("the clients end");
     let read =
         |id: usize| Recording::read(stage.path(&format!("{id}.flight"))).expect("it can be read");
-    ((1..=3).map(read).collect(), Duration::from_millis(longest))
+    let recordings = (1..=3).map(read).collect();
+    (stage, recordings, Duration::from_millis(longest))
 }
 
 /// The recordings name these faults and no others, and say that nobody could pay for as long as the clients had to wait.
@@ -201,7 +206,7 @@ fn recordings_name_the_fault_and_its_outage() {
             (name, scope.spawn(move || stage(base, break_it)), expected)
         });
         for (name, result, expected) in staged {
-            let (mut recordings, felt) = result.join().expect("it was staged");
+            let (_stage, mut recordings, felt) = result.join().expect("it was staged");
             check(name, recordings.clone(), felt, expected);
             set_clock_back(&mut recordings[0], Duration::from_secs(5));
             check(&format!("{name}, clock set back"), recordings, felt, expected);

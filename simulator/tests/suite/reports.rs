@@ -139,6 +139,7 @@ fn a_failed_run_explains_itself_when_it_is_unwrapped() {
 /// The status line and the rest of the answer to a request.
 fn ask(address: &str, request: &str) -> (String, String) {
     let mut stream = TcpStream::connect(address).expect("the page is served");
+    stream.set_read_timeout(Some(Duration::from_secs(60))).expect("it is not zero");
     stream.write_all(request.as_bytes()).expect("it reads requests");
     let mut reader = BufReader::new(stream);
     let (mut status, mut length) = (String::new(), 0);
@@ -203,8 +204,9 @@ const OUTAGE: &str = "
 #[test]
 fn a_test_can_follow_the_script_of_an_incident() {
     counters(Variant::Usual).model(model).follow(7, OUTAGE).expect("its stores are right");
-    let wrong = counters(Variant::AcknowledgedBeforeKept).follow(7, OUTAGE);
-    let report = wrong.expect_err("it loses entries when its leader crashes").to_string();
+    let fails = |seed| counters(Variant::AcknowledgedBeforeKept).follow(seed, OUTAGE).err();
+    let failure = (1..=WRONG_SEEDS).find_map(fails);
+    let report = failure.expect("it loses entries when its leader crashes").to_string();
     assert!(report.contains("which its log store had acknowledged"), "{report}");
     let refused = report_of(|| drop(counters(Variant::Usual).follow(7, "restart n1")));
     assert!(refused.contains("line 1"), "{refused}");

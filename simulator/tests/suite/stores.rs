@@ -71,7 +71,9 @@ fn a_forgotten_vote_is_found() {
 
 #[test]
 fn a_log_that_is_purged_too_far_is_found() {
-    is_found(Variant::PurgedTooMuch, &["when OpenRaft read"]);
+    // The entry is missed when it is read, or after a restart, whichever comes first.
+    let missed = ["when OpenRaft read", "in a restart, which its log store had acknowledged"];
+    is_found(Variant::PurgedTooMuch, &missed);
 }
 
 #[test]
