@@ -285,6 +285,7 @@ mod tests {
         for other in [b"note".to_vec(), [&[0; SIZE][..], b"an image of a disk"].concat()] {
             std::fs::write(&path, &other).expect("it can be written");
             Ring::open(&path, SIZE, "n1").map(drop).expect_err("it is something else");
+            assert_eq!(Recording::from_bytes(&other).err(), Some("this is not a recording"));
             assert!(std::fs::read(&path).expect("it is still there") == other);
         }
     }
@@ -298,6 +299,7 @@ mod tests {
         let known = Recording::from_bytes(&whole).expect("it is a recording").records;
         let mut random = Xoshiro256PlusPlus::seed_from_u64(1);
         let files = std::env::var("DAMAGES").map_or(2_000, |n| n.parse().expect("a number"));
+        let mut compared = 0;
         for _ in 0..files {
             let mut bytes = whole.clone();
             for _ in 0..random.random_range(1..200) {
@@ -316,6 +318,8 @@ mod tests {
                 };
                 assert!(before.any(|other| is_known(&other)), "{record:?}");
             }
+            compared += recording.records.len();
         }
+        assert!(compared > 10 * files, "only {compared} records were left in {files} files");
     }
 }

@@ -1,20 +1,13 @@
-//! Tests that also run in a headless browser.
+//! Tests in a headless browser: the class `Engine` as JavaScript uses it, and OpenRaft's own suites.
 #![cfg(target_arch = "wasm32")]
 
-#[path = "../shared/four_phases.rs"]
-mod reference;
+#[path = "../shared/conformance.rs"]
+mod conformance;
 
-#[path = "../shared/many_runs.rs"]
-mod swarm_digests;
-
-#[path = "../shared/futures.rs"]
-mod replay_outcomes;
-
-mod four_phases;
-mod futures;
-mod many_runs;
-mod runtime;
-mod storage;
-mod yielding;
+mod commands;
+mod engine;
+mod going_back;
+mod phases;
+mod recordings;
 
 wasm_bindgen_test::wasm_bindgen_test_configure!(run_in_browser);

@@ -34,6 +34,7 @@ fn rows(usage: &Usage) -> u64 {
 /// Clients write without pause. No node's log ever holds more than the entries in progress and
 /// those that snapshots leave.
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn logs_stay_short_under_any_load() {
     for (clients, virtual_ms) in [(3, 2_000), (64, 1_000), (1_024, 600)] {
         let options = busy(clients);

@@ -31,7 +31,7 @@ pub(crate) fn rerun_branch_to(session: &mut Session, branch: u32, target: SeekTa
 
 /// The slices end at random moments, when the time runs out, and at each event.
 #[test]
-#[ignore = "long: runs with `cargo xtask test --all`"]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_scenario_gives_the_same_run_in_small_slices() {
     for scenario in SCENARIOS {
         let options = scenario.options(7);

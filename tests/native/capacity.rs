@@ -121,6 +121,7 @@ fn a_shard_that_wakes_answers_every_client() {
 
 /// The disks of both followers are held, while many clients try to write.
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_shard_without_a_quorum_takes_a_limited_number_of_entries() {
     let options = Options {
         clients: 4_000,

@@ -36,6 +36,7 @@ fn causes(recording: &Recording) -> Vec<String> {
 /// Given a fault that nobody notices, and a crash more than ten seconds later that it makes fatal, then both are named, and nothing
 /// that happened in between.
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_cause_long_before_its_effect_is_found() {
     const HIDDEN: [&str; 6] =
         ["fill_disk n2", "hold_disk n3", "crash n3", "pause n2", "isolate n2", "fill_disk n3"];
@@ -70,6 +71,7 @@ fn a_cause_long_before_its_effect_is_found() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn faults_that_are_each_enough_are_reduced_to_some_that_are() {
     let script =
         "phase 1\nwait 1 s\nfill_disk n1\nfill_disk n2\nfill_disk n3\nisolate n5\nwait 6 s";
@@ -85,6 +87,7 @@ fn a_run_without_a_failure_has_no_cause() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_slow_operation_has_a_cause_without_an_outage() {
     let script = "phase 1\nisolate n5\ncut_off n1 from=clients\ncut_off n2 from=clients\ncut_off n3 from=clients\nafter 2 s heal\nwait 1 s";
     let search = search(&record(7, script)).expect("the client has waited");

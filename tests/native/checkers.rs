@@ -30,7 +30,7 @@ const NOT_CHECKED: [&str; 12] =
     ["S6", "S15", "S19", "T2", "T3", "T4", "T5", "T6", "T7", "T8", "T9", "T10"];
 
 #[test]
-fn the_four_phases_check_every_property() {
+fn the_four_phases_check_most_properties() {
     let simulation = run(&Options::seeded(SEED), |phase, simulation| {
         assert_safe(simulation, &format!("phase {phase}"));
     });

@@ -208,7 +208,7 @@ fn a_paused_node_misses_everything_and_catches_up() {
 
 #[test]
 fn the_phases_complete_although_the_leader_crashes_in_the_middle_of_each() {
-    for (phase, after_ms) in [(2, 8), (3, 20), (4, 15), (4, 40)] {
+    for (phase, after_ms) in [(1, 300), (2, 8), (3, 20), (4, 15), (4, 40)] {
         let mut simulation = Simulation::new(&Options::seeded(11)).expect("valid");
         for now in 1..=4 {
             simulation.submit(Command::NextPhase).expect("it is the next phase");
@@ -249,4 +249,8 @@ fn resource_use_is_bounded_and_a_migrated_shard_leaves_nothing_behind() {
         );
     }
     assert!(late.in_flight < 100, "{} messages in flight", late.in_flight);
+    // S21 compares what is left of each destroyed replica.
+    let counts = simulation.property_counts();
+    assert!(counts.iter().any(|(id, _, compared)| *id == "S21" && *compared >= 3), "{counts:?}");
+    assert_eq!(simulation.violations(), []);
 }

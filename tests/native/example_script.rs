@@ -38,7 +38,7 @@ fn the_example_runs_after_each_phase() {
 
 /// Except for the scenario in which all shards sleep: they have no leader to crash.
 #[test]
-#[ignore = "long: runs with `cargo xtask test --all`"]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn the_example_runs_after_each_scenario() {
     for scenario in SCENARIOS.iter().filter(|scenario| scenario.options(7).sleep_after_ms == 0) {
         let mut run = Simulation::new(&scenario.options(7)).expect("valid");

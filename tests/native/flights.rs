@@ -11,7 +11,7 @@ use openraft_recorder::Recording;
 use shardscope_core::runtime::{Runtime, WakeOrder};
 use shardscope_incident::Incident;
 use shardscope_sim::view::Fault;
-use shardscope_tests::sentences::contradictions_in_flights;
+use shardscope_tests::sentences::check_flights;
 
 fn file(shard: &str, node: u16) -> Vec<u8> {
     let path = format!("{}/golden/flights/{shard}-n{node}.flight.gz", env!("CARGO_MANIFEST_DIR"));
@@ -60,9 +60,19 @@ fn a_leader_without_a_recording_still_ends_an_outage() {
     assert!(outages.iter().all(|ms| (1_700..2_500).contains(ms)), "{outages:?}");
 }
 
+/// These recordings are of another cluster. Its first leader, n2, was killed about 200 ms after its election, and nobody led for
+/// about 2.1 s.
+#[test]
+fn a_leader_that_is_killed_soon_after_the_first_election_causes_an_outage() {
+    let (faults, outages) = read("killed_early", &[1, 2, 3]);
+    assert_eq!(faults, [Fault::Crash { node: 2 }]);
+    assert!(matches!(outages[..], [1_900..2_400]), "{outages:?}");
+}
+
 #[test]
 fn no_sentence_contradicts_the_records_whichever_files_are_there() {
-    let cases: [(&str, &[u16]); 5] = [
+    let cases: [(&str, &[u16]); 6] = [
+        ("killed_early", &[1, 2, 3]),
         ("shard_a", &[1, 2, 3]),
         ("shard_a", &[1, 2]),
         ("shard_a", &[2]),
@@ -70,11 +80,8 @@ fn no_sentence_contradicts_the_records_whichever_files_are_there() {
         ("shard_b", &[3, 4, 5]),
     ];
     for (shard, nodes) in cases {
-        assert_eq!(
-            contradictions_in_flights(recordings(shard, nodes)),
-            [""; 0],
-            "{shard} on {nodes:?}"
-        );
+        check_flights(recordings(shard, nodes))
+            .assert_passed(5_000, &format!("{shard} on {nodes:?}"));
     }
 }
 
@@ -91,6 +98,7 @@ fn damage(bytes: &mut Vec<u8>, used: &[usize], mut below: impl FnMut(usize) -> u
 /// Given one damaged file of three, then faults and outages can be missing, with a note, and none is invented. The variable `DAMAGES`
 /// sets the number of damaged files.
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_damaged_file_shows_nothing_that_did_not_happen() {
     /// If a single record is missing, a fault begins or ends at its neighbour.
     const TOLERANCE_NS: u64 = 500_000_000;

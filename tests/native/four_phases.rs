@@ -53,9 +53,18 @@ fn line(event: &Event) -> String {
     format!("{:>10}  {}", event.time.to_string(), event.kind)
 }
 
-/// The events and figures are those in `tests/golden/four_phases.txt`.
 #[test]
 fn the_four_phases_end_with_the_expected_placement() {
+    for seed in 1..=10 {
+        run(&Options::seeded(seed), |phase, simulation| {
+            assert_eq!(table(simulation), TABLES[usize::from(phase) - 1], "seed {seed}, {phase}");
+        });
+    }
+}
+
+/// The events and figures are those in `tests/golden/four_phases.txt`.
+#[test]
+fn the_events_of_the_four_phases_are_up_to_date() {
     let detail = std::env::var("RUST_LOG").is_ok_and(|level| level == "debug" || level == "trace");
     let (mut text, mut seen, mut detail_seen) = (String::new(), 0, 0);
     let mut simulation = run(&Options::seeded(SEED), |phase, simulation| {
@@ -64,11 +73,6 @@ fn the_four_phases_end_with_the_expected_placement() {
         for event in &events {
             writeln!(text, "{}", line(event)).expect("writing to a string cannot fail");
         }
-        assert_eq!(
-            table(simulation),
-            TABLES[usize::from(phase) - 1],
-            "at the end of phase {phase}"
-        );
         for row in table(simulation) {
             writeln!(text, "{:>10}  {row}", "").expect("writing to a string cannot fail");
         }
@@ -102,7 +106,7 @@ fn print_all(simulation: &Simulation, seen: &mut u64) {
 
 /// The browsers compare with the same file.
 #[test]
-fn the_four_phases_have_the_digests_of_every_target() {
+fn the_digests_of_the_four_phases_are_up_to_date() {
     let digests: String = reference::digests().map(|digest| format!("{digest}\n")).collect();
     compare_with_golden("digests.txt", &digests);
     assert_eq!(reference::expected_digests().len(), 4);

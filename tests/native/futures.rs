@@ -5,9 +5,6 @@ use std::time::Duration;
 use shardscope::replay_study::ReplayStudy;
 use shardscope_sim::{Options, Recording, Run, Scenario, Script, Simulation, StopConditions};
 
-use crate::golden::compare_with_golden;
-use crate::replay_outcomes;
-
 fn record_crash() -> Recording {
     let mut run = Simulation::new(&Options::seeded(7)).expect("valid");
     let script = Script::parse("phase 1\nafter 100 ms crash n1\nwait 4 s").expect("it is right");
@@ -45,10 +42,4 @@ fn the_commands_decide_the_stale_read() {
     let study = ReplayStudy::of(&run.simulation().recording(), 0).expect("it can be run");
     let decided = study.decided().expect("the study succeeds");
     assert!(decided.ends_with("the commands decided the outcome, not chance\n"), "{decided}");
-}
-
-/// The browser tests compare with the same file.
-#[test]
-fn replays_have_the_same_outcomes_on_every_target() {
-    compare_with_golden("futures.txt", &replay_outcomes::outcomes().collect::<String>());
 }

@@ -18,7 +18,7 @@ fn every_scenario_shows_all_captions_and_only_the_expected_violation() {
 }
 
 #[test]
-#[ignore = "long: runs with `cargo xtask test --all`"]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn scenarios_have_the_same_outcome_with_other_seeds() {
     assert_outcomes(8);
     assert_outcomes(9);
@@ -50,7 +50,7 @@ fn assert_outcomes(seed: u64) {
 /// After each step or only once: the checkers find the same violation at the same event, after as
 /// many comparisons.
 #[test]
-#[ignore = "long: runs with `cargo xtask test --all`"]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn violations_do_not_depend_on_how_often_the_checkers_run() {
     let finds = SCENARIOS.iter().find(|scenario| scenario.finds.is_some());
     let options = finds.expect("one scenario violates a property").options(7);

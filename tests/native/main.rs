@@ -6,13 +6,9 @@
 #[path = "../shared/four_phases.rs"]
 mod reference;
 
-#[path = "../shared/many_runs.rs"]
-mod swarm_digests;
+#[path = "../shared/conformance.rs"]
+mod conformance;
 
-#[path = "../shared/futures.rs"]
-mod replay_outcomes;
-
-mod all_targets;
 mod bounds;
 mod branches;
 mod capacity;
@@ -37,7 +33,6 @@ mod lease_reads;
 mod outcomes;
 mod phases;
 mod reports;
-mod runtime;
 mod scenarios;
 mod script_reference;
 mod sharing;
@@ -45,7 +40,6 @@ mod single_client;
 mod sleep;
 mod split_cost;
 mod stable_api;
-mod storage;
 mod swarm;
 mod truth;
 mod types;

@@ -152,7 +152,7 @@ fn the_thumbnails_in_the_gallery_are_up_to_date() {
     let phases = "phase 1\nafter 1 s phase 2\nphase 3\nphase 4\nwait 1 s";
     let mut text = String::from(
         "// The outcome of each scenario, for its thumbnail. Generated from the runs by tests/native/outcomes.rs; do not edit.\n\
-         // To update it: UPDATE_GOLDEN=1 cargo test --package shardscope-tests --test native outcomes\n\n\
+         // To update it: cargo xtask renew\n\n\
          /** @type {Record<string, import('../types.d.ts').ScenarioOutcome>} */\nexport const OUTCOMES = {\n",
     );
     let four = outcome_of("phases", &Options::seeded(SEED), Some(phases));

@@ -100,8 +100,11 @@ fn a_phase_that_cannot_end_says_why_and_what_helps() {
         "a command has moved shard_a, and this one moves it back: move shard_a n1 n2 n3"
     );
     let voters = [1, 2, 3].map(NodeId).to_vec();
-    submit(&mut run, Command::Move { shard: A, voters, learners: Vec::new() });
-    run.advance(Duration::from_secs(4), Budget::UNBOUNDED);
+    // The phase has split the shard meanwhile.
+    for shard in [A, ShardId(2)] {
+        submit(&mut run, Command::Move { shard, voters: voters.clone(), learners: Vec::new() });
+    }
+    run.run_until(Condition::Phase(2), LIMIT).expect("that is what the phase waited for");
 }
 
 /// Given a shard that a command has split, then the phase that would split it is refused, and changes nothing.

@@ -2,11 +2,14 @@
 
 use std::time::Duration;
 
+use shardscope::replay_study::ReplayStudy;
 use shardscope_sim::view::ActivityKind;
 use shardscope_sim::{
     MeasuredReplay, MessageKind, Options, ReplayFindings, ReplayPlan, Report, ScriptFile, Setting,
     Simulation,
 };
+
+use crate::golden::{compare_with_golden, is_renewing};
 
 const INCIDENTS: [&str; 6] =
     ["clients-only", "clock-jump", "disk-hangs", "learner", "one-link", "rolling-restart"];
@@ -39,12 +42,17 @@ fn compare(incident: &str, name: &str) -> [MeasuredReplay; 2] {
 }
 
 #[test]
-fn the_worked_examples_are_current_and_their_scripts_repeat_them() {
+fn the_worked_examples_are_up_to_date_and_their_scripts_repeat_them() {
     for name in INCIDENTS {
         let (original, kept) = (run(&read(&format!("{name}.txt"))), read(&format!("{name}.md")));
         let report = Report::of(&original, &ReplayFindings::default(), None);
-        for line in report.to_markdown().lines() {
-            assert!(kept.contains(line), "write {name}.md again with --report: it lacks {line}");
+        // The rest of a report takes hundreds of replays, so it is only written again with these lines.
+        let text = report.to_markdown();
+        if let Some(line) = text.lines().find(|line| !kept.contains(line)) {
+            assert!(is_renewing(), "run `cargo xtask renew`: {name}.md lacks {line}");
+            let whole = ReplayStudy::of(&original.recording(), 20).and_then(|study| study.report());
+            let whole = whole.expect("all replays run").to_markdown();
+            compare_with_golden(&format!("../../docs/incidents/{name}.md"), &whole);
         }
         let script = &report.sections.last().expect("it ends with the script").code;
         assert_eq!(run(script).digest(), original.digest(), "{name}");

@@ -17,9 +17,9 @@ fn document() -> String {
     std::fs::read_to_string(path).expect("the document is part of the repository")
 }
 
-/// To update the document: `UPDATE_GOLDEN=1 cargo test --package shardscope-tests --test native script_reference`.
+/// To update the document: `cargo xtask renew`.
 #[test]
-fn the_documentation_lists_every_command() {
+fn the_list_of_commands_is_up_to_date() {
     let text = document();
     let (before, rest) = text.split_once(PART).expect("it has this heading");
     let (_, after) = rest.split_once(NEXT_PART).expect("it has this heading");

@@ -37,7 +37,7 @@ fn the_typescript_types_are_up_to_date() {
     let engine = Engine::declaration(&config(), &mut declarations);
     let mut text = String::from(
         "// What passes between the page and the engine. Generated from the Rust types by tests/native/types.rs; do not edit.\n\
-         // To update it: UPDATE_GOLDEN=1 cargo test --package shardscope-tests --test native types\n",
+         // To update it: cargo xtask renew\n",
     );
     writeln!(text, "\nexport {engine}").expect("text");
     for declaration in declarations.types.into_values() {

@@ -1,9 +1,10 @@
 // An application of one's own in the page: a small one of the crate openraft-simulator, whose test runs with SHOW.
 
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 
 import { expect, test } from '@playwright/test';
 
@@ -11,14 +12,14 @@ import { button, openTab } from './scope.js';
 
 /** @import { Browser, Page } from '@playwright/test' */
 
+/** Cargo's arguments to run the test whose name follows. */
+const TEST = ['test', '--package', 'openraft-simulator', '--test', 'suite', '--', '--exact'];
+
 /** What ends the processes of a test, and the errors of its pages. */
 /** @type {(() => unknown)[]} */
 let ends = [];
 /** @type {string[]} */
 let errors = [];
-
-// Each test has to run the application first, and one looks at it in slow motion.
-test.describe.configure({ timeout: 240_000 });
 
 test.afterEach(async () => {
   // Pages close before their processes end: each call would fail afterwards.
@@ -51,8 +52,7 @@ async function show(browser, seed, name) {
  * @returns {Promise<{ url: string, end(): void }>}
  */
 function start(seed, name) {
-  const crate = ['--package', 'openraft-simulator', '--test', 'suite'];
-  const child = spawn('cargo', ['test', ...crate, '--', '--exact', name], {
+  const child = spawn('cargo', [...TEST, name], {
     env: { ...process.env, SHOW: seed, SHOW_PORT: '0' },
     // The program that cargo starts ends with it.
     detached: true,
@@ -84,9 +84,12 @@ test('one crashes the leader of an application, goes back, and tries something e
 
   await page.locator('#cursor').fill('3000000000');
   await expect.poll(() => time(page)).toBe(3);
-  await page.locator('[data-power="3"]').click();
+  // The seed's own faults may have stopped some nodes.
+  const power = page.getByRole('button', { name: /^Crash n\d$/ }).last();
+  const node = await power.getAttribute('data-power');
+  await power.click();
   await expect(page.locator('#branches li')).toHaveCount(2);
-  await expect(page.locator('#headline')).toContainText('n3 is down');
+  await expect(page.locator('#headline')).toContainText(new RegExp(`n${node}\\b.* down`));
 });
 
 test('the page stops playing when its test ends, and says why', async ({ browser }) => {
@@ -135,7 +138,9 @@ test('a report has the faults of a seed as a test, and the settings of the appli
 });
 
 test('a failure opens from a file, without its test', async ({ browser }) => {
-  const page = await show(browser, '2', 'stores::a_forgotten_vote_is_found');
+  const name = 'stores::a_forgotten_vote_is_found';
+  const { stderr } = await promisify(execFile)('cargo', [...TEST, name, '--nocapture']);
+  const page = await show(browser, /SHOW=(\d+)/.exec(stderr)?.[1] ?? stderr, name);
   await button(page, 'Share').click();
   const [download] = await Promise.all([
     page.waitForEvent('download'),
@@ -152,7 +157,7 @@ test('a failure opens from a file, without its test', async ({ browser }) => {
   await expect(phone.locator('.chip.leader')).toBeVisible();
   await expect(phone.locator('#next')).toContainText('See it fail');
   await phone.locator('#next').click();
-  await expect(phone.locator('#violation')).toContainText('forgot its vote', { timeout: 120_000 });
+  await expect(phone.locator('#violation')).toContainText('forgot its vote', { timeout: 60_000 });
 
   await page.locator('#speed').selectOption('1');
   await button(page, 'Play').click();

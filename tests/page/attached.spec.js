@@ -25,14 +25,14 @@ const [PORT, PORT_STEP] = [7_300, 10];
 /** @type {import('@playwright/test').Fixtures<{ output: string }, {}, import('@playwright/test').PlaywrightTestArgs & import('@playwright/test').PlaywrightTestOptions>} */
 const CLUSTER = {
   // biome-ignore lint/correctness/noEmptyPattern: Playwright's form for a fixture without dependencies
-  output: async ({}, use, { parallelIndex }) => {
+  output: async ({}, use, info) => {
     const folder = await mkdtemp(join(tmpdir(), 'shardscope-'));
     const cluster = spawn(process.env.SHARDSCOPE_LIVE ?? '', [
       `--server=${process.env.SHARDSCOPE_SERVER}`,
       `--www=${fileURLToPath(new URL('../../www', import.meta.url))}`,
       `--data=${join(folder, 'data')}`,
       '--port=0',
-      `--first=${PORT + parallelIndex * PORT_STEP}`,
+      `--first=${PORT + info.parallelIndex * PORT_STEP}`,
     ]);
     const ended = new Promise((resolve) => cluster.on('exit', resolve));
     const output = await new Promise((resolve, reject) => {
@@ -47,7 +47,8 @@ const CLUSTER = {
     await use(output);
     cluster.kill('SIGINT');
     await ended;
-    await rm(folder, { recursive: true });
+    if (info.status === info.expectedStatus) await rm(folder, { recursive: true });
+    else await info.attach('the data and logs of the cluster', { body: folder });
   },
   baseURL: async ({ output }, use) => use(output.match(/http:\S+/)?.[0]),
 };

@@ -68,5 +68,10 @@ test('arrow keys move between operations and clients', async ({ page }) => {
 test('while the panel is closed, it loads nothing', async ({ page }) => {
   await open(page);
   await button(page, 'Play').click();
-  await expect(clients(page).locator('.operation')).toHaveCount(0);
+  const operations = page.locator('#panel-clients .operation');
+  const before = await page.locator('#time').textContent();
+  await expect(page.locator('#time')).not.toHaveText(before ?? '');
+  await expect(operations).toHaveCount(0);
+  await openTab(page, 'Clients');
+  await expect(operations).not.toHaveCount(0);
 });

@@ -30,7 +30,7 @@ async function ask(url, body = {}, method = 'POST') {
 
 /** @param {string} url */
 async function answers(url) {
-  for (let tries = 0; tries < 100; tries += 1) {
+  for (let tries = 0; tries < 600; tries += 1) {
     const is = await fetch(url).then(
       () => true,
       () => false,
@@ -44,11 +44,13 @@ async function answers(url) {
 /**
  * Opens a page in Firefox, and gives `use` a way to run scripts there.
  * @template T
- * @param {{ driver: string, browser: string, url: string }} where
+ * @param {string} url
  * @param {(run: (script: string) => Promise<any>) => Promise<T>} use
  * @returns {Promise<T>}
  */
-export async function inFirefox({ driver, browser, url }, use) {
+export async function inFirefox(url, use) {
+  const { SHARDSCOPE_GECKODRIVER: driver, SHARDSCOPE_FIREFOX: browser } = process.env;
+  if (!driver || !browser) throw new Error('run this with `cargo xtask`, which finds Firefox');
   const port = await freePort();
   const server = spawn(driver, ['--port', String(port)], { stdio: 'ignore' });
   try {

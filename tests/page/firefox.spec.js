@@ -7,12 +7,12 @@ import { button, expect, open, reachPhase, test } from './scope.js';
 const DIGESTS = `return [...document.querySelectorAll('#phases button')]
   .map((step) => /digest was ([0-9a-f]{16})/.exec(step.title)?.[1]).join()`;
 
-test('the four phases have the same digests in Firefox', async ({ page, baseURL }) => {
-  const { SHARDSCOPE_GECKODRIVER: driver, SHARDSCOPE_FIREFOX: browser } = process.env;
-  if (!driver || !browser)
-    throw new Error('run this by `cargo xtask test page`: it knows where Firefox is');
+test('the four phases have the same digests in Firefox', { tag: '@firefox' }, async ({
+  page,
+  baseURL,
+}) => {
   const url = `${baseURL}?speed=100`;
-  const there = await inFirefox({ driver, browser, url }, async (run) => {
+  const there = await inFirefox(url, async (run) => {
     const phase = () => run('return document.body.dataset.phase');
     await expect
       .poll(() => run('return document.body.dataset.ready'), { timeout: 60_000 })

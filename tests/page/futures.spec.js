@@ -138,6 +138,12 @@ test('the panel finds the moment that decided the outcome, and what would have h
   await expect(button(page, 'When was it decided?')).toBeHidden();
   await waitForReruns(page);
   await cancel(page);
+  // Chance decides an unusual outcome, and the commands a usual one.
+  await button(page, 'Open the longest').click();
+  await expect(button(page, 'Back to your own run')).toBeVisible();
+  await button(page, 'From the start').click();
+  await waitForReruns(page);
+  await cancel(page);
 
   await button(page, 'When was it decided?').click();
   await expect(status).toContainText('It was decided', { timeout: 60_000 });

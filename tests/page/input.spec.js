@@ -1,6 +1,16 @@
 // Bad input: the page shows one clear sentence and changes nothing.
 
-import { button, expect, open, reachPhase, runPhases, sharedLink, test } from './scope.js';
+import {
+  button,
+  columnOf,
+  expect,
+  open,
+  reachPhase,
+  runPhases,
+  select,
+  sharedLink,
+  test,
+} from './scope.js';
 
 for (const seed of ['abc', '-1', '18446744073709551616', '1.5', '']) {
   test(`the seed "${seed}" is refused with a sentence`, async ({ page }) => {
@@ -167,4 +177,15 @@ test('without JavaScript the page says so', async ({ browser, baseURL }) => {
   await expect(page.locator('noscript p')).toContainText('needs JavaScript');
   await expect(page.locator('noscript p')).toBeInViewport();
   await context.close();
+});
+
+test('a click takes effect while the simulation runs at full speed', async ({ page }) => {
+  await open(page, '?speed=100&shards=64');
+  await select(page, 'node:1');
+  await button(page, 'Play').click();
+  await expect(page.locator('#playback')).toContainText('times faster');
+  await button(page, 'Isolate').click();
+  await expect(columnOf(page, 1)).toContainText('isolated');
+  await button(page, 'Heal').click();
+  await expect(columnOf(page, 1)).not.toContainText('isolated');
 });

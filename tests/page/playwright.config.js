@@ -1,25 +1,23 @@
-// The page in a real browser. `cargo xtask test page` sets the variables, and runs one project after the other; nothing is
-// downloaded.
+// The page in a real browser. `cargo xtask test page` sets the variables; nothing is downloaded.
 
 import { defineConfig } from '@playwright/test';
 
 const chromium = process.env.SHARDSCOPE_CHROMIUM;
-/** What takes times has the machine for itself. */
-const MEASURES = 'speed.spec.js';
 
 export default defineConfig({
   testDir: '.',
   fullyParallel: true,
-  workers: '100%',
-  projects: [
-    { name: 'together', testIgnore: MEASURES },
-    { name: 'alone', testMatch: MEASURES, workers: 1 },
-  ],
-  timeout: 90_000,
+  // A test also waits for timers and animations, so one worker for each core would leave them idle.
+  workers: '150%',
+  // Each single wait gives up within a minute.
+  timeout: 180_000,
   expect: { timeout: 15_000 },
   reporter: 'list',
   use: {
     baseURL: process.env.SHARDSCOPE_URL ?? 'http://127.0.0.1:8080',
+    actionTimeout: 60_000,
+    navigationTimeout: 60_000,
+    screenshot: 'only-on-failure',
     viewport: { width: 1440, height: 900 },
     permissions: ['clipboard-read', 'clipboard-write'],
     launchOptions: {

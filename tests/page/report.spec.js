@@ -7,7 +7,6 @@ import { button, expect, open, openTab, test } from './scope.js';
 test('a report names the cause of an outage, and can be read without the page', async ({
   page,
 }) => {
-  test.slow();
   await open(page);
   await button(page, 'Crash n1').click();
   await expect(page.locator('#headline')).toContainText('took over', { timeout: 30_000 });
@@ -18,8 +17,8 @@ test('a report names the cause of an outage, and can be read without the page', 
   );
   await expect(report).toContainText('n1 crashed');
   await button(page, 'Find the cause').click();
-  await expect(report).toContainText('The cause is "crash n1"', { timeout: 120_000 });
-  await expect(report).toContainText('a leader transfer first', { timeout: 120_000 });
+  await expect(report).toContainText('The cause is "crash n1"', { timeout: 60_000 });
+  await expect(report).toContainText('a leader transfer first', { timeout: 60_000 });
   const title = (await report.getByRole('heading', { level: 2 }).textContent()) ?? '';
 
   const saved = page.waitForEvent('download');
@@ -44,7 +43,6 @@ test('a run without a failure has nothing to explain', async ({ page }) => {
 });
 
 test('settings are changed by hand, and the link of the report opens its run', async ({ page }) => {
-  test.slow();
   await open(page);
   await button(page, 'Crash n1').click();
   await expect(page.locator('#headline')).toContainText('took over', { timeout: 30_000 });
@@ -58,7 +56,7 @@ test('settings are changed by hand, and the link of the report opens its run', a
   await button(page, 'Try these settings').click();
   const median = (/** @type {string} */ name) =>
     report.getByRole('row', { name }).getByRole('cell').first();
-  await expect(median('pre_vote = off')).toHaveText(/^\d+\sms$/, { timeout: 120_000 });
+  await expect(median('pre_vote = off')).toHaveText(/^\d+\sms$/, { timeout: 60_000 });
   await expect(median('as it was')).toHaveText(/^[\d.]+\ss$/);
 
   const copied = () => page.evaluate(() => navigator.clipboard.readText());

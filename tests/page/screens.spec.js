@@ -79,3 +79,40 @@ for (const [width, height, address] of /** @type {const} */ ([
     expect(isInside).toBe(true);
   });
 }
+
+test('64 shards scroll on a phone', async ({ page }) => {
+  await page.setViewportSize({ width: 375, height: 800 });
+  await open(page, '?shards=64&speed=100');
+  await button(page, 'Play').click();
+  const scene = page.locator('#scene .stage');
+  await scene.evaluate((element) => {
+    element.scrollLeft = element.scrollWidth;
+  });
+  await expect(scene.getByRole('button', { name: /^shard_64 on n1/ })).toBeInViewport();
+  await expect(scene.locator('.chip').first()).not.toBeInViewport();
+  // The names of the nodes stay in sight.
+  await expect(scene.locator('[data-pick="node:1"]')).toBeInViewport({ ratio: 1 });
+  const sideways = () =>
+    document.documentElement.scrollWidth - document.documentElement.clientWidth;
+  expect(await page.evaluate(sideways)).toBe(0);
+});
+
+test('nothing shifts while the page loads', async ({ page }) => {
+  await page.addInitScript(() => {
+    Reflect.set(globalThis, 'shifts', 0);
+    new PerformanceObserver((list) => {
+      for (const entry of list.getEntries()) {
+        Reflect.set(
+          globalThis,
+          'shifts',
+          Reflect.get(globalThis, 'shifts') + Reflect.get(entry, 'value'),
+        );
+      }
+    }).observe({ type: 'layout-shift', buffered: true });
+  });
+  for (const width of [1440, 375]) {
+    await page.setViewportSize({ width, height: 900 });
+    await open(page);
+    expect(await page.evaluate(() => Reflect.get(globalThis, 'shifts'))).toBeLessThan(0.01);
+  }
+});

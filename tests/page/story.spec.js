@@ -30,7 +30,7 @@ test('the sentences of a phase stay, and each one leads to its moment', async ({
   await expect(sentences(page).nth(1)).toBeFocused();
   await last.click();
   await expect(page.locator('.range')).toHaveCount(2);
-  expect(await placement(page)).toEqual(ends);
+  await expect.poll(() => placement(page)).toEqual(ends);
   await expect(page.locator('body')).toHaveAttribute('data-phase', '2');
 });
 

@@ -205,19 +205,25 @@ test('a run is compared with another seed', async ({ page }) => {
 });
 
 test('a comparison says of each run only what happened in it', async ({ page }) => {
-  await open(page);
-  await select(page, 'node:1');
-  await button(page, 'Isolate').click();
-  await button(page, 'Play').click();
-  const time = page.getByTestId('time');
-  await expect.poll(async () => Number(await time.getAttribute('data-ns'))).toBeGreaterThan(5e9);
-  await button(page, 'Pause').click();
-  await openTab(page, 'Compare');
-  await button(page, 'Another seed').click();
-  // With seed 7, n2 takes over; with seed 8, n3 does, and n2 follows it.
   const rows = page.locator('#panel-compare tbody tr');
-  await expect(rows.filter({ hasText: 'n3 leads' })).toHaveText(/leads shard_a.*–\d/);
-  await expect(rows.filter({ hasText: 'n2 leads' })).toHaveText(/leads shard_a.*s–$/);
+  const successors = rows.filter({ hasText: /n[23] leads/ });
+  // Looks for a seed with which another node takes over than with the next one.
+  for (let seed = 7; seed < 27 && (await successors.count()) !== 2; seed += 1) {
+    await open(page, `?speed=100&seed=${seed}`);
+    await select(page, 'node:1');
+    await button(page, 'Isolate').click();
+    await button(page, 'Play').click();
+    const time = page.getByTestId('time');
+    await expect.poll(async () => Number(await time.getAttribute('data-ns'))).toBeGreaterThan(5e9);
+    await button(page, 'Pause').click();
+    await openTab(page, 'Compare');
+    await button(page, 'Another seed').click();
+    await expect(successors).not.toHaveCount(0);
+  }
+  const isN2 = (await placement(page)).shard_a?.split(' ')[1] === 'L';
+  const [own, other] = isN2 ? ['n2', 'n3'] : ['n3', 'n2'];
+  await expect(rows.filter({ hasText: `${other} leads` })).toHaveText(/leads shard_a.*–\d/);
+  await expect(rows.filter({ hasText: `${own} leads` })).toHaveText(/leads shard_a.*s–$/);
 });
 
 test('undo removes the last command, and keeps a branch with it', async ({ page }) => {
@@ -289,6 +295,12 @@ test('a number key runs the phases up to it', async ({ page }) => {
 test('a command in the past opens a branch, and the old branch stays', async ({ page }) => {
   await open(page);
   await runPhases(page, 2);
+  // The timeline has no room for the mark of a fault right beside those of the split.
+  await button(page, 'Play').click();
+  const time = page.getByTestId('time');
+  await expect.poll(async () => Number(await time.getAttribute('data-ns'))).toBeGreaterThan(3e9);
+  await button(page, 'Pause').click();
+  await expect(button(page, 'Play')).toBeVisible();
   await select(page, 'node:1');
   await clickAndMove(page, 'Crash');
   for (const _ of [1, 2, 3]) await clickAndMove(page, 'Step forward');
@@ -331,7 +343,7 @@ test('stepping back works after a minute of a run', async ({ page }) => {
   await button(page, 'Play').click();
   await expect
     .poll(async () => Number(await page.getByTestId('time').getAttribute('data-ns')), {
-      timeout: 90_000,
+      timeout: 60_000,
     })
     .toBeGreaterThan(60e9);
   await button(page, 'Pause').click();

@@ -1,58 +1,107 @@
-//! Repeats the runs that detected the planted bugs.
+//! The checkers find every planted bug, in a short script that provokes it.
+//!
+//! A script says what happens and leaves the timing to the seed, so a change of behaviour needs no new script. To see a run:
+//! add `option plant = NAME` to its file, and give that to `cargo xtask replay --planted`.
 #![cfg(not(target_arch = "wasm32"))]
+// The test runner captures what the standard macros print.
+#![allow(clippy::print_stdout)]
 
-use std::sync::Mutex;
-use std::thread;
+mod cases;
 
-use shardscope_sim::Plant;
-use shardscope_tests::swarm::run;
-use shardscope_tests::verify::KnownDetection;
+use std::collections::BTreeSet;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 
-const DETECTIONS: &str = include_str!("../golden/plants.txt");
-/// The number of parallel runs.
-const JOBS: usize = 2;
+use cases::CASES;
+use shardscope_sim::{Options, Plant, Run, ScriptFile, SeekTarget, Simulation, StopConditions};
 
-fn detections() -> Vec<KnownDetection> {
-    KnownDetection::parse_all(DETECTIONS).expect("the file is valid")
-}
+/// In place of a property: the script waits for something that does not happen.
+const NEVER_ENDS: &str = "the script never ends";
+/// In place of a property: the run does not start.
+const REFUSED: &str = "the options are refused";
 
-/// Given a planted bug: the seed that detected it still violates the same property.
-#[test]
-fn every_planted_bug_is_found_again() {
-    let (left, failures) = (Mutex::new(detections()), Mutex::new(Vec::new()));
-    thread::scope(|scope| {
-        for _ in 0..JOBS {
-            scope.spawn(|| {
-                loop {
-                    let next = left.lock().expect("no thread panics while it holds the lock").pop();
-                    let Some(known) = next else {
-                        return;
-                    };
-                    let run = run(known.seed, &known.settings());
-                    if run.verdict.name() != known.found {
-                        let KnownDetection { plant, found, .. } = known;
-                        let text = format!("{}: {found}, not {}", plant.name(), run.verdict);
-                        failures
-                            .lock()
-                            .expect("no thread panics while it holds the lock")
-                            .push(text);
-                    }
-                }
-            });
+/// A bug must be found within this many seeds. The test prints how many it took.
+const SEEDS: u64 = 100;
+/// The number of seeds with which each script runs without a bug.
+const CLEAN_SEEDS: u64 = 3;
+/// A run is checked after each slice of virtual time.
+const SLICE_NS: u64 = 100_000_000;
+/// Every script ends earlier, unless it waits for something that does not happen.
+const LIMIT_NS: u64 = 90_000_000_000;
+
+/// What is wrong with a run: the ids of violated properties, or a sentence. Stops as soon as that includes `wanted`.
+fn failures(script: &str, plant: Option<Plant>, seed: u64, wanted: &str) -> BTreeSet<String> {
+    let path = format!("{}/plants/scripts/{script}.txt", env!("CARGO_MANIFEST_DIR"));
+    let text = std::fs::read_to_string(path).expect(script);
+    let line = plant.map_or_else(String::new, |plant| format!("option plant = {}", plant.name()));
+    let file = ScriptFile::parse(&(text + &line)).expect(script);
+    let Ok(options) = file.options_from(&Options::seeded(seed)) else {
+        return BTreeSet::from([REFUSED.into()]);
+    };
+    let mut run = Run::new(&options).expect("the options were checked");
+    run.run_script(file.script);
+    let mut found = BTreeSet::new();
+    while !found.contains(wanted) && run.is_running_script() {
+        let next_ns = run.simulation().time().as_nanos() + SLICE_NS;
+        let advance = || run.advance(SeekTarget::Time(next_ns), StopConditions::default(), || true);
+        // OpenRaft panics if a bug breaks its invariants.
+        let end = match catch_unwind(AssertUnwindSafe(advance)) {
+            Ok(Ok(_)) => (next_ns > LIMIT_NS).then(|| NEVER_ENDS.to_owned()),
+            Ok(Err(refused)) => Some(refused.to_string()),
+            Err(_) => Some("a panic".to_owned()),
+        };
+        found.extend(run.simulation().violations().iter().map(|violation| violation.id.into()));
+        if let Some(end) = end {
+            found.insert(end);
+            break;
         }
-    });
-    let failures = failures.into_inner().expect("no thread panics while it holds the lock");
-    assert!(failures.is_empty(), "not detected:\n{}", failures.join("\n"));
+    }
+    found
 }
 
-/// Every planted bug has a seed that detects it.
+/// Asserts that each of these properties finds the bug with some seed.
+fn assert_found(plant: Plant, script: &str, found_by: &[&str]) {
+    for &wanted in found_by {
+        let mut seen = BTreeSet::new();
+        let detects = |seed: &u64| {
+            seen.extend(failures(script, Some(plant), *seed, wanted));
+            seen.contains(wanted)
+        };
+        let seed = (1..=SEEDS).find(detects);
+        let seed = seed.unwrap_or_else(|| panic!("{plant:?} in {script}: {seen:?}, not {wanted}"));
+        println!("{plant:?}: {wanted} with seed {seed}");
+    }
+}
+
+/// So it is the bug that fails a run, and not its script.
 #[test]
-fn no_planted_bug_was_missed() {
-    let known = detections();
-    let missed: Vec<&str> = Plant::ALL
-        .iter()
-        .filter(|plant| known.iter().all(|k| k.plant != **plant))
-        .map(|plant| plant.name())
-        .collect();
-    assert!(missed.is_empty(), "run cargo xtask verify for these: {missed:?}");
+#[ignore = "long: runs with `cargo xtask test --ci`"]
+fn the_scripts_pass_without_a_bug() {
+    let scripts: BTreeSet<&str> = CASES.iter().map(|case| case.script).collect();
+    let mut failed = Vec::new();
+    for script in scripts {
+        // This bug is a missing check of the options.
+        let expected = (script == "far-nodes").then_some(REFUSED);
+        for seed in 1..=CLEAN_SEEDS {
+            let found = failures(script, None, seed, NEVER_ENDS);
+            if !found.iter().eq(expected) {
+                failed.push(format!("{script}, seed {seed}: {found:?}"));
+            }
+        }
+    }
+    assert!(failed.is_empty(), "{failed:#?}");
+}
+
+#[test]
+fn every_planted_bug_has_a_script() {
+    let has_none = |plant: &&Plant| CASES.iter().all(|case| case.plant != **plant);
+    assert_eq!(Plant::ALL.iter().find(has_none), None, "add it to tests/plants/cases.rs");
+}
+
+/// A checker that has never failed may be unable to.
+#[test]
+fn every_property_has_a_planted_bug() {
+    let properties = Simulation::new(&Options::default()).expect("valid").property_counts();
+    let finds_none = |id: &&str| CASES.iter().all(|case| !case.found_by.contains(id));
+    let idle: Vec<&str> = properties.iter().map(|(id, ..)| *id).filter(finds_none).collect();
+    assert_eq!(idle, [""; 0]);
 }

@@ -1,5 +1,5 @@
 // What passes between the page and the engine. Generated from the Rust types by tests/native/types.rs; do not edit.
-// To update it: UPDATE_GOLDEN=1 cargo test --package shardscope-tests --test native types
+// To update it: cargo xtask renew
 
 export declare class Engine {
   constructor();

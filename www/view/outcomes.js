@@ -1,5 +1,5 @@
 // The outcome of each scenario, for its thumbnail. Generated from the runs by tests/native/outcomes.rs; do not edit.
-// To update it: UPDATE_GOLDEN=1 cargo test --package shardscope-tests --test native outcomes
+// To update it: cargo xtask renew
 
 /** @type {Record<string, import('../types.d.ts').ScenarioOutcome>} */
 export const OUTCOMES = {

@@ -5,6 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use openraft::Config;
 use openraft::errors::RPCError;
 use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, VoteRequest};
 use openraft::type_config::TypeConfigExt;
@@ -58,6 +59,11 @@ impl LogStore {
 }
 
 impl RaftHandle {
+    /// The configuration with room for only a few commands to the apply loop.
+    pub(super) fn with_short_queue(config: &Config) -> Arc<Config> {
+        Arc::new(Config { state_machine_channel_size: Some(8), ..config.clone() })
+    }
+
     /// Makes a candidate's log look at least as long as that of this replica.
     pub(super) fn pretend_longer_log(&self, mut request: VoteRequest<C>) -> VoteRequest<C> {
         request.last_log_id = request.last_log_id.max(self.log().last());

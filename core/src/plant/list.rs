@@ -86,6 +86,8 @@ plants! {
         "A snapshot has no client sessions.", ["R5", "S16"];
     SnapshotWithoutRange, "snapshot-without-range",
         "A snapshot has no range, so a replica that installs it holds every key.", ["R5", "S2"];
+    ApplyQueueTooShort, "apply-queue-too-short",
+        "The queue to the apply loop is short, so a replica that applies nothing soon answers nothing.", ["T9"];
 
     // Splits.
     ChildNotInParentsBatch, "child-not-in-parents-batch",

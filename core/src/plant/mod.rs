@@ -78,7 +78,9 @@ impl FromStr for Plant {
         if !cfg!(feature = "plants") {
             return Err(PlantError::NotInThisBuild(name.into()));
         }
-        let named = Self::ALL.iter().copied().find(|plant| plant.name() == name);
+        // Scripts read a hyphen as an underscore.
+        let with_hyphens = name.replace('_', "-");
+        let named = Self::ALL.iter().copied().find(|plant| plant.name() == with_hyphens);
         named.ok_or_else(|| PlantError::Unknown(name.into()))
     }
 }

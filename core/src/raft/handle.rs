@@ -94,6 +94,7 @@ impl RaftHandle {
         parts: RaftParts<P>,
     ) -> Result<Self, String> {
         let RaftParts { config, disk, transport, trace, probe, notify } = parts;
+        plant!(ApplyQueueTooShort => let config = Self::with_short_queue(&config));
         let log = LogStore::new(disk.clone(), address.replica);
         let compaction = Compaction::new(config.max_in_snapshot_log_to_keep);
         let machine = StateMachine::new(address, disk, (trace, probe), notify, compaction);

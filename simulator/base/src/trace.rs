@@ -57,6 +57,8 @@ struct Inner {
     major: VecDeque<Event>,
     /// Sequence number of the last event that the observer has read; `None` without an observer.
     observed: Option<u64>,
+    /// A second reader still needs the events after this one.
+    needed_after: Option<u64>,
     /// Whether nobody but the observer reads the events. Then there is no digest, and no list of major events.
     only_observed: bool,
     bytes: LittleEndian,
@@ -94,7 +96,14 @@ impl Trace {
                 keep(&mut inner.major, MAJOR_EVENTS_KEPT, u64::MAX, event.clone());
             }
         }
-        keep(&mut inner.kept, EVENTS_KEPT, inner.observed.unwrap_or(u64::MAX), event);
+        let read = inner.observed.unwrap_or(u64::MAX).min(inner.needed_after.unwrap_or(u64::MAX));
+        keep(&mut inner.kept, EVENTS_KEPT, read, event);
+    }
+
+    /// Keeps all events after `seq`, however many there are. The caller has to read them and call this again with a later
+    /// number, or the trace grows without a bound.
+    pub fn keep_after(&self, seq: u64) {
+        self.0.borrow_mut().needed_after = Some(seq);
     }
 
     /// Calls `read` with each event since the last call, oldest first. `read` must not record

@@ -124,6 +124,7 @@ fn slow_disks_make_writes_slow() {
 
 /// The follower's election timeout fires again and again, but its pre-votes are refused.
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_followers_wrong_clock_does_not_depose_the_leader() {
     for (offset_ns, drift_ppm) in [(30_000_000_000, 0), (0, 500_000), (-30_000_000_000, 0)] {
         let mut world = two_shards(3);

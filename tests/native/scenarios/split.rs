@@ -277,6 +277,7 @@ fn the_parent_is_available_while_the_new_shard_has_no_leader() {
 
 /// (CockroachDB: `TestStoreSplitDisappearingReplicas`)
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn every_key_belongs_to_one_shard_during_a_hundred_splits() {
     let mut world = World::idle();
     for key in 2..=101 {

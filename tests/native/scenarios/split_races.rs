@@ -259,8 +259,13 @@ fn a_leader_that_applies_a_split_late_starts_no_election() {
 /// `test_node_stale_read_during_splitting_left_derive`)
 #[test]
 fn a_lease_of_the_parent_does_not_cover_the_child() {
+    // With some seeds, all clients wait for the old leader, and none writes to the child.
+    assert!((1..=20).any(child_takes_writes_beside_a_lease), "no seed has this race");
+}
+
+fn child_takes_writes_beside_a_lease(seed: u64) -> bool {
     let read_policy = ReadPolicy::Lease;
-    let options = Options { clients: 16, write_percent: 10, read_policy, ..Options::seeded(7) };
+    let options = Options { clients: 16, write_percent: 10, read_policy, ..Options::seeded(seed) };
     let mut world = World::under_load(&options);
     split_except_on_the_leader(&mut world);
     world.submit(Command::Elect { shard: B, node: N2 });
@@ -270,10 +275,11 @@ fn a_lease_of_the_parent_does_not_cover_the_child() {
     world.advance_ms(500);
     assert_eq!(world.leader(A), Some(N1), "it keeps its leadership");
     let written = |k: &&EventKind| matches!(k, EventKind::Completed { key, operation: Operation::Write(_), outcome: OperationOutcome::Ok, .. } if key.0 > 100);
-    assert!(world.events_since(start).filter(written).count() > 0, "the child takes writes");
+    let takes_writes = world.events_since(start).filter(written).count() > 0;
     world.submit(Command::ReleaseApply { node: N1, shard: A });
     world.advance_ms(1_000);
     world.assert_recovers();
+    takes_writes
 }
 
 /// (TiKV: `test_split_store_channel_full`)

@@ -232,6 +232,7 @@ fn a_transfer_to_a_voter_that_is_being_removed_does_not_block_the_shard() {
         world.write(50, 5);
         let took = world.sim.time().since(asked);
         assert!(took < Duration::from_secs(3), "{micros} µs: {took:?}");
+        world.assert_safe();
     }
 }
 

@@ -31,6 +31,7 @@ fn a_replica_that_missed_a_split_is_made_while_its_shard_sleeps() {
 
 /// Given a move that waits for a machine, and a split meanwhile: both halves end with three voters (pd#2422).
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_split_during_a_stuck_move_leaves_no_learner_behind() {
     for seed in 1..=12 {
         let script = "load on\nwait 100 ms\nmove shard_a n1 n2 n4\nwhen membership_applied crash n4\n\
@@ -53,6 +54,7 @@ fn a_split_during_a_move_to_a_lost_machine_ends_on_others() {
 
 /// Given a lost machine, and a spare one whose disk is too slow to become a voter: the other spare one takes its place.
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_learner_that_is_too_slow_to_vote_makes_room_for_another() {
     for seed in 1..=3 {
         let options = Options {

@@ -1,4 +1,4 @@
-// Measures in Chromium how soon the page is ready, and its script time per frame. A static server serves the page.
+// Measures in Chromium how soon the page is ready, its script time per frame, and how soon a click takes effect. A static server serves the page.
 // `node frames.mjs PAGE` prints the times in milliseconds as a line of JSON.
 
 import { createReadStream } from "node:fs";
@@ -9,6 +9,7 @@ import { chromium } from "@playwright/test";
 
 const folder = dirname(process.argv[2] ?? "");
 const COLD_STARTS = 5;
+const CLICKS = 12;
 /** The number of frames to measure: ten seconds at 60 frames per second. */
 const FRAMES = 600;
 /** @type {Record<string, string>} */
@@ -69,11 +70,37 @@ const measureFrames = (query) =>
     return Number(await stats.jsonValue());
   });
 
+/** The times from a click until the page shows its effect, while 64 shards run at full speed. */
+const measureClicks = () =>
+  withPage("?speed=100&shards=64", async (tab) => {
+    await tab.locator('[data-pick="node:1"]').click();
+    await tab.getByRole("button", { name: "Play" }).click();
+    await tab.locator("#playback", { hasText: "times faster" }).waitFor();
+    return tab.evaluate(async (clicks) => {
+      const header = document.querySelectorAll("#placement thead th")[1];
+      const took = [];
+      for (let click = 0; click < clicks; click += 1) {
+        const isolates = click % 2 === 0;
+        const name = isolates ? "Isolate" : "Heal";
+        const pressed = performance.now();
+        const tools = [...document.querySelectorAll("#tools button")];
+        const tool = tools.find((button) => button.textContent === name);
+        if (tool instanceof HTMLElement) tool.click();
+        while (header?.textContent?.includes("isolated") !== isolates) {
+          if (performance.now() - pressed > 5000) throw new Error(`${name} shows nothing`);
+          await new Promise(requestAnimationFrame);
+        }
+        took.push(performance.now() - pressed);
+      }
+      return took;
+    }, CLICKS);
+  });
+
 const ready = [];
 for (let i = 0; i < COLD_STARTS; i += 1) ready.push(await measureReady());
 const shards = {
   two: await measureFrames("?speed=auto"),
   many: await measureFrames("?speed=auto&shards=64"),
 };
-console.log(JSON.stringify({ ready, ...shards }));
+console.log(JSON.stringify({ ready, ...shards, clicks: await measureClicks() }));
 server.close();

@@ -1,4 +1,4 @@
-//! Measures in Chromium how soon the page is ready, and how much time its script needs per frame.
+//! Measures in Chromium how soon the page is ready, how much time its script needs per frame, and how soon a click takes effect.
 
 use std::path::Path;
 
@@ -11,6 +11,8 @@ use super::report::{Figure, Target};
 const READY_MAX_MS: f64 = 2000.0;
 /// The maximum script time per frame: half the time of a frame at 60 frames per second.
 const FRAME_MAX_MS: f64 = 8.0;
+/// The maximum time from a click until the page shows its effect.
+const CLICK_MAX_MS: f64 = 100.0;
 
 /// The answer of `frames.mjs`, in milliseconds.
 #[derive(Deserialize)]
@@ -19,6 +21,7 @@ struct Durations {
     ready: Vec<f64>,
     two: f64,
     many: f64,
+    clicks: Vec<f64>,
 }
 
 /// Opens the page several times with an empty cache, and then plays a run.
@@ -30,5 +33,6 @@ pub(crate) fn measure(folder: &Path) -> Result<Vec<Figure>, String> {
         figure("hot shard visible, nothing cached", durations.ready, READY_MAX_MS),
         figure("script time per frame, 2 shards, p95", vec![durations.two], FRAME_MAX_MS),
         figure("script time per frame, 64 shards, p95", vec![durations.many], FRAME_MAX_MS),
+        figure("effect of a click, 64 shards at full speed", durations.clicks, CLICK_MAX_MS),
     ])
 }

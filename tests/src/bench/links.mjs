@@ -55,6 +55,5 @@ const tab = await browser.newPage();
 await tab.goto(url);
 const chromiumCount = await countIdentical((script) => tab.evaluate(`(() => { ${script} })()`));
 await browser.close();
-const { SHARDSCOPE_GECKODRIVER: driver = "", SHARDSCOPE_FIREFOX: firefox = "" } = process.env;
-const firefoxCount = await inFirefox({ driver, browser: firefox, url }, countIdentical);
+const firefoxCount = await inFirefox(url, countIdentical);
 console.log(JSON.stringify({ chromium: chromiumCount, firefox: firefoxCount }));

@@ -8,6 +8,7 @@ use shardscope_sim::view::{
 };
 use shardscope_sim::{Role, Time};
 
+use super::SentenceCheck;
 use super::ledger::{Answered, Ledger, NodeFacts};
 
 /// Load and latency are those of the last second.
@@ -20,12 +21,12 @@ type Phrase = (&'static str, fn(&Ledger, u16) -> bool);
 pub(super) struct Claims<'a> {
     view: &'a View,
     ledger: &'a Ledger,
-    found: Vec<String>,
+    check: &'a mut SentenceCheck,
 }
 
-/// Everything that a view says and the events contradict.
-pub(super) fn contradictions(view: &View, ledger: &Ledger) -> Vec<String> {
-    let mut claims = Claims { view, ledger, found: Vec::new() };
+/// Compares everything that a view says with the events, and adds the results to `check`.
+pub(super) fn compare(view: &View, ledger: &Ledger, check: &mut SentenceCheck) {
+    let mut claims = Claims { view, ledger, check };
     claims.check_nodes();
     claims.check_leaders();
     // A recording knows nothing of clients.
@@ -36,13 +37,14 @@ pub(super) fn contradictions(view: &View, ledger: &Ledger) -> Vec<String> {
     claims.check_explanations();
     claims.check_incidents();
     claims.check_ends_of_incidents();
-    claims.found
 }
 
 impl Claims<'_> {
     fn expect(&mut self, is_true: bool, claim: impl FnOnce() -> String) {
+        self.check.compared += 1;
         if !is_true {
-            self.found.push(claim());
+            let at = Time::from_nanos(self.view.time_ns);
+            self.check.failures.push(format!("{at}: {}", claim()));
         }
     }
 
@@ -131,12 +133,10 @@ impl Claims<'_> {
         // A write that was on its way when something failed may still be confirmed.
         let is_late = |a: &&Answered| a.is_write && a.from > from && !a.is_disturbed;
         let mut late = answered.filter(is_late).filter(|a| (first..=last).contains(&a.key));
-        if let Some(Answered { key, to, .. }) = late.next().copied() {
-            self.found.push(format!(
-                "keys {first} to {last} cannot be written since {from}, and a write of {key} that \
-                 began later was confirmed at {to}"
-            ));
-        }
+        let confirmed = late.next();
+        self.expect(confirmed.is_none(), || {
+            format!("keys {first} to {last} cannot be written since {from}, but {confirmed:?}")
+        });
     }
 
     fn check_headline(&mut self) {

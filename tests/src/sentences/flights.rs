@@ -4,13 +4,13 @@ use openraft_recorder::Recording;
 use shardscope_incident::Incident;
 
 use super::ledger::Ledger;
-use super::{SLICE_NS, claims};
+use super::{SLICE_NS, SentenceCheck, claims};
 
-/// Returns what the page would say and the records contradict. It looks after each major event, and every 20 ms.
+/// Compares what the page would say with the records. It looks after each major event, and every 20 ms.
 #[must_use]
-pub fn contradictions_in_flights(recordings: Vec<Recording>) -> Vec<String> {
+pub fn check_flights(recordings: Vec<Recording>) -> SentenceCheck {
     let mut ledger = Ledger::default();
-    let (mut seen, mut next_ns, mut found) = (0, 0, Vec::new());
+    let (mut seen, mut next_ns, mut check) = (0, 0, SentenceCheck::default());
     let incident = Incident::with_observer(recordings, |run| {
         let (log, at) = (run.log(), run.log().time());
         let is_due = log.has_major_event_since(seen) || at.as_nanos() >= next_ns;
@@ -19,12 +19,12 @@ pub fn contradictions_in_flights(recordings: Vec<Recording>) -> Vec<String> {
         if is_due {
             let view = run.view();
             view.nodes.iter().for_each(|node| _ = ledger.nodes.entry(node.id).or_default());
-            let new = claims::contradictions(&view, &ledger).into_iter();
-            let violation = view.safety.violation.map(|violation| violation.text);
-            found.extend(new.chain(violation).map(|claim| format!("{at}: {claim}")));
+            claims::compare(&view, &ledger, &mut check);
+            let violation = view.safety.violation;
+            check.failures.extend(violation.map(|violation| format!("{at}: {}", violation.text)));
             next_ns = at.as_nanos() + SLICE_NS;
         }
     });
-    found.extend(incident.err());
-    found
+    check.failures.extend(incident.err());
+    check
 }

@@ -2,50 +2,148 @@
 //! the run.
 
 mod claims;
-#[cfg(not(target_arch = "wasm32"))]
 mod flights;
 mod ledger;
 
+use openraft_simulator_base::cluster::SimulatedCluster as _;
+use shardscope_sim::view::View;
 use shardscope_sim::{Recording, Run, SeekTarget, StopConditions};
 
-#[cfg(not(target_arch = "wasm32"))]
-pub use flights::contradictions_in_flights;
+pub use flights::check_flights;
 use ledger::Ledger;
 
-/// The trace keeps enough events for this time.
+/// The longest time between two reads of the events. The trace keeps all of them meanwhile.
 const SLICE_NS: u64 = 20_000_000;
 
-/// Replays a recording, looks at it `looks` times, and returns what the page would say and the events contradict.
+/// The result of the check.
+#[derive(Debug, Default)]
+pub struct SentenceCheck {
+    /// The number of claims that were compared with the events.
+    pub compared: u64,
+    /// What the page would say and the events contradict, and why a run could not be checked to its end.
+    pub failures: Vec<String>,
+}
+
+impl SentenceCheck {
+    /// Panics unless at least `claims_min` claims were compared, and all of them are true.
+    #[track_caller]
+    pub fn assert_passed(&self, claims_min: u64, run: &str) {
+        assert!(self.failures.is_empty(), "{run}: {:#?}", self.failures);
+        assert!(self.compared >= claims_min, "{run}: only {} claims were compared", self.compared);
+    }
+}
+
+/// Replays a recording, and compares what the page would say at `looks` moments with the events.
 #[must_use]
-pub fn contradictions(recording: &Recording, looks: u64) -> Vec<String> {
-    let mut run = Run::from_recording(recording).expect("the recording is valid");
+pub fn check_sentences(recording: &Recording, looks: u64) -> SentenceCheck {
+    check_changed_views(recording, looks, |_| ())
+}
+
+/// Tests of the checker itself use `change` to falsify each view.
+fn check_changed_views(recording: &Recording, looks: u64, change: fn(&mut View)) -> SentenceCheck {
+    let mut check = SentenceCheck::default();
+    let replayed = replay(recording, looks, |mut view, ledger| {
+        change(&mut view);
+        claims::compare(&view, ledger, &mut check);
+    });
+    check.failures.extend(replayed.err().map(|reason| format!("the replay failed: {reason}")));
+    check
+}
+
+/// Calls `look` at equal distances, with the view and all events up to it.
+fn replay(
+    recording: &Recording,
+    looks: u64,
+    mut look: impl FnMut(View, &Ledger),
+) -> Result<(), String> {
+    let mut run = Run::from_recording(recording).map_err(|error| error.to_string())?;
+    let trace = run.simulation().log().trace().clone();
     let mut ledger = Ledger::default();
-    let (mut seen, mut found) = (0, Vec::new());
-    let end_ns = recording.end.time_ns;
-    for look in 1..=looks {
-        let look_ns = end_ns * look / looks;
+    let mut seen = 0;
+    for look_ns in (1..=looks).map(|look| recording.end.time_ns * look / looks) {
         while run.simulation().time().as_nanos() < look_ns {
+            trace.keep_after(seen);
             let next_ns = look_ns.min(run.simulation().time().as_nanos() + SLICE_NS);
-            let target = SeekTarget::Time(next_ns);
-            if run.advance(target, StopConditions::default(), || true).is_err() {
-                return found;
-            }
-            loop {
-                let events = run.simulation().events_since(seen);
-                let (Some(first), Some(last)) = (events.first(), events.last()) else { break };
-                // A replica that applies thousands of entries at one moment overruns the trace. What follows cannot be
-                // checked without the lost events.
-                if first.seq > seen + 1 {
-                    return found;
-                }
-                seen = last.seq;
-                events.iter().for_each(|event| ledger.note(event));
+            let advanced =
+                run.advance(SeekTarget::Time(next_ns), StopConditions::default(), || true);
+            advanced.map_err(|error| error.to_string())?;
+            trace.for_each_since(seen, |event| {
+                ledger.note(event);
+                seen += 1;
+            });
+            if seen != trace.seq() {
+                return Err(format!("the trace has lost {} events", trace.seq() - seen));
             }
         }
-        let view = run.simulation().view_with(false);
-        let at = run.simulation().time();
-        let new = claims::contradictions(&view, &ledger);
-        found.extend(new.into_iter().map(|claim| format!("{at}: {claim}")));
+        look(run.simulation().view_with(false), &ledger);
     }
-    found
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use shardscope_core::trace::EVENTS_KEPT;
+    use shardscope_sim::view::NodeStatus;
+    use shardscope_sim::{Command, NodeId, Options, Script, Simulation};
+
+    use super::*;
+
+    fn run(options: &Options, script: &str) -> Simulation {
+        let mut run = Simulation::new(options).expect("valid");
+        let script = Script::parse(script).expect("it is right");
+        script.run(&mut run, Duration::from_secs(30)).expect("no command is refused");
+        run
+    }
+
+    fn crash() -> Recording {
+        run(&Options::default(), "phase 1\ncrash n1\nwait 1 s").recording()
+    }
+
+    #[test]
+    fn false_views_are_found() {
+        check_sentences(&crash(), 10).assert_passed(300, "the true views");
+        let changes: [fn(&mut View); 4] = [
+            |view| view.nodes[0].status = NodeStatus::Up,
+            |view| view.shards[0].leader = Some(4),
+            |view| view.shards[0].latency_ns += 1,
+            |view| view.captions.iter_mut().for_each(|caption| caption.say += " n3 is down."),
+        ];
+        for (number, change) in changes.into_iter().enumerate() {
+            let check = check_changed_views(&crash(), 10, change);
+            assert!(!check.failures.is_empty(), "change {number}");
+        }
+    }
+
+    #[test]
+    fn a_replay_that_fails_is_a_failure() {
+        let mut recording = crash();
+        let last = recording.commands.last_mut().expect("n1 crashes");
+        last.command = Command::Restart { node: NodeId(1) };
+        let failures = check_sentences(&recording, 10).failures;
+        assert!(
+            matches!(&failures[..], [one] if one.starts_with("the replay failed")),
+            "{failures:?}"
+        );
+    }
+
+    /// Two replicas apply thousands of entries at one moment.
+    #[test]
+    fn a_burst_of_events_does_not_end_the_check() {
+        let options = Options {
+            clients: 64,
+            think_ns: 0,
+            write_percent: 100,
+            node_capacity: 0,
+            ..Options::default()
+        };
+        let held = "hold_apply n2 shard_a\nhold_apply n3 shard_a\nload on\nwait 3 s";
+        let released = "release_apply n2 shard_a\nrelease_apply n3 shard_a\nwait 10 ms";
+        let before = run(&options, held).moment().event;
+        let whole = run(&options, &format!("{held}\n{released}"));
+        let burst = whole.moment().event - before;
+        assert!(burst > EVENTS_KEPT as u64, "only {burst} events");
+        check_sentences(&whole.recording(), 1).assert_passed(30, "the last view");
+    }
 }

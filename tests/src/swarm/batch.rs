@@ -22,7 +22,7 @@ use super::script::RunScript;
 use super::settings::{RunMode, RunSettings};
 use super::verdict::Verdict;
 use crate::link::link;
-use crate::sentences::contradictions;
+use crate::sentences::{SentenceCheck, check_sentences};
 
 const EXAMPLES: &str = "Examples:
   cargo xtask swarm                          run seeds 1 to 200
@@ -127,6 +127,7 @@ const SAFETY: u8 = 1;
 const LIVENESS: u8 = 3;
 const CRASH: u8 = 4;
 const UNREACHED: u8 = 5;
+const SENTENCE: u8 = 6;
 
 /// The results of the runs so far.
 #[derive(Default)]
@@ -157,13 +158,14 @@ pub struct BatchConfig {
 }
 
 /// Fails a run that passed if the page would say something about it that its events contradict.
-fn check_sentences(run: SwarmRun, looks: u64) -> SwarmRun {
+fn look_at(mut run: SwarmRun, looks: u64) -> SwarmRun {
     if run.verdict != Verdict::Passed || looks == 0 {
         return run;
     }
-    let wrong = contradictions(&run.recording, looks).into_iter().next();
-    let verdict = wrong.map_or(Verdict::Passed, |text| Verdict::Sentence { text });
-    SwarmRun { verdict, ..run }
+    let SentenceCheck { compared, failures } = check_sentences(&run.recording, looks);
+    run.coverage.record_claims(compared);
+    let verdict = failures.into_iter().next().map(|text| Verdict::Sentence { text });
+    SwarmRun { verdict: verdict.unwrap_or(Verdict::Passed), ..run }
 }
 
 /// A run that a worker has finished.
@@ -193,7 +195,7 @@ impl SwarmBatch {
                     while !stopped.load(Ordering::Relaxed) {
                         let next = waiting.lock().ok().and_then(|mut seeds| seeds.next());
                         let Some(seed) = next else { return };
-                        let run = check_sentences(run(seed, settings), looks);
+                        let run = look_at(run(seed, settings), looks);
                         let minimised = match run.verdict {
                             Verdict::Passed | Verdict::Sentence { .. } => None,
                             _ => minimise(&run.script, &run.verdict, minimise_runs),
@@ -221,6 +223,30 @@ impl SwarmBatch {
         });
         batch.print_progress(seed_count, started.elapsed());
         batch
+    }
+
+    /// Runs `seeds` seeds, a quarter of them without special conditions and equally many in each other mode. Passes each failing run
+    /// to `on_failure`.
+    pub fn run_all_modes(
+        seeds: u64,
+        config: &BatchConfig,
+        mut on_failure: impl FnMut(&SwarmRun, RunMode),
+    ) -> Self {
+        let modes = RunMode::ALL.len() as u64 - 1;
+        let special = seeds * 3 / 4 / modes;
+        let usual = seeds - special * modes;
+        let mut all = Self::default();
+        for mode in RunMode::ALL {
+            let count = if mode == RunMode::default() { usual } else { special };
+            let settings = RunSettings { mode, ..config.settings.clone() };
+            let config = BatchConfig { settings, ..config.clone() };
+            let batch = Self::run(1..count + 1, &config, |run, _| on_failure(run, mode));
+            all.passed += batch.passed;
+            all.failed.extend(batch.failed);
+            all.coverage.add(&batch.coverage);
+            all.virtual_ns += batch.virtual_ns;
+        }
+        all
     }
 
     fn record(&mut self, run: &SwarmRun) {
@@ -261,6 +287,8 @@ impl SwarmBatch {
             CRASH
         } else if any(|v| matches!(v, Verdict::Liveness { .. })) {
             LIVENESS
+        } else if !self.failed.is_empty() {
+            SENTENCE
         } else if missing.is_empty() {
             0
         } else {
@@ -294,6 +322,7 @@ pub fn main() -> ExitCode {
     // Anything not reached counts as one failed run.
     let failed = batch.failed.len() + usize::from(!missing.is_empty());
     let (timed, ended) = (batch.coverage.timed_percent(), batch.coverage.ended());
+    println!("{} claims of the page were compared with events", batch.coverage.claims());
     println!("{timed} % of {ended} operations had a time limit");
     println!("{} passed, {failed} failed", batch.passed);
     ExitCode::from(batch.exit_code(&missing))
@@ -376,6 +405,12 @@ pub fn write_recording(path: &Path, recording: &Recording, planted: bool) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_false_sentence_fails_the_batch() {
+        let failed = vec![(1, Verdict::Sentence { text: "n1 is down".into() })];
+        assert_eq!(SwarmBatch { failed, ..SwarmBatch::default() }.exit_code(&[]), SENTENCE);
+    }
 
     #[test]
     fn a_range_of_seeds_is_read_as_people_type_it() {

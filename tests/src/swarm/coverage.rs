@@ -34,6 +34,8 @@ pub struct Coverage {
     /// The number of successful operations, and of all that have ended.
     operations: u64,
     ended: u64,
+    /// The number of claims of the page that were compared with events.
+    claims: u64,
 }
 
 /// The stable name of a command.
@@ -75,6 +77,11 @@ impl Coverage {
         self.ended += simulation.operations_ended();
     }
 
+    /// Counts claims of the page that were compared with events.
+    pub(super) fn record_claims(&mut self, compared: u64) {
+        self.claims += compared;
+    }
+
     /// Adds the counts of another run.
     pub fn add(&mut self, other: &Self) {
         fn add<K: Ord + Clone>(to: &mut BTreeMap<K, u64>, from: &BTreeMap<K, u64>) {
@@ -85,6 +92,7 @@ impl Coverage {
         add(&mut self.properties, &other.properties);
         self.operations += other.operations;
         self.ended += other.ended;
+        self.claims += other.claims;
     }
 
     /// How many of the required events, faults and checks were reached, and how many there are.
@@ -135,6 +143,12 @@ impl Coverage {
     /// The number of comparisons of each property, by id.
     pub fn properties(&self) -> impl Iterator<Item = (&'static str, u64)> + '_ {
         self.properties.iter().map(|(id, compared)| (*id, *compared))
+    }
+
+    /// The number of claims of the page that were compared with events.
+    #[must_use]
+    pub fn claims(&self) -> u64 {
+        self.claims
     }
 
     /// The number of operations that were acknowledged.

@@ -1,7 +1,6 @@
 //! Runs a simulation that may panic. A panic ends only that run, and its recording is kept.
 
 use std::sync::{Arc, Mutex};
-#[cfg(not(target_arch = "wasm32"))]
 use std::{panic, thread};
 
 use shardscope_sim::{Recording, Simulation};
@@ -9,7 +8,6 @@ use shardscope_sim::{Recording, Simulation};
 use super::verdict::Verdict;
 
 /// How many timers a replay fires after the last command of a run that panicked. The panic happens long before.
-#[cfg(not(target_arch = "wasm32"))]
 const PANICS_WITHIN_TIMERS: u64 = 10_000_000;
 
 /// The recording of a run, which is still available after a panic.
@@ -34,7 +32,6 @@ impl SharedRecording {
 
 /// Runs `run` in its own thread, and returns its verdict and its recording. If it panics, the recording is extended
 /// beyond its last command, so that a replay panics too.
-#[cfg(not(target_arch = "wasm32"))]
 pub(super) fn catch_panics(
     run: impl FnOnce(&SharedRecording) -> Verdict + Send + 'static,
 ) -> (Verdict, Recording) {
@@ -56,17 +53,7 @@ pub(super) fn catch_panics(
     }
 }
 
-/// Runs `run`, and returns its verdict and its recording. A browser has no other thread, so a panic ends the whole
-/// program.
-#[cfg(target_arch = "wasm32")]
-pub(super) fn catch_panics(run: impl FnOnce(&SharedRecording) -> Verdict) -> (Verdict, Recording) {
-    let shared = SharedRecording::empty();
-    let verdict = run(&shared);
-    (verdict, shared.take())
-}
-
 /// Does not print panics in runs, because their verdicts contain the message.
-#[cfg(not(target_arch = "wasm32"))]
 pub fn silence_panics_of_runs() {
     let default_hook = panic::take_hook();
     panic::set_hook(Box::new(move |info| {

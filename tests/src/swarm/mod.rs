@@ -19,13 +19,10 @@
 //! batch                 `cargo xtask swarm`: runs many seeds in parallel
 //! ```
 //!
-//! Browsers run the swarm too, to compare digests. They do not need scripts and batches.
-//!
 //! The ideas come from TigerBeetle's simulator (a safety phase, then a liveness phase in which only some nodes are
 //! healed), swarm testing (Groce and others, 2012: each run draws from its own subset of faults) and delta debugging.
 
 mod action;
-#[cfg(not(target_arch = "wasm32"))]
 mod batch;
 mod change;
 mod coverage;
@@ -33,7 +30,6 @@ mod ending;
 mod fault;
 mod guard;
 mod liveness;
-#[cfg(not(target_arch = "wasm32"))]
 mod minimise;
 mod operator;
 mod plan;
@@ -47,14 +43,11 @@ mod sick;
 mod targets;
 mod verdict;
 
-#[cfg(not(target_arch = "wasm32"))]
 pub use batch::{BatchConfig, SwarmBatch, main, write_recording};
 pub use coverage::Coverage;
 pub use ending::{Ending, LastingFault};
 pub use fault::FaultKind;
-#[cfg(not(target_arch = "wasm32"))]
 pub use guard::silence_panics_of_runs;
-#[cfg(not(target_arch = "wasm32"))]
 pub use minimise::minimise;
 pub use plan::RunPlan;
 pub use run::{SwarmRun, run, run_seed};

@@ -1,9 +1,10 @@
 //! Runs in which a machine fails for a few seconds while shards split and move, and then nothing changes for most of a
 //! minute. All shards must come to rest with all their replicas, and clients must read from the near ones: properties
-//! `T8` to `T10`.
+//! `T8` to `T10`. In the end, a sleeping leader crashes: `T2`.
 
 use std::time::Duration;
 
+use shardscope_sim::view::RoleView;
 use shardscope_sim::{AutoSplit, Command, Key, NodeId, ReadFrom, ShardId};
 
 use super::plan::RunPlan;
@@ -19,6 +20,8 @@ const PAUSE_US: (u64, u64) = (1_000, 3_000_000);
 const BEGIN_NS: u64 = 1_000_000_000;
 /// How often a machine fails.
 const FAULTS: u8 = 2;
+/// Longer than the failover of a sleeping shard may take.
+const FAILOVER_NS: u64 = 8_000_000_000;
 const SHARDS_MAX: usize = 5;
 const FAR_NS: u64 = 40_000_000;
 
@@ -77,7 +80,24 @@ impl Runner {
         // Only clients with distant machines have something to do in the rest.
         let on = self.plan.options.far_latency_ns > 0;
         self.submit(Command::Load { on });
-        found.or_else(|| self.advance(u64::try_from(LENGTH.as_nanos()).unwrap_or(u64::MAX)))
+        if on {
+            // Two voters next to the clients, who have to find them.
+            let mut voters: Vec<NodeId> = (1..=self.plan.options.nodes).map(NodeId).collect();
+            voters.sort_by_key(|node| self.plan.options.far_nodes.contains(node));
+            voters.truncate(3);
+            self.submit(Command::Move { shard: ShardId(1), voters, learners: Vec::new() });
+        }
+        let found =
+            found.or_else(|| self.advance(u64::try_from(LENGTH.as_nanos()).unwrap_or(u64::MAX)));
+        found.or_else(|| self.crash_sleeping_leader())
+    }
+
+    /// Crashes the node of a sleeping leader, if there is one, and waits for the failover that `T2` checks.
+    fn crash_sleeping_leader(&mut self) -> Option<Verdict> {
+        let replicas = self.simulation.view_with(false).replicas;
+        let leader = replicas.iter().find(|r| r.sleeps && r.role == RoleView::Leader)?;
+        self.submit(Command::Crash { node: NodeId(leader.node) });
+        self.advance(self.now_ns() + FAILOVER_NS)
     }
 
     /// Draws a split or a move.

@@ -3,9 +3,10 @@
 use std::panic::{self, AssertUnwindSafe};
 use std::time::Duration;
 
-use shardscope_sim::{AutoSplit, Budget, Command, Options, Simulation, Time};
-#[cfg(not(target_arch = "wasm32"))]
-use shardscope_sim::{Checkpoint, Recording, ScriptFile, TimedCommand};
+use shardscope_sim::{
+    AutoSplit, Budget, Checkpoint, Command, Options, Recording, ScriptFile, Simulation, Time,
+    TimedCommand,
+};
 
 use super::ending::Ending;
 use super::guard::SharedRecording;
@@ -126,8 +127,6 @@ pub(super) fn check_progress(
     found
 }
 
-// Browsers do not repeat scripts.
-#[cfg(not(target_arch = "wasm32"))]
 impl RunScript {
     /// The script as text, with the options that it depends on. The page and `cargo xtask replay` run it.
     #[must_use]

@@ -35,9 +35,9 @@ pub struct RunMode {
 }
 
 impl RunMode {
-    /// The modes in which `cargo xtask verify` looks for a planted bug, in this order. Some bugs need races or sleeping
-    /// shards.
-    pub const FOR_PLANTED_BUGS: [Self; 6] = [
+    /// The modes that tests and `cargo xtask verify` use, the usual one first. Some bugs and properties need races, sleeping
+    /// shards or sick machines.
+    pub const ALL: [Self; 6] = [
         Self::NONE,
         Self { races: true, ..Self::NONE },
         Self { sleep: true, ..Self::NONE },

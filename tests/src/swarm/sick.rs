@@ -4,12 +4,13 @@
 
 use std::time::Duration;
 
-use shardscope_sim::{AutoSplit, Command, Key, NodeId, ReadFrom, ShardId};
+use shardscope_sim::{AutoSplit, Command, Condition, Key, NodeId, ReadFrom, ShardId};
 
 use super::ending::Ending;
 use super::plan::RunPlan;
 use super::rng::SwarmRng;
 use super::run::Runner;
+use super::targets::nodes;
 use super::verdict::Verdict;
 
 /// How long the machines are sick. This is longer than every time limit of a property.
@@ -20,6 +21,8 @@ const OPERATOR_TIME: Duration = Duration::from_secs(15);
 const BEGIN_NS: u64 = 1_000_000_000;
 /// Bounds of the time between two orders of the operator, in microseconds.
 const PAUSE_US: (u64, u64) = (100_000, 8_000_000);
+/// How long a membership change is stalled: about as long as a leader stays without a quorum.
+const STALL_TIME: Duration = Duration::from_secs(1);
 const SHARDS_MAX: usize = 8;
 
 /// What placement has to do meanwhile. Each theme leads to many checks of one property.
@@ -32,7 +35,7 @@ enum Theme {
     /// Spread the shards of three nodes over five, while a move to a sick machine cannot end. There are no further
     /// orders, because they would spread shards too.
     Balance,
-    /// Anything.
+    /// Anything, after a membership change that stalls.
     Mixed,
 }
 
@@ -83,8 +86,10 @@ impl RunPlan {
 impl Runner {
     /// Takes the place of the safety phase.
     pub(super) fn sick_phase(&mut self) -> Option<Verdict> {
+        let is_mixed = Theme::of(self.seed) == Theme::Mixed;
+        let found = is_mixed.then(|| self.stall_membership_change()).flatten();
         self.submit(Command::Load { on: true });
-        let found = self.advance(BEGIN_NS);
+        let found = found.or_else(|| self.advance(BEGIN_NS));
         if found.is_some() {
             return found;
         }
@@ -108,6 +113,27 @@ impl Runner {
             }
         }
         self.advance(nanoseconds(self.plan.length))
+    }
+
+    /// Stops the disks of all nodes while a shard is in a joint configuration, and restarts placement. It then orders
+    /// the same step again and again, which `T3` checks.
+    fn stall_membership_change(&mut self) -> Option<Verdict> {
+        let voters = [1, 2, 4].map(NodeId).to_vec();
+        self.submit(Command::Move { shard: ShardId(1), voters, learners: Vec::new() });
+        while !self.simulation.descriptors()[0].joint {
+            let changed = Condition::Event("membership_applied");
+            self.simulation.run_until(changed, STALL_TIME).ok()?;
+        }
+        let nodes = nodes(&self.simulation.view_with(false));
+        let hold = nodes.iter().map(|node| Command::HoldDisk { node: *node });
+        for command in hold.chain([Command::CrashPlacement, Command::RestartPlacement]) {
+            self.submit(command);
+        }
+        let found = self.advance(self.now_ns() + nanoseconds(STALL_TIME));
+        for node in nodes {
+            self.submit(Command::ReleaseDisk { node });
+        }
+        found
     }
 
     /// Orders a move that fits the theme of the run.

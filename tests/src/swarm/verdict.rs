@@ -68,7 +68,7 @@ impl fmt::Display for Verdict {
             Self::Safety { id, text, event } => write!(f, "safety, {id}, event {event}: {text}"),
             Self::Liveness { text } => write!(f, "liveness: {text}"),
             Self::Crash { text } => write!(f, "crash: {text}"),
-            Self::Sentence { text } => write!(f, "the page is wrong at {text}"),
+            Self::Sentence { text } => write!(f, "the page: {text}"),
         }
     }
 }

@@ -39,6 +39,11 @@ impl History {
         }
         self.checker.check(event)
     }
+
+    /// The number of answers that were checked.
+    pub(super) fn compared(&self) -> u64 {
+        self.checker.compared()
+    }
 }
 
 impl fmt::Display for History {

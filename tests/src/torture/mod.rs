@@ -39,6 +39,8 @@ use history::History;
 /// The keys that clients use. They are few, so that clients often use the same ones.
 const KEYS: KeyRange = KeyRange::inclusive(1, 100);
 const NODES: u16 = 5;
+/// A test with fewer checked answers has shown too little, and fails.
+const ANSWERS_PER_SECOND_MIN: u64 = 10;
 
 /// Kill, freeze and isolate real processes while clients read and write, and check that all answers are linearizable
 #[derive(Parser)]
@@ -110,6 +112,12 @@ async fn run(cli: &Cli, cluster: &mut Cluster) -> Result<(), Box<dyn Error>> {
     short_clients.await??;
     read_all_keys(&addresses, &history).await?;
     println!("{faults}\n{}", history.borrow());
+    let (compared, wanted) = (history.borrow().compared(), cli.seconds * ANSWERS_PER_SECOND_MIN);
+    if compared < wanted {
+        return Err(
+            format!("only {compared} answers were checked; at least {wanted} are needed").into()
+        );
+    }
     Ok(())
 }
 

@@ -1,4 +1,4 @@
-//! The file `tests/golden/plants.txt`: for each planted bug, the run that detected it.
+//! The file `seeds.txt`: for each planted bug, the run that detected it.
 
 use std::time::Duration;
 
@@ -9,17 +9,17 @@ use crate::swarm::{RunMode, RunSettings};
 
 /// One line of the file: a run that detects a planted bug.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct KnownDetection {
+pub(super) struct KnownDetection {
     /// The planted bug.
-    pub plant: Plant,
+    pub(super) plant: Plant,
     /// The id of the violated property, or `liveness` or `crash`.
-    pub found: String,
+    pub(super) found: String,
     /// The seed of the run.
-    pub seed: u64,
+    pub(super) seed: u64,
     /// How long faults happen in the run.
-    pub length: Duration,
+    pub(super) length: Duration,
     /// The mode of the run.
-    pub mode: RunMode,
+    pub(super) mode: RunMode,
 }
 
 const HEADER: &str = "\
@@ -58,7 +58,7 @@ impl KnownDetection {
 
     /// The settings that repeat the run.
     #[must_use]
-    pub fn settings(&self) -> RunSettings {
+    pub(super) fn settings(&self) -> RunSettings {
         RunSettings { plant: Some(self.plant), mode: self.mode, ..RunSettings::of(self.length) }
     }
 
@@ -66,7 +66,7 @@ impl KnownDetection {
     ///
     /// # Errors
     /// If a line is invalid.
-    pub fn parse_all(text: &str) -> Result<Vec<Self>, String> {
+    pub(super) fn parse_all(text: &str) -> Result<Vec<Self>, String> {
         let lines = text.lines().filter(|line| !line.starts_with('#'));
         lines
             .map(|line| Self::parse_line(line).ok_or_else(|| format!("invalid line: {line}")))
@@ -80,8 +80,7 @@ impl KnownDetection {
         let seed = words.next()?.parse().ok()?;
         let length = Duration::from_secs(words.next()?.parse().ok()?);
         let options = words.next().unwrap_or_default();
-        let mode =
-            RunMode::FOR_PLANTED_BUGS.into_iter().find(|mode| mode.to_string() == options)?;
+        let mode = RunMode::ALL.into_iter().find(|mode| mode.to_string() == options)?;
         Some(Self { plant, found, seed, length, mode })
     }
 }
@@ -98,7 +97,7 @@ mod tests {
         };
         let known = [
             detection(Plant::VoteNotFlushed, "R10", 1, RunMode::default()),
-            detection(Plant::RemovedReplicaStays, "liveness", 9, RunMode::FOR_PLANTED_BUGS[2]),
+            detection(Plant::RemovedReplicaStays, "liveness", 9, RunMode::ALL[2]),
         ];
         assert_eq!(KnownDetection::parse_all(&text(&[], &known)), Ok(known.to_vec()));
         assert!(KnownDetection::parse_all("no-such-plant R1 1 1").is_err());

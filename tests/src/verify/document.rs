@@ -69,7 +69,7 @@ fn properties_table(
     text.push_str(&format!(
         "## Properties\n\n\
          The swarm checks these properties after every step of a run. *Checks* counts the comparisons in {} runs without a\n\
-         planted bug. *Detects* lists the planted bugs that violated the property in their first failing run.\n\n",
+         planted bug, in all modes of the swarm. *Detects* lists the planted bugs that violated the property in their first failing run.\n\n",
         clean.seeds
     ));
     line(text, "| id | property | source | checks | detects |");

@@ -2,11 +2,12 @@
 //!
 //! It plants one bug at a time and runs the swarm until a property is violated, starting with the seed that detected
 //! the bug last time. It then reduces the failing run. It also runs many seeds without any bug. The results go to
-//! `docs/verification.md`, and the seed of each detection to `tests/golden/plants.txt`, so that a test can repeat it.
+//! `docs/verification.md`, and the seed of each detection to `seeds.txt`. That file only saves time: no test reads it, and if a
+//! seed no longer detects its bug, the search goes on with others.
 //!
 //! ```text
 //! search       runs seeds until a planted bug is detected
-//! detections   reads and writes tests/golden/plants.txt
+//! detections   reads and writes seeds.txt
 //! properties   reads the description of each property from its source file
 //! document     writes docs/verification.md
 //! ```
@@ -34,8 +35,8 @@ use shardscope_sim::Plant;
 use crate::swarm::{
     BatchConfig, RunMode, RunSettings, SwarmBatch, Verdict, silence_panics_of_runs,
 };
-pub use detections::KnownDetection;
-pub use search::{Detection, PlantSearch, SearchLimits};
+use detections::KnownDetection;
+use search::{Detection, PlantSearch, SearchLimits};
 
 const EXAMPLES: &str = "Examples:
   cargo xtask verify                            search for every bug, and update docs/verification.md
@@ -47,7 +48,7 @@ const EXAMPLES: &str = "Examples:
 #[command(name = "verify", bin_name = "cargo xtask verify", after_help = EXAMPLES)]
 struct Cli {
     /// The maximum number of seeds for each bug
-    #[arg(long, default_value_t = 100)]
+    #[arg(long, default_value_t = 500)]
     seeds: u64,
     /// The time in each run during which faults happen, in virtual seconds
     #[arg(long, default_value_t = 20)]
@@ -70,6 +71,9 @@ struct Cli {
     /// Search only for these bugs. Their seeds are stored, but docs/verification.md is not written
     #[arg(long, value_delimiter = ',', value_name = "NAMES")]
     plants: Vec<Plant>,
+    /// Only search: change neither the stored seeds nor docs/verification.md
+    #[arg(long)]
+    dry_run: bool,
     /// The folder for the recordings of the reduced runs
     #[arg(long, default_value = "target/plants", value_name = "FOLDER")]
     out: PathBuf,
@@ -118,9 +122,12 @@ pub fn main() -> ExitCode {
     };
     let searches = search_all(plants, &cli, &before);
     let undetected = searches.iter().filter(|search| search.detection.is_none()).count();
-    let written = if all { write_document(&searches, &cli) } else { Ok(()) };
-    if let Err(error) =
-        written.and_then(|()| write(DETECTIONS, &detections::text(&searches, &before)))
+    let write_results = || {
+        write(DETECTIONS, &detections::text(&searches, &before))?;
+        if all { write_document(&searches, &cli) } else { Ok(()) }
+    };
+    if !cli.dry_run
+        && let Err(error) = write_results()
     {
         eprintln!("error: {error}");
         return ExitCode::FAILURE;
@@ -161,8 +168,8 @@ fn write_document(searches: &[PlantSearch], cli: &Cli) -> Result<(), String> {
         looks: 0,
     };
     let seeds = cli.clean;
-    let batch = SwarmBatch::run(1..seeds + 1, &config, |run, _| {
-        println!("seed {} failed without a planted bug: {}", run.seed, run.verdict);
+    let batch = SwarmBatch::run_all_modes(seeds, &config, |run, mode| {
+        println!("seed {} {mode} failed without a planted bug: {}", run.seed, run.verdict);
     });
     let clean = CleanRuns { batch, seeds, elapsed: started.elapsed() };
     let properties = properties::read(&root())?;
@@ -176,7 +183,7 @@ fn write_document(searches: &[PlantSearch], cli: &Cli) -> Result<(), String> {
 }
 
 /// The runs that detected the planted bugs.
-const DETECTIONS: &str = "tests/golden/plants.txt";
+const DETECTIONS: &str = "tests/src/verify/seeds.txt";
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")

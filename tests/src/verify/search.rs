@@ -13,50 +13,51 @@ use crate::swarm::{
 
 /// The limits of a search.
 #[derive(Clone, Copy, Debug)]
-pub struct SearchLimits {
+pub(super) struct SearchLimits {
     /// The maximum number of seeds.
-    pub seeds: u64,
+    pub(super) seeds: u64,
     /// How long faults happen in each run, in virtual time.
-    pub length: Duration,
+    pub(super) length: Duration,
     /// The maximum duration of the search.
-    pub limit: Duration,
+    pub(super) limit: Duration,
     /// The maximum number of runs for reducing a failing run.
-    pub minimise: u32,
+    pub(super) minimise: u32,
 }
 
 /// The result of the search for one planted bug.
-pub struct PlantSearch {
+pub(super) struct PlantSearch {
     /// The planted bug.
-    pub plant: Plant,
+    pub(super) plant: Plant,
     /// The mode in which it was detected, or the last one tried.
-    pub mode: RunMode,
+    pub(super) mode: RunMode,
     /// The number of seeds tried in that mode.
-    pub tried: u64,
+    pub(super) tried: u64,
     /// The run that detected the bug, if any.
-    pub detection: Option<Detection>,
+    pub(super) detection: Option<Detection>,
 }
 
 /// A run that failed because of a planted bug.
-pub struct Detection {
+pub(super) struct Detection {
     /// The seed of the run.
-    pub seed: u64,
+    pub(super) seed: u64,
     /// The first failure.
-    pub verdict: Verdict,
+    pub(super) verdict: Verdict,
     /// The ids of all properties that were violated by the end of the run.
-    pub violated: Vec<&'static str>,
+    pub(super) violated: Vec<&'static str>,
     /// The virtual time of the failure.
-    pub at: Duration,
+    pub(super) at: Duration,
     /// How long faults must happen to repeat the failure, in whole virtual seconds.
-    pub length: Duration,
+    pub(super) length: Duration,
     /// The reduced script and its recording.
-    pub minimised: Option<(RunScript, Recording)>,
+    pub(super) minimised: Option<(RunScript, Recording)>,
 }
 
 impl PlantSearch {
     /// Searches for `plant`: first with the run that detected it `before`, then with new seeds in each mode.
     #[must_use]
-    pub fn of(plant: Plant, limits: &SearchLimits, before: &[KnownDetection]) -> Self {
-        if let Some(known) = before.iter().find(|known| known.plant == plant) {
+    pub(super) fn of(plant: Plant, limits: &SearchLimits, before: &[KnownDetection]) -> Self {
+        let known = before.iter().find(|known| known.plant == plant);
+        if let Some(known) = known {
             let run = run(known.seed, &known.settings());
             if run.verdict.name() == known.found {
                 let detection = Some(Detection::of(run, limits));
@@ -64,7 +65,7 @@ impl PlantSearch {
             }
         }
         let mut search = Self { plant, mode: RunMode::default(), tried: 0, detection: None };
-        for mode in modes(plant) {
+        for mode in modes(plant, known.map(|known| known.mode)) {
             let settings =
                 RunSettings { plant: Some(plant), mode, ..RunSettings::of(limits.length) };
             let (tried, detection) = Detection::first(&settings, limits);
@@ -85,13 +86,13 @@ impl PlantSearch {
     }
 }
 
-/// The modes in which to search for a bug. Properties `T4` to `T7` and `T9` compare little without machines that stay
+/// The modes in which to search for a bug, beginning with the one that detected it `before`. Properties `T4` to `T7` and `T9` compare little without machines that stay
 /// sick, `T8` and `T10` while faults never end.
-fn modes(plant: Plant) -> Vec<RunMode> {
+fn modes(plant: Plant, before: Option<RunMode>) -> Vec<RunMode> {
     let needs = |ids: &[&str]| plant.makes_false().iter().any(|id| ids.contains(id));
     let (sick, rest) = (needs(&["T4", "T5", "T6", "T7", "T9"]), needs(&["T8", "T10"]));
-    let mut modes = RunMode::FOR_PLANTED_BUGS.to_vec();
-    modes.sort_by_key(|mode| (mode.sick, mode.rest) != (sick, rest));
+    let mut modes = RunMode::ALL.to_vec();
+    modes.sort_by_key(|mode| (Some(*mode) != before, (mode.sick, mode.rest) != (sick, rest)));
     modes
 }
 
@@ -99,7 +100,7 @@ impl Detection {
     /// Runs seeds until one fails, and returns the number of seeds tried. A violation or a missed liveness condition
     /// ends the search. A panic counts only if nothing else is found.
     #[must_use]
-    pub fn first(settings: &RunSettings, limits: &SearchLimits) -> (u64, Option<Self>) {
+    pub(super) fn first(settings: &RunSettings, limits: &SearchLimits) -> (u64, Option<Self>) {
         let started = Instant::now();
         let (mut tried, mut crashed) = (0, None);
         for seed in 1..=limits.seeds {
@@ -133,7 +134,7 @@ impl Detection {
 
     /// The number of commands in the reduced script.
     #[must_use]
-    pub fn commands(&self) -> Option<usize> {
+    pub(super) fn commands(&self) -> Option<usize> {
         self.minimised.as_ref().map(|(script, _)| script.commands.len())
     }
 }

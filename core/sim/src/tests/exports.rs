@@ -90,9 +90,11 @@ fn every_span_is_on_a_named_track() {
 #[test]
 fn text_has_major_events_and_json_has_all_events() {
     let (run, window) = split();
+    // Long enough for a dozen operations.
+    let window = window.end() - 200_000_000..=*window.end();
     let text = Export::Text.render(&run, window.clone());
     assert!(text.contains("✂ shard_a split on n1") && !text.contains("heartbeat"), "{text}");
-    assert!(text.contains("  c1 write ") || text.contains("  c2 write "), "{text}");
+    assert!((1..=6).any(|client| text.contains(&format!("  c{client} write "))), "{text}");
     let events: Vec<Event> =
         serde_json::from_str(&Export::Json.render(&run, window)).expect("the events as JSON");
     assert!(events.len() > 100, "{}", events.len());

@@ -11,18 +11,18 @@ use shardscope_core::raft::state_machine::StateMachine;
 use shardscope_core::raft::types::NodeDisk;
 use shardscope_core::runtime::RaftRuntime;
 
-/// Runs OpenRaft's tests for runtimes, including those for deterministic simulation. Panics if a test fails.
-pub fn runtime() {
+/// Including the suite for deterministic simulation.
+#[cfg_attr(target_arch = "wasm32", wasm_bindgen_test::wasm_bindgen_test)]
+#[cfg_attr(not(target_arch = "wasm32"), test)]
+fn the_runtime_passes_openrafts_suites() {
     openraft::testing::runtime::Suite::<RaftRuntime>::test_all();
     openraft::rt::testing::DetsimSuite::<RaftRuntime>::test_all();
 }
 
-/// Runs OpenRaft's tests for log stores and state machines. Panics if a test fails.
-///
-/// # Errors
-/// If the storage cannot be read or written.
-pub fn storage() -> Result<(), String> {
-    RaftRuntime::run(Suite::test_all(Stores)).map_err(|e| e.to_string())
+#[cfg_attr(target_arch = "wasm32", wasm_bindgen_test::wasm_bindgen_test)]
+#[cfg_attr(not(target_arch = "wasm32"), test)]
+fn the_storage_passes_openrafts_suite() {
+    RaftRuntime::run(Suite::test_all(Stores)).expect("every check of the suite passes");
 }
 
 struct Stores;
