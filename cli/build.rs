@@ -33,7 +33,7 @@ fn main() {
     } else if is_debug && env::var_os("SHARDSCOPE_WITHOUT_PAGE").is_some() {
         None
     } else {
-        Some(build_page(&package, &out, is_debug))
+        Some(build_page(&package, &out))
     };
     let mut files = Vec::new();
     if let Some(page) = &page {
@@ -47,7 +47,10 @@ fn main() {
 }
 
 /// Builds the page in `out` with the project's own commands.
-fn build_page(package: &Path, out: &Path, is_debug: bool) -> PathBuf {
+///
+/// The engine is that of `cargo xtask serve`, not the published one: the program serves it on this machine, where its
+/// size does not matter. As one codegen unit for each crate, it is nearly as fast.
+fn build_page(package: &Path, out: &Path) -> PathBuf {
     let (root, page) = (package.parent().expect("a workspace"), out.join("page"));
     for sources in SOURCES {
         println!("cargo:rerun-if-changed={}", root.join(sources).display());
@@ -56,7 +59,7 @@ fn build_page(package: &Path, out: &Path, is_debug: bool) -> PathBuf {
     command
         .args(["run", "--profile", "quick", "--package", "xtask", "--bin", "xtask", "--", "page"])
         .arg(format!("--out={}", page.display()))
-        .args(is_debug.then_some("--development"))
+        .envs([("CARGO_INCREMENTAL", "0"), ("CARGO_PROFILE_DEV_CODEGEN_UNITS", "1")])
         .current_dir(root)
         // The outer cargo has locked its own folder.
         .env("CARGO_TARGET_DIR", out.join("build"))

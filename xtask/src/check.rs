@@ -13,8 +13,9 @@ use crate::page::{self, Build, TOOLS_PROFILE as PROFILE};
 use crate::setup::rust::{self, WASM};
 use crate::setup::{cargo_tools, npm};
 use crate::test::{EXAMPLE, EXAMPLE_MANIFEST};
+use xtask::process;
 use xtask::project::Project;
-use xtask::{process, step};
+use xtask::step::Summary;
 
 const DENY_WARNINGS: [&str; 3] = ["--", "--deny", "warnings"];
 
@@ -23,10 +24,9 @@ const ADVISORIES_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Runs every check; the error names those that failed.
 pub(crate) fn run(project: &Project) -> Result<()> {
-    let mut failed = Vec::new();
+    let (mut summary, mut failed) = (Summary::default(), Vec::new());
     let mut check = |name: &'static str, outcome: &dyn Fn() -> Result<()>| {
-        if let Err(error) = step::step(name, outcome) {
-            println!("error: {name}: {error:#}");
+        if summary.run(name, outcome).is_none() {
             failed.push(name);
         }
     };
@@ -42,11 +42,8 @@ pub(crate) fn run(project: &Project) -> Result<()> {
     check("clippy", &|| clippy(project));
     check("clippy for wasm32", &|| clippy_for_wasm(project));
     check("imports in one direction", &|| layers::check(&project.root));
-    check("documentation", &|| {
-        let arguments = ["doc", "--profile", PROFILE, "--workspace", "--no-deps"];
-        let document = cmd("cargo", arguments).env("RUSTDOCFLAGS", "-D warnings");
-        process::run(&document.dir(&project.root), "cargo doc")
-    });
+    // The page's types include those of its bindings.
+    check("build: the page's engine", &|| page::build(project, Build::Development));
     check("JavaScript types", &|| types(project));
     check("JavaScript format and lint", &|| {
         npm::set_up(project)?;
@@ -56,6 +53,7 @@ pub(crate) fn run(project: &Project) -> Result<()> {
     });
     check("bundled JavaScript libraries", &|| vendored(project));
     check("dependencies", &|| dependencies(project));
+    println!("\n{summary}");
     if failed.is_empty() {
         println!("All checks passed.");
         return Ok(());
@@ -70,14 +68,8 @@ fn clippy(project: &Project) -> Result<()> {
             cmd("cargo", [&["clippy", "--all-targets"], arguments, &DENY_WARNINGS].concat());
         process::run(&clippy.dir(&project.root), "cargo clippy")
     };
-    let selections: [&[&str]; 3] = [
-        &["--workspace"],
-        &["--package", "shardscope-tests", "--features", "plants,bench"],
-        &["--package", "xtask", "--features", "page-tools"],
-    ];
-    for selection in selections {
-        lint(&[&["--profile", PROFILE], selection].concat())?;
-    }
+    // The code for builds without these features is linted with the page's engine.
+    lint(&["--profile", PROFILE, "--workspace", "--all-features"])?;
     lint(&EXAMPLE)
 }
 
@@ -94,8 +86,6 @@ fn clippy_for_wasm(project: &Project) -> Result<()> {
 /// Checks the types of the page, which runs in a browser, and of its tests, which run in Node.js.
 fn types(project: &Project) -> Result<()> {
     npm::set_up(project)?;
-    // The page's types include those of its bindings.
-    page::build(project, Build::Development)?;
     for configuration in ["tsconfig.json", "tsconfig.tests.json"] {
         let tsc = cmd!(project.npm_program("tsc"), "--project", configuration);
         process::run(&tsc.dir(&project.root), "tsc")

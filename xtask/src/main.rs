@@ -1,4 +1,4 @@
-//! The project's commands: `cargo xtask serve | cluster | test | check | dist | package | bench | swarm | replay |
+//! The project's commands: `cargo xtask serve | cluster | test | renew | check | dist | package | bench | swarm | replay |
 //! torture | verify | setup`.
 //!
 //! Parses the command line. Each command is a module of its own. [`setup`] installs the tools that a command needs.
@@ -25,12 +25,15 @@ use anyhow::Result;
 use clap::{Arg, ArgAction, ArgMatches, Command, value_parser};
 use xtask::project::Project;
 
-use crate::page::Build;
+use crate::test::{Selection, Stress};
 
 fn main() -> ExitCode {
-    let (name, matches) =
-        command_line().get_matches().remove_subcommand().expect("clap requires a subcommand");
-    run(&name, &matches).unwrap_or_else(|error| {
+    let outcome = test::unit_tests::compile().unwrap_or_else(|| {
+        let (name, matches) =
+            command_line().get_matches().remove_subcommand().expect("clap requires a subcommand");
+        run(&name, &matches)
+    });
+    outcome.unwrap_or_else(|error| {
         eprintln!("error: {error:#}");
         ExitCode::FAILURE
     })
@@ -72,21 +75,8 @@ fn command_line() -> Command {
             "cluster",
             "Start five nodes and the placement service as real processes on this machine, and a page that shows them",
         ))
-        .subcommand(
-            command("test", "Run the native tests, and one browser test of the page's four phases")
-                .arg(
-                    Arg::new("part")
-                        .value_parser(["native", "wasm", "page"])
-                        .help("Run all tests of this part instead"),
-                )
-                .arg(
-                    Arg::new("all")
-                        .long("all")
-                        .action(ArgAction::SetTrue)
-                        .conflicts_with("part")
-                        .help("Run all tests of all parts, in Chrome and in Firefox"),
-                ),
-        )
+        .subcommand(test_command())
+        .subcommand(command("renew", "Write the generated files again: golden digests, types, thumbnails and reports"))
         .subcommand(command("check", "Check format, lints, documentation, types and dependencies; changes no file"))
         .subcommand(
             command("dist", "Write the page as a folder for any static host, and as one file that opens from disk").arg(
@@ -110,8 +100,7 @@ fn command_line() -> Command {
         .subcommand(
             command("page", "Write the page's files, compressed")
                 .hide(true)
-                .arg(Arg::new("out").long("out").required(true).value_parser(value_parser!(PathBuf)))
-                .arg(Arg::new("development").long("development").action(ArgAction::SetTrue)),
+                .arg(Arg::new("out").long("out").required(true).value_parser(value_parser!(PathBuf))),
         )
         .subcommand(program("bench", "Run the benchmarks"))
         .subcommand(program("swarm", "Simulate many seeds with random faults, and shorten the runs that fail"))
@@ -119,6 +108,66 @@ fn command_line() -> Command {
         .subcommand(program("torture", "Kill, pause and isolate real processes, and check the replies that clients got"))
         .subcommand(program("verify", "Test whether the checkers find every planted bug, and write docs/verification.md"))
         .subcommand(command("setup", "Install the tools of all commands"))
+}
+
+fn test_command() -> Command {
+    Command::new("test")
+        .about("Run the native tests, and one browser test of the page's four phases")
+        .arg(
+            Arg::new("part")
+                .value_parser(["native", "wasm", "page"])
+                .help("Run all tests of this part instead"),
+        )
+        .arg(
+            Arg::new("all")
+                .long("all")
+                .action(ArgAction::SetTrue)
+                .conflicts_with("part")
+                .help("Run all tests of all parts, in Chrome and in Firefox"),
+        )
+        .arg(
+            Arg::new("ci")
+                .long("ci")
+                .action(ArgAction::SetTrue)
+                .conflicts_with_all(["part", "all"])
+                .help("Run the tests that CI runs after the usual ones"),
+        )
+        .arg(
+            Arg::new("only")
+                .long("only")
+                .value_name("NAME")
+                .conflicts_with_all(["part", "all", "ci"])
+                .help("Run only the native tests with this in their name, long ones too"),
+        )
+        .arg(Arg::new("suite").long("suite").value_name("NAME").action(ArgAction::Append).conflicts_with_all(["part", "all", "ci", "only"]).help("Run only the suites with this in their name, as the last lines of a run print it"))
+.arg(
+            Arg::new("repeat")
+                .long("repeat")
+                .value_name("TIMES")
+                .value_parser(value_parser!(u32).range(1..=1_000))
+                .default_value("1")
+                .help("Run each suite so many times, to find tests that fail only sometimes"),
+        )
+        .arg(
+            Arg::new("busy")
+                .long("busy")
+                .action(ArgAction::SetTrue)
+                .help("Keep all cores busy while the tests run"),
+        )
+}
+
+fn run_tests(project: &Project, matches: &ArgMatches) -> Result<ExitCode> {
+    let text = |name| matches.get_one::<String>(name);
+    let selection = match (text("part"), text("only"), matches.get_many("suite")) {
+        (Some(part), ..) => Selection::part(part),
+        (_, Some(name), _) => Selection::Named(name.clone()),
+        (.., Some(names)) => Selection::Suites(names.cloned().collect()),
+        _ if matches.get_flag("all") => Selection::All,
+        _ if matches.get_flag("ci") => Selection::Ci,
+        _ => Selection::Usual,
+    };
+    let repeat = *matches.get_one("repeat").expect("it has a default");
+    test::run(project, &selection, Stress { repeat, is_busy: matches.get_flag("busy") })
 }
 
 fn run(name: &str, matches: &ArgMatches) -> Result<ExitCode> {
@@ -132,10 +181,8 @@ fn run(name: &str, matches: &ArgMatches) -> Result<ExitCode> {
             serve::run(&project, port, matches.get_flag("open"))?;
         }
         "cluster" => return cluster::run(&project, &arguments()),
-        "test" => {
-            let part = matches.get_one::<String>("part").map(String::as_str);
-            return test::run(&project, test::Selection::new(part, matches.get_flag("all")));
-        }
+        "test" => return run_tests(&project, matches),
+        "renew" => test::renew(&project)?,
         "check" => check::run(&project)?,
         "dist" => {
             let out: &PathBuf = matches.get_one("out").expect("it has a default");
@@ -147,9 +194,7 @@ fn run(name: &str, matches: &ArgMatches) -> Result<ExitCode> {
         }
         "page" => {
             let out: &PathBuf = matches.get_one("out").expect("it is required");
-            let fast = matches.get_flag("development");
-            let build = if fast { Build::Development } else { Build::Published };
-            page::write_compressed(&project, build, out)?;
+            page::write_compressed(&project, out)?;
         }
         "bench" => bench::run(&project, &arguments())?,
         "torture" => return cluster::torture(&project, &arguments()),

@@ -3,11 +3,11 @@
 use std::env::consts::EXE_EXTENSION;
 use std::ffi::OsStr;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
 use anyhow::{Context, Result};
-use duct::cmd;
+use duct::{Expression, cmd};
 use xtask::project::{ENGINE, Project};
 use xtask::{process, step};
 
@@ -19,6 +19,8 @@ pub(crate) const TOOLS_PROFILE: &str = "quick";
 /// The package that has the page's engine and the program that makes the bindings of modules.
 const PACKAGE: &str = "xtask-page";
 const BINDINGS: &str = "bindings";
+const ENGINE_PACKAGE: &str = "shardscope-web";
+const CLIENTS: &str = "shardscope-clients";
 
 /// How the page's wasm is built.
 #[derive(Clone, Copy, PartialEq)]
@@ -44,64 +46,60 @@ pub(crate) fn build(project: &Project, build: Build) -> Result<()> {
     engine(project, build, &project.www_pkg())
 }
 
-/// Builds the client module, which the page uses when it is connected to real processes.
+/// Builds the client module, which the page uses when it is connected to real processes. Call [`build`] first: it also
+/// builds the program that makes the bindings.
 pub(crate) fn build_clients(project: &Project) -> Result<()> {
-    module(project, Build::Development, "shardscope-clients", &project.www().join("clients/pkg"))
+    // With the engine, so that both have the same features and share the crates below them.
+    let arguments = ["--lib", "--package", CLIENTS, "--package", PACKAGE, "--target", WASM];
+    step::step(CLIENTS, || process::run(&cargo_build(project, &arguments), "cargo build"))?;
+    let wasm = module(project, Build::Development, CLIENTS);
+    write_module(project, &wasm, CLIENTS, &project.www().join("clients/pkg"))
 }
 
 /// Builds the page's engine and writes it, with its bindings, to the folder `to`.
 fn engine(project: &Project, build: Build, to: &Path) -> Result<()> {
-    const ENGINE: &str = "shardscope-web";
-    if build == Build::Published {
-        return module(project, build, ENGINE, to);
-    }
     rust::set_up_wasm()?;
     let host = rust::host()?;
-    step::step("the engine", || {
-        let arguments = ["build", "--package", PACKAGE, "--target", WASM, "--target", &host];
-        process::run(&cmd("cargo", arguments).dir(&project.root), "cargo build")
+    let package = if build == Build::Development { PACKAGE } else { ENGINE_PACKAGE };
+    let for_web = ["--profile", build.profile(), "--package", package, "--target", WASM];
+    let run = |more: &[&str]| {
+        process::run(&cargo_build(project, &[&for_web, more].concat()), "cargo build")
             .context("the page's engine does not build")
+    };
+    step::step("the engine", || {
+        if build == Build::Development {
+            return run(&["--target", &host]);
+        }
+        // Both builds run at the same time, because neither alone keeps all processors busy.
+        let tool =
+            cargo_build(project, &["--package", PACKAGE, "--bin", BINDINGS, "--target", &host]);
+        let tool = tool.stdin_null().start().context("cannot start cargo")?;
+        let built = run(&["--lib"]);
+        tool.wait().context("the program that makes the bindings does not build")?;
+        built
     })?;
-    let wasm = project.built_with(build.profile(), Some(WASM)).join("xtask_page.wasm");
-    write_module(project, &host, &wasm, ENGINE, to)
+    write_module(project, &module(project, build, package), ENGINE_PACKAGE, to)
 }
 
-/// Builds a package for the web and writes the module, with its bindings, to the folder `to`.
-fn module(project: &Project, build: Build, package: &str, to: &Path) -> Result<()> {
-    rust::set_up_wasm()?;
-    let host = rust::host()?;
-    step::step(package, || {
-        // Both builds run at the same time, because neither alone keeps all processors busy.
-        let tool = ["build", "--package", PACKAGE, "--bin", BINDINGS, "--target", &host];
-        let tool = cmd("cargo", tool).dir(&project.root).stdin_null();
-        let tool = tool.start().context("cannot start cargo")?;
-        let profile = ["build", "--profile", build.profile(), "--target", WASM];
-        let library = ["--package", package, "--lib"];
-        let command = cmd("cargo", [&profile[..], &library].concat()).dir(&project.root);
-        let built = process::run(&command, "cargo build");
-        tool.wait().context("the program that makes the bindings does not build")?;
-        built.with_context(|| format!("{package} does not build for the web"))
-    })?;
+fn cargo_build(project: &Project, arguments: &[&str]) -> Expression {
+    cmd("cargo", [&["build"], arguments].concat()).dir(&project.root)
+}
+
+/// Where cargo puts the wasm module of a package.
+fn module(project: &Project, build: Build, package: &str) -> PathBuf {
     let file = format!("{}.wasm", package.replace('-', "_"));
-    let wasm = project.built_with(build.profile(), Some(WASM)).join(file);
-    write_module(project, &host, &wasm, package, to)
+    project.built_with(build.profile(), Some(WASM)).join(file)
 }
 
 /// Writes `wasm` and its bindings to the folder `pkg` as a module for browsers, unless they are up to date.
-fn write_module(
-    project: &Project,
-    host: &str,
-    wasm: &Path,
-    package: &str,
-    pkg: &Path,
-) -> Result<()> {
+fn write_module(project: &Project, wasm: &Path, package: &str, pkg: &Path) -> Result<()> {
     let stamp = pkg.join("made-from.stamp");
     let content = describe(wasm)?;
     let is_made = || step::is_stamped(&stamp, &content);
     step::once(project, "JavaScript bindings", is_made, || {
         let partial = pkg.with_extension("partial");
         step::remove_folder(&partial)?;
-        let program = project.built_with("dev", Some(host)).join(BINDINGS);
+        let program = project.built_with("dev", Some(&rust::host()?)).join(BINDINGS);
         let name = package.replace('-', "_");
         let command = cmd!(program.with_extension(EXE_EXTENSION), wasm, name, &partial);
         process::run(&command, BINDINGS)?;
@@ -123,6 +121,11 @@ pub(crate) fn publish(project: &Project, out: &Path) -> Result<()> {
     publish_with(project, &["dist".as_ref(), out.as_os_str()])
 }
 
+/// Writes the page with bundled scripts, and with the engine that was built last, to the folder `out`.
+pub(crate) fn bundled(project: &Project, out: &Path) -> Result<()> {
+    publish_with(project, &["bundled".as_ref(), out.as_os_str()])
+}
+
 /// Writes the page, with the engine that was built last, as the single file `out`.
 pub(crate) fn single_file(project: &Project, out: &Path) -> Result<()> {
     let engine = project.www().join(ENGINE);
@@ -131,9 +134,9 @@ pub(crate) fn single_file(project: &Project, out: &Path) -> Result<()> {
 
 /// Builds the page and writes it to the folder `out`, each file compressed, as the program `shardscope` contains it. This
 /// needs only Rust.
-pub(crate) fn write_compressed(project: &Project, build: Build, out: &Path) -> Result<()> {
+pub(crate) fn write_compressed(project: &Project, out: &Path) -> Result<()> {
     step::remove_folder(out)?;
-    engine(project, build, &out.join("pkg"))?;
+    engine(project, Build::Development, &out.join("pkg"))?;
     publish_with(project, &["compressed-sources".as_ref(), out.as_os_str()])
 }
 

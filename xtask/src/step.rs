@@ -1,8 +1,9 @@
 //! Named steps, which print how long they take, and stamp files, which record that a step is finished.
 
+use std::fmt;
 use std::fs::{self, File};
 use std::path::Path;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
 
@@ -19,6 +20,41 @@ pub fn step<T>(name: &str, work: impl FnOnce() -> Result<T>) -> Result<T> {
         Err(_) => println!("    {name}: failed after {seconds:.1} s"),
     }
     outcome
+}
+
+/// The steps of a command with their times and results, to print at its end.
+#[derive(Default)]
+pub struct Summary {
+    rows: Vec<(&'static str, Duration, String)>,
+}
+
+impl Summary {
+    /// Runs a [`step`]. If it fails, prints the error and returns `None`.
+    pub fn run<T>(&mut self, name: &'static str, work: impl FnOnce() -> Result<T>) -> Option<T> {
+        let start = Instant::now();
+        let outcome = step(name, work).inspect_err(|error| println!("error: {name}: {error:#}"));
+        let result = if outcome.is_ok() { "" } else { "failed" };
+        self.rows.push((name, start.elapsed(), result.into()));
+        outcome.ok()
+    }
+
+    /// Replaces the result of the last step.
+    pub fn set_result(&mut self, result: String) {
+        if let Some((_, _, last)) = self.rows.last_mut() {
+            *last = result;
+        }
+    }
+}
+
+impl fmt::Display for Summary {
+    fn fmt(&self, text: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for (name, time, result) in &self.rows {
+            let row = format!("{:>6.0} s  {name:<30}{result}", time.as_secs_f64());
+            writeln!(text, "{}", row.trim_end())?;
+        }
+        let total: Duration = self.rows.iter().map(|(_, time, _)| *time).sum();
+        write!(text, "{:>6.0} s  in all", total.as_secs_f64())
+    }
 }
 
 /// Runs the set-up step `work` unless `done` returns true.

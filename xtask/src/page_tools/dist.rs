@@ -82,12 +82,7 @@ pub(crate) fn write(project: &Project, out: &Path) -> Result<()> {
 
 /// Writes the files of the page to the folder `out`, each as small as possible.
 pub(crate) fn write_page(project: &Project, out: &Path) -> Result<Scripts> {
-    step::step("copy", || {
-        step::remove_folder(out)?;
-        copy_page(&project.www(), out)
-    })?;
-    let scripts = step::step("bundle", || bundle(project, out))?;
-    step::step("minify", || minify(project, out))?;
+    let scripts = write_bundled(project, out)?;
     step::step("wasm-opt", || {
         let wasm = out.join(ENGINE);
         let command = cmd!(project.npm_program("wasm-opt"), &wasm, "-o", &wasm);
@@ -98,6 +93,17 @@ pub(crate) fn write_page(project: &Project, out: &Path) -> Result<Scripts> {
         });
         process::run(&command, "wasm-opt")
     })?;
+    Ok(scripts)
+}
+
+/// Writes the files of the page to the folder `out`: scripts and styles as they are published, and the engine as it was built.
+pub(crate) fn write_bundled(project: &Project, out: &Path) -> Result<Scripts> {
+    step::step("copy", || {
+        step::remove_folder(out)?;
+        copy_page(&project.www(), out)
+    })?;
+    let scripts = step::step("bundle", || bundle(project, out))?;
+    step::step("minify", || minify(project, out))?;
     Ok(scripts)
 }
 

@@ -24,6 +24,7 @@ fn main() -> Result<()> {
     match arguments[..] {
         ["dist", folder] => dist::write(&project, Path::new(folder)),
         ["page", folder] => dist::write_page(&project, Path::new(folder)).map(drop),
+        ["bundled", folder] => dist::write_bundled(&project, Path::new(folder)).map(drop),
         ["single-file", wasm, file] => {
             single_file::write(&project, Path::new(wasm), Path::new(file))
         }

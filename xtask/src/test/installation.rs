@@ -13,21 +13,21 @@ use duct::cmd;
 use xtask::project::Project;
 use xtask::{process, step};
 
-use super::playwright;
+use super::browser::four_phases_at;
 use super::tally::Tally;
 use crate::package;
 
 /// How the names of our own crates begin.
 const OWN_CRATES: [&str; 3] = ["shardscope", "openraft-simulator", "openraft-recorder"];
 
-/// The one test that runs all phases.
-const FOUR_PHASES: &str = "Next phase runs each phase to its end";
-
-pub(super) fn test(project: &Project) -> Result<Tally> {
+pub(super) fn test(&super::Context { project, .. }: &super::Context<'_>) -> Result<Tally> {
     let folder = env::temp_dir().join(format!("shardscope-installation-{}", std::process::id()));
     fs::create_dir_all(&folder)?;
     let tested = test_in(project, &folder);
-    step::remove_folder(&folder)?;
+    match &tested {
+        Ok(tally) if tally.settled().failed == 0 => step::remove_folder(&folder)?,
+        _ => println!("The installed programs are kept in {}", folder.display()),
+    }
     tested
 }
 
@@ -106,10 +106,7 @@ fn four_phases(project: &Project, program: &Path) -> Result<Tally> {
         .stdout(Stdio::piped())
         .spawn()
         .with_context(|| format!("cannot start {}", program.display()))?;
-    let tested = address_of(&mut process).and_then(|address| {
-        let run = ["phases.spec.js", "--project", "together", "--grep", FOUR_PHASES];
-        playwright(project, &run, &[("SHARDSCOPE_URL", address)])
-    });
+    let tested = address_of(&mut process).and_then(|address| four_phases_at(project, address));
     process.kill()?;
     process.wait()?;
     tested

@@ -3,6 +3,19 @@
 use std::fmt;
 use std::ops::Add;
 
+use anyhow::Result;
+use duct::Expression;
+use xtask::process;
+
+/// A program that runs tests. Each has its own summary lines, and a failed test can print those of another one.
+#[derive(Clone, Copy)]
+pub(crate) enum Runner {
+    /// `cargo test` and `wasm-pack test`.
+    Libtest,
+    Nextest,
+    Playwright,
+}
+
 /// The counts of a suite.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(crate) struct Tally {
@@ -15,18 +28,30 @@ pub(crate) struct Tally {
 }
 
 impl Tally {
-    /// Adds the counts of a summary line. Ignores all other lines.
-    pub(crate) fn add_line(&mut self, line: &str) {
+    /// Runs tests, shows their output, and counts them.
+    pub(crate) fn of(command: &Expression, runner: Runner) -> Result<Self> {
+        let mut tally = Self::default();
+        tally.completed = process::run_and_watch(command, "the test runner", |line| {
+            tally.add_line(runner, line);
+        })?;
+        Ok(tally)
+    }
+
+    /// Adds the counts of a summary line of `runner`. Ignores all other lines.
+    fn add_line(&mut self, runner: Runner, line: &str) {
         let line = without_colours(line);
-        if let Some((passed, failed)) = libtest_counts(&line).or_else(|| nextest_counts(&line)) {
-            self.passed += passed;
-            self.failed += failed;
-        }
+        let counts = match runner {
+            Runner::Libtest => libtest_counts(&line),
+            Runner::Nextest => nextest_counts(&line),
+            Runner::Playwright => return self.add_playwright_line(&line),
+        };
+        let (passed, failed) = counts.unwrap_or_default();
+        self.passed += passed;
+        self.failed += failed;
     }
 
     /// Adds `  12 passed (3.4s)` or `  1 failed` of Playwright, which has a line for each kind.
-    pub(crate) fn add_playwright_line(&mut self, line: &str) {
-        let line = without_colours(line);
+    fn add_playwright_line(&mut self, line: &str) {
         let mut words = line.strip_prefix("  ").unwrap_or_default().splitn(2, ' ');
         let Some(count) = words.next().and_then(|count| count.parse::<u64>().ok()) else {
             return;
@@ -76,7 +101,7 @@ impl fmt::Display for Tally {
 
 /// Passed and failed of the summary line of libtest and wasm-bindgen-test.
 fn libtest_counts(line: &str) -> Option<(u64, u64)> {
-    let counts = line.trim().strip_prefix("test result: ")?.split_once(". ")?.1;
+    let counts = line.strip_prefix("test result: ")?.split_once(". ")?.1;
     let count = |name: &str| {
         let words = counts.split("; ").find_map(|field| field.strip_suffix(name))?;
         words.trim().parse().ok()
@@ -103,23 +128,26 @@ fn without_colours(line: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::Tally;
+    use super::{Runner, Tally};
 
-    fn tally_of(lines: &[&str]) -> Tally {
+    fn tally_of(runner: Runner, lines: &[&str]) -> Tally {
         let mut tally = Tally { completed: true, ..Tally::default() };
-        lines.iter().for_each(|line| tally.add_line(line));
+        lines.iter().for_each(|line| tally.add_line(runner, line));
         tally
     }
 
     #[test]
     fn adds_the_summary_lines_of_libtest() {
-        let tally = tally_of(&[
-            "running 3 tests",
-            "test result: ok. 3 passed; 0 failed; 1 ignored; 0 measured; 0 filtered out; \
+        let tally = tally_of(
+            Runner::Libtest,
+            &[
+                "running 3 tests",
+                "test result: ok. 3 passed; 0 failed; 1 ignored; 0 measured; 0 filtered out; \
              finished in 0.02s",
-            "test result: FAILED. 1 passed; 2 failed; 0 ignored; 0 measured; 0 filtered out",
-            "test result: ok. 4 passed; 0 failed; 0 ignored; 0 filtered out; finished in 1.5s\r\n",
-        ]);
+                "test result: FAILED. 1 passed; 2 failed; 0 ignored; 0 measured; 0 filtered out",
+                "test result: ok. 4 passed; 0 failed; 0 ignored; 0 filtered out; finished in 1.5s\r\n",
+            ],
+        );
         assert_eq!((tally.passed, tally.failed), (8, 2));
         assert_eq!(tally.to_string(), "8 passed, 2 failed");
     }
@@ -127,21 +155,29 @@ mod tests {
     #[test]
     fn reads_coloured_lines() {
         let line = "test result: \u{1b}[32mok\u{1b}(B\u{1b}[m. 2 passed; 0 failed; 0 ignored";
-        assert_eq!(tally_of(&[line]).passed, 2);
+        assert_eq!(tally_of(Runner::Libtest, &[line]).passed, 2);
     }
 
     #[test]
     fn ignores_other_lines_that_contain_counts() {
-        let tally = tally_of(&["8 passed, 0 failed", "the test result: ok. 1 passed; 0 failed"]);
+        let tally = tally_of(
+            Runner::Libtest,
+            &["8 passed, 0 failed", "the test result: ok. 1 passed; 0 failed"],
+        );
         assert_eq!(tally, Tally { completed: true, ..Tally::default() });
     }
 
     #[test]
     fn reads_the_summary_of_nextest() {
-        let tally = tally_of(&[
-            "     Summary [  65.2s] 9 tests run: 6 passed (1 slow), 2 failed, 1 timed out, 0 skipped",
-            "        PASS [   0.1s] shardscope-core a::test",
-        ]);
+        let tally = tally_of(
+            Runner::Nextest,
+            &[
+                // Nextest repeats the output of a failed test.
+                "    test result: FAILED. 0 passed; 1 failed; 0 ignored; 0 measured; 16 filtered out",
+                "     Summary [  65.2s] 9 tests run: 6 passed (1 slow), 2 failed, 1 timed out, 0 skipped",
+                "        PASS [   0.1s] shardscope-core a::test",
+            ],
+        );
         assert_eq!((tally.passed, tally.failed), (6, 3));
     }
 
@@ -156,7 +192,7 @@ mod tests {
             "  3 skipped\n",
             "  5 passed (1.2m)\n",
         ] {
-            tally.add_playwright_line(line);
+            tally.add_line(Runner::Playwright, line);
         }
         assert_eq!((tally.passed, tally.failed), (5, 3));
     }

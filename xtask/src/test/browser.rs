@@ -1,0 +1,119 @@
+//! The builds and the suites that run in a browser: `wasm-pack test`, and the page's tests.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::Result;
+use duct::cmd;
+use xtask::process;
+use xtask::project::Project;
+
+use super::Context;
+use super::native::PROFILE;
+use super::tally::{Runner, Tally};
+use crate::cluster;
+use crate::page::{self, Build};
+use crate::serve::static_files::{self, StaticFiles};
+use crate::setup::rust::{self, WASM};
+use crate::setup::{browsers, cargo_tools, npm};
+
+/// Playwright's arguments for the one test that runs all phases.
+const FOUR_PHASES: [&str; 3] =
+    ["phases.spec.js", "--grep", "Next phase runs each phase to its end"];
+
+/// How many swarm runs the browsers repeat: in CI, and in a thorough run. `docs/guarantees.md` names both numbers.
+const NATIVE_RUNS: (u32, u32) = (40, 200);
+
+pub(super) fn build_engine(&Context { project, selection }: &Context<'_>) -> Result<()> {
+    page::build(
+        project,
+        if selection.is_thorough() { Build::Published } else { Build::Development },
+    )
+}
+
+pub(super) fn build_rest_of_page(&Context { project, .. }: &Context<'_>) -> Result<()> {
+    page::build_clients(project)?;
+    npm::set_up(project)?;
+    page::bundled(project, &bundled(project))?;
+    page::single_file(project, &single_file(project))
+}
+
+/// The page's tests use its scripts as they are published, which also load faster than a hundred modules.
+fn bundled(project: &Project) -> PathBuf {
+    project.target.join("bundled-page")
+}
+
+fn single_file(project: &Project) -> PathBuf {
+    project.target.join("shardscope.html")
+}
+
+/// Builds what `wasm-pack test` would, so that the time of its suite is that of the tests.
+pub(super) fn build_wasm_tests(context: &Context<'_>) -> Result<()> {
+    rust::set_up_wasm()?;
+    let command = cmd!("cargo", "build", "--tests", "--package=shardscope-tests", "--target", WASM);
+    process::run(&command.dir(&context.project.root), "cargo build")
+}
+
+pub(super) fn wasm_in_chrome(&Context { project, .. }: &Context<'_>) -> Result<Tally> {
+    wasm_pack(project, "--chrome", &browsers::chrome(project)?.driver)
+}
+
+pub(super) fn wasm_in_firefox(&Context { project, .. }: &Context<'_>) -> Result<Tally> {
+    wasm_pack(project, "--firefox", &browsers::firefox(project)?.driver)
+}
+
+/// Runs `wasm-pack test`, with its tools on `PATH`.
+fn wasm_pack(project: &Project, browser: &str, driver: &Path) -> Result<Tally> {
+    let runner = cargo_tools::test_runner(project)?;
+    let wasm_pack = cargo_tools::wasm_pack(project)?;
+    let folders = [&runner, &wasm_pack, driver].map(|program| program.parent().map(Path::to_owned));
+    let folders: Vec<_> = folders.into_iter().flatten().collect();
+    let command = cmd!("wasm-pack", "test", "--headless", browser, "tests");
+    let command = command.env("PATH", process::path_with(&folders)?).dir(&project.root);
+    Tally::of(&command, Runner::Libtest)
+}
+
+pub(super) fn four_phases(&Context { project, .. }: &Context<'_>) -> Result<Tally> {
+    let server = StaticFiles::start(&project.www(), static_files::listen(0)?, None)?;
+    four_phases_at(project, server.url())
+}
+
+/// Runs the four phases on the page with this address.
+pub(super) fn four_phases_at(project: &Project, url: String) -> Result<Tally> {
+    playwright(project, &FOUR_PHASES, &[("SHARDSCOPE_URL", url)])
+}
+
+pub(super) fn page(&Context { project, selection }: &Context<'_>) -> Result<Tally> {
+    let server = StaticFiles::start(&bundled(project), static_files::listen(0)?, None)?;
+    let path = |path: &Path| path.display().to_string();
+    let program = |name| path(&project.program(PROFILE, name));
+    let runs = if selection.is_thorough() { NATIVE_RUNS.1 } else { NATIVE_RUNS.0 };
+    let mut variables = vec![
+        ("SHARDSCOPE_LIVE", program(cluster::LIVE)),
+        ("SHARDSCOPE_NATIVE_RUNS", program("native-runs")),
+        ("SHARDSCOPE_RUN_COUNT", runs.to_string()),
+        ("SHARDSCOPE_SERVER", program(cluster::SERVER)),
+        ("SHARDSCOPE_SINGLE", path(&single_file(project))),
+        ("SHARDSCOPE_URL", server.url()),
+    ];
+    if !selection.is_thorough() {
+        return playwright(project, &["--grep-invert=@firefox"], &variables);
+    }
+    let firefox = browsers::firefox(project)?;
+    variables.push(("SHARDSCOPE_FIREFOX", path(&firefox.browser)));
+    variables.push(("SHARDSCOPE_GECKODRIVER", path(&firefox.driver)));
+    playwright(project, &[], &variables)
+}
+
+fn playwright(
+    project: &Project,
+    arguments: &[&str],
+    variables: &[(&str, String)],
+) -> Result<Tally> {
+    npm::set_up(project)?;
+    let fixed = ["test", "--reporter=list", "--config", "tests/page/playwright.config.js"];
+    let command = cmd(project.npm_program("playwright"), [&fixed, arguments].concat())
+        .dir(&project.root)
+        .env("SHARDSCOPE_CHROMIUM", browsers::chromium(project)?);
+    let with = |command: duct::Expression, (name, value): &(&str, String)| command.env(name, value);
+    Tally::of(&variables.iter().fold(command, with), Runner::Playwright)
+}

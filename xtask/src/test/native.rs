@@ -1,0 +1,192 @@
+//! The builds and the suites that need no browser.
+//!
+//! Cargo compiles a crate again for each set of features. So all suites of the workspace use one build, with the same
+//! packages and features.
+
+use std::fs;
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use anyhow::{Context as _, Result};
+use duct::{Expression, cmd};
+use xtask::project::Project;
+use xtask::{process, step};
+
+use super::tally::{Runner, Tally};
+use super::unit_tests::without_optimization;
+use super::{Context, Selection};
+use crate::cluster::SERVER;
+use crate::page::TOOLS_PROFILE;
+
+/// The profile of all tests, which `cargo test`, `wasm-pack test` and `cargo xtask serve` use too.
+pub(super) const PROFILE: &str = "dev";
+
+/// The workspace's build. It has the planted bugs, which do nothing unless a run names one. The page's engine has none,
+/// and its runs are compared with those of this build.
+const WORKSPACE: [&str; 5] = [
+    "--workspace",
+    "--exclude=shardscope-web",
+    "--exclude=openraft-simulator",
+    "--exclude=xtask-page",
+    "--features=shardscope-tests/plants,xtask/page-tools",
+];
+
+/// The simulator is built alone, as its users build it: without OpenRaft's feature `single-threaded`.
+const SIMULATOR: [&str; 1] = ["--package=openraft-simulator"];
+
+/// The manifest of an example application, which is a separate workspace.
+pub(crate) const EXAMPLE_MANIFEST: &str = "simulator/example/Cargo.toml";
+
+/// Cargo's arguments to build that application.
+pub(crate) const EXAMPLE: [&str; 5] = [
+    "--manifest-path",
+    EXAMPLE_MANIFEST,
+    "--target-dir=target/example",
+    "--config=profile.dev.debug=false",
+    "--config=build.incremental=false",
+];
+
+/// The commit of the server from which a running cluster can be upgraded.
+const OLD_COMMIT: &str = "9a94c08";
+/// The names of the tests that need that server contain this.
+const UPGRADE_TESTS: &str = "upgrade::";
+/// The names of the tests that write a file if `UPDATE_GOLDEN` is set contain this.
+const GOLDEN_TESTS: &str = "_up_to_date";
+
+pub(super) fn build(context: &Context<'_>) -> Result<()> {
+    build_tests(context.project, &WORKSPACE)
+}
+
+pub(super) fn build_simulator(context: &Context<'_>) -> Result<()> {
+    build_tests(context.project, &SIMULATOR)
+}
+
+pub(super) fn build_example(context: &Context<'_>) -> Result<()> {
+    build_tests(context.project, &EXAMPLE)
+}
+
+/// This also builds the programs of all packages that have integration tests.
+fn build_tests(project: &Project, packages: &[&str]) -> Result<()> {
+    process::run(&cargo(project, &["build", "--tests"], packages, &[])?, "cargo build")
+}
+
+pub(super) fn build_old_server(&Context { project, .. }: &Context<'_>) -> Result<()> {
+    let sources = old_sources(project);
+    let stamp = sources.join("commit.stamp");
+    step::once(
+        project,
+        "sources of the old server",
+        || step::is_stamped(&stamp, OLD_COMMIT),
+        || {
+            step::remove_folder(&sources)?;
+            fs::create_dir_all(&sources)?;
+            let archive = cmd!("git", "archive", OLD_COMMIT).dir(&project.root);
+            process::run(&archive.pipe(cmd!("tar", "--extract").dir(&sources)), "git archive")
+                .context("this needs the history of the repository: run `git fetch --unshallow`")?;
+            step::write_stamp(&stamp, OLD_COMMIT)
+        },
+    )?;
+    let command = cmd!("cargo", "build", "--locked", "--package", SERVER, "--target-dir=target");
+    process::run(&command.env("CARGO_PROFILE_DEV_OPT_LEVEL", "0").dir(sources), "cargo build")
+}
+
+fn old_sources(project: &Project) -> PathBuf {
+    project.target.join("old-server")
+}
+
+pub(super) fn usual(&Context { project, selection }: &Context<'_>) -> Result<Tally> {
+    match selection {
+        Selection::Named(name) => {
+            cargo_test(project, &WORKSPACE, &["--include-ignored", "--skip", UPGRADE_TESTS, name])
+        }
+        _ => cargo_test(project, &WORKSPACE, &[]),
+    }
+}
+
+/// The tests that are marked `#[ignore]`.
+pub(super) fn long(context: &Context<'_>) -> Result<Tally> {
+    cargo_test(context.project, &WORKSPACE, &["--ignored", "--skip", UPGRADE_TESTS])
+}
+
+pub(super) fn simulator(context: &Context<'_>) -> Result<Tally> {
+    cargo_test(context.project, &SIMULATOR, &["--include-ignored"])
+}
+
+pub(super) fn example(context: &Context<'_>) -> Result<Tally> {
+    cargo_test(context.project, &EXAMPLE, &[])
+}
+
+pub(super) fn upgrades(&Context { project, .. }: &Context<'_>) -> Result<Tally> {
+    let old = old_sources(project).join("target/debug").join(SERVER);
+    let (runner, command) = test_command(project, &WORKSPACE, &["--ignored", UPGRADE_TESTS])?;
+    Tally::of(&command.env("SHARDSCOPE_OLD_SERVER", old), runner)
+}
+
+/// Kills, pauses and isolates real processes for a minute, while clients check their replies.
+pub(super) fn torture(&Context { project, .. }: &Context<'_>) -> Result<Tally> {
+    let server = format!("--server={}", project.program(PROFILE, SERVER).display());
+    run_program(project, "torture", &[&server, "--seconds=60"])
+}
+
+/// From seed 9001 on, each seed draws its own modes.
+pub(super) fn long_swarm(context: &Context<'_>) -> Result<Tally> {
+    run_program(context.project, "swarm", &["--seeds=9001..9501"])
+}
+
+pub(super) fn verify(context: &Context<'_>) -> Result<Tally> {
+    run_program(context.project, "verify", &["--dry-run", "--minimise=0"])
+}
+
+pub(super) fn rustdoc(context: &Context<'_>) -> Result<Tally> {
+    let arguments = ["doc", "--profile", TOOLS_PROFILE, "--workspace", "--no-deps"];
+    let command = cmd("cargo", arguments).env("RUSTDOCFLAGS", "-D warnings");
+    one_test(&command.dir(&context.project.root), "cargo doc")
+}
+
+/// `cargo xtask renew`: writes all files that are generated from the code or from its runs.
+pub(crate) fn renew(project: &Project) -> Result<()> {
+    let (_, command) = test_command(project, &WORKSPACE, &[GOLDEN_TESTS])?;
+    process::run(&command.env("UPDATE_GOLDEN", "1"), "the test runner")?;
+    println!("The generated files are up to date. Read their changes before you commit them.");
+    Ok(())
+}
+
+/// Runs a program of the workspace's build, which counts as one test.
+fn run_program(project: &Project, name: &str, arguments: &[&str]) -> Result<Tally> {
+    one_test(&cmd(project.program(PROFILE, name), arguments).dir(&project.root), name)
+}
+
+fn one_test(command: &Expression, name: &str) -> Result<Tally> {
+    let passed = process::exit_code(command, name)? == ExitCode::SUCCESS;
+    Ok(Tally { passed: passed.into(), failed: (!passed).into(), completed: passed })
+}
+
+fn cargo_test(project: &Project, packages: &[&str], filter: &[&str]) -> Result<Tally> {
+    let (runner, command) = test_command(project, packages, filter)?;
+    Tally::of(&command, runner)
+}
+
+/// Uses `cargo nextest` if it is installed, because it runs the packages in parallel. Both runners understand `filter`.
+fn test_command(
+    project: &Project,
+    packages: &[&str],
+    filter: &[&str],
+) -> Result<(Runner, Expression)> {
+    let (runner, start): (_, &[&str]) = match process::on_path("cargo-nextest") {
+        Some(_) => (Runner::Nextest, &["nextest", "run"]),
+        None => (Runner::Libtest, &["test"]),
+    };
+    let rest = [&["--no-fail-fast", "--"], filter].concat();
+    Ok((runner, cargo(project, start, packages, &rest)?))
+}
+
+fn cargo(
+    project: &Project,
+    start: &[&str],
+    packages: &[&str],
+    rest: &[&str],
+) -> Result<Expression> {
+    let command = cmd("cargo", [start, packages, rest].concat()).dir(&project.root);
+    // The simulator's tests compile OpenRaft for their own types, and spend their time there.
+    if packages == WORKSPACE { without_optimization(&command) } else { Ok(command) }
+}

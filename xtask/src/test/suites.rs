@@ -1,0 +1,81 @@
+//! The table of all test suites: when each runs, and which builds it needs.
+
+use anyhow::Result;
+
+use super::tally::Tally;
+use super::{Context, browser, installation, native};
+
+/// Tests that one runner runs.
+pub(super) struct Suite {
+    pub(super) name: &'static str,
+    pub(super) level: Level,
+    pub(super) part: Part,
+    pub(super) needs: &'static [Build],
+    pub(super) run: fn(&Context<'_>) -> Result<Tally>,
+}
+
+/// Something that is built once, for all suites that need it.
+pub(super) struct Build {
+    pub(super) name: &'static str,
+    pub(super) run: fn(&Context<'_>) -> Result<()>,
+}
+
+/// When a suite runs.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Level {
+    /// With `cargo xtask test`.
+    Usual,
+    /// With `--ci`.
+    Ci,
+    /// Only with `--all`, or with the name of its part.
+    Nightly,
+}
+
+/// What a suite tests.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Part {
+    Native,
+    /// What `wasm-pack` runs.
+    Wasm,
+    Page,
+}
+
+const NATIVE: Build = Build { name: "build: native", run: native::build };
+const SIMULATOR: Build = Build { name: "build: openraft-simulator", run: native::build_simulator };
+const EXAMPLE: Build = Build { name: "build: the example", run: native::build_example };
+const OLD_SERVER: Build = Build { name: "build: the old server", run: native::build_old_server };
+const ENGINE: Build = Build { name: "build: the page's engine", run: browser::build_engine };
+const PAGE: Build = Build { name: "build: the rest of the page", run: browser::build_rest_of_page };
+const WASM: Build = Build { name: "build: wasm tests", run: browser::build_wasm_tests };
+
+const fn suite(
+    name: &'static str,
+    (level, part): (Level, Part),
+    needs: &'static [Build],
+    run: fn(&Context<'_>) -> Result<Tally>,
+) -> Suite {
+    Suite { name, level, part, needs, run }
+}
+
+/// All suites, in the order in which they run.
+#[rustfmt::skip]
+pub(super) const SUITES: [Suite; 14] = {
+    use Level::{Ci, Nightly, Usual};
+    use Part::{Native, Page, Wasm};
+    [
+        suite("native tests", (Usual, Native), &[NATIVE], native::usual),
+        suite("the four phases in a browser", (Usual, Page), &[ENGINE], browser::four_phases),
+        suite("long tests and planted bugs", (Ci, Native), &[NATIVE], native::long),
+        suite("other applications", (Ci, Native), &[SIMULATOR], native::simulator),
+        suite("wasm tests in Chrome", (Ci, Wasm), &[WASM], browser::wasm_in_chrome),
+        suite("page tests", (Ci, Page), &[NATIVE, SIMULATOR, ENGINE, PAGE], browser::page),
+        suite("wasm tests in Firefox", (Nightly, Wasm), &[WASM], browser::wasm_in_firefox),
+        suite("faults on real processes", (Nightly, Native), &[NATIVE], native::torture),
+        suite("an application with files", (Nightly, Native), &[EXAMPLE], native::example),
+        suite("upgrades", (Nightly, Native), &[NATIVE, OLD_SERVER], native::upgrades),
+        suite("the long swarm", (Nightly, Native), &[NATIVE], native::long_swarm),
+        suite("the swarm finds planted bugs", (Nightly, Native), &[NATIVE], native::verify),
+        suite("rustdoc", (Nightly, Native), &[], native::rustdoc),
+        suite("the installed program", (Nightly, Page), &[], installation::test),
+    ]
+};
