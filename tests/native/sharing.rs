@@ -17,11 +17,7 @@ const MS: u64 = 1_000_000;
 
 /// A split, followed by a crash of n1.
 fn with_a_crash() -> Session {
-    crash_with(&Options::seeded(7))
-}
-
-fn crash_with(options: &Options) -> Session {
-    let mut session = Session::new(options).expect("valid");
+    let mut session = Session::new(&Options::seeded(7)).expect("valid");
     session.submit(Command::NextPhase).expect("it is the first");
     advance_to(&mut session, SeekTarget::Time(1_500 * MS));
     session.submit(Command::NextPhase).expect("the one before is complete");
@@ -122,19 +118,14 @@ fn the_exported_rust_test_is_up_to_date() {
     compare_with_golden("copied_test.rs", &recording.to_rust_test_with(assertions));
 }
 
-/// `stable_api` compiles and runs this file, which has the code and the options that the first version exported. Its digests
-/// hold for one build only, so they are those of this one.
+/// `stable_api` compiles and runs this file, which the first version exported. A digest holds for one engine only, so the
+/// last one is that of this engine.
 #[test]
-fn the_digests_in_the_older_rust_test_are_up_to_date() {
+fn the_digest_in_the_older_rust_test_is_up_to_date() {
     let file = include_str!("../golden/copied_test_0_1.rs");
-    let old = file.split('#').find(|part| part.starts_with("\"{")).expect("it has a recording");
-    let old = old.trim_matches('"');
-    let before = Recording::from_text(old).expect("it is intact");
-    let now = crash_with(&before.options).recording();
-    let text = now.to_text();
-    let [old_run, new_run] =
-        [old, &text].map(|text| text.split_once("\"commands\":").expect("it has some").1);
-    let digests = [&before, &now].map(|recording| recording.end.digest.to_string());
-    let renewed = file.replace(old_run, new_run).replace(&digests[0], &digests[1]);
+    let text = file.split('#').find(|part| part.starts_with("\"{")).expect("it has a recording");
+    let recording = Recording::from_text(text.trim_matches('"')).expect("it is intact");
+    let now = Run::replay(&recording).expect("no command is refused").simulation().digest();
+    let renewed = file.replace(&recording.end.digest.to_string(), &now.to_string());
     compare_with_golden("copied_test_0_1.rs", &renewed);
 }

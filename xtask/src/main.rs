@@ -77,7 +77,7 @@ fn command_line() -> Command {
         ))
         .subcommand(test_command())
         .subcommand(command("renew", "Write the generated files again: golden digests, types, thumbnails and reports"))
-        .subcommand(command("check", "Check format, lints, documentation, types and dependencies; changes no file"))
+        .subcommand(command("check", "Check format, lints, types and dependencies; changes no file"))
         .subcommand(
             command("dist", "Write the page as a folder for any static host, and as one file that opens from disk").arg(
                 Arg::new("out")
@@ -139,8 +139,15 @@ fn test_command() -> Command {
                 .conflicts_with_all(["part", "all", "ci"])
                 .help("Run only the native tests with this in their name, long ones too"),
         )
-        .arg(Arg::new("suite").long("suite").value_name("NAME").action(ArgAction::Append).conflicts_with_all(["part", "all", "ci", "only"]).help("Run only the suites with this in their name, as the last lines of a run print it"))
-.arg(
+        .arg(
+            Arg::new("suite")
+                .long("suite")
+                .value_name("NAME")
+                .action(ArgAction::Append)
+                .conflicts_with_all(["part", "all", "ci", "only"])
+                .help("Run only the suites with this in their name"),
+        )
+        .arg(
             Arg::new("repeat")
                 .long("repeat")
                 .value_name("TIMES")
