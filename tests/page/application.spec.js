@@ -154,7 +154,7 @@ test('a failure opens from a file, without its test', async ({ browser }) => {
   ends.push(() => phone.close());
   await phone.goto(`file://${file}`);
   await expect(phone.locator('body')).toHaveAttribute('data-ready', 'true');
-  await expect(phone.locator('.chip.leader')).toBeVisible();
+  await expect(phone.locator('.chip.leader').first()).toBeVisible();
   await expect(phone.locator('#next')).toContainText('See it fail');
   await phone.locator('#next').click();
   await expect(phone.locator('#violation')).toContainText('forgot its vote', { timeout: 60_000 });
