@@ -141,10 +141,12 @@ wait 3 s`;
   await expect(page.locator('#notice')).toContainText('Link copied');
   const link = await page.evaluate(() => navigator.clipboard.readText());
   await open(page, `?speed=100${new URL(link).hash}`);
-  await expect(page.getByTestId('safety')).toContainText('Violation', { timeout: 60_000 });
+  // Only the fragment has changed, so the page shows the scenario until it has read the link.
   await openTab(page, 'Script');
-  const text = await page.getByRole('textbox', { name: 'Script' }).inputValue();
-  expect(text).toContain('option read_policy = lease\n');
+  const box = page.getByRole('textbox', { name: 'Script' });
+  await expect(box).toHaveValue(/option read_policy = lease\n/);
+  await expect(page.getByTestId('safety')).toContainText('Violation', { timeout: 60_000 });
+  const text = await box.inputValue();
 
   await open(page);
   await type(page, text);

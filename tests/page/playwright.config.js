@@ -7,8 +7,7 @@ const chromium = process.env.SHARDSCOPE_CHROMIUM;
 export default defineConfig({
   testDir: '.',
   fullyParallel: true,
-  // A test also waits for timers and animations, so one worker for each core would leave them idle.
-  workers: '150%',
+  workers: '100%',
   // Each single wait gives up within a minute.
   timeout: 180_000,
   expect: { timeout: 15_000 },
