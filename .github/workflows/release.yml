@@ -43,7 +43,7 @@ jobs:
       - run: rustup toolchain install stable --profile minimal
       - run: |
           tar xf shardscope-*.tar.gz
-          cargo install --locked --root out --path "$(ls -d shardscope-*/)cli"
+          cargo install --locked --root out --path "$(ls -d shardscope-*/)crates/shardscope"
           tar czf "shardscope-${{ matrix.target }}.tar.gz" -C out/bin .
       - uses: actions/upload-artifact@v4
         with:

@@ -1,6 +1,6 @@
-// Needs this in Cargo.toml, with the path of ShardScope's source:
+// Needs this in Cargo.toml, with the address of ShardScope's repository for REPOSITORY:
 // [dev-dependencies]
-// shardscope-sim = { path = "../shardscope/core/sim" }
+// shardscope-sim = { git = "REPOSITORY" }
 use shardscope_sim::{Recording, Run};
 
 /// ```text

@@ -64,6 +64,6 @@ fn a_closed_pipe_ends_the_program_quietly() {
     drop(reader);
     let output = command.arg("--all").stdout(writer).stderr(Stdio::piped()).output();
     let output = output.expect("the program starts");
-    assert_eq!(output.status.code(), Some(shardscope_cli::OUTPUT_CLOSED));
+    assert_eq!(output.status.code(), Some(shardscope_io::OUTPUT_CLOSED));
     assert_eq!(String::from_utf8_lossy(&output.stderr), "");
 }

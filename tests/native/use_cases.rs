@@ -33,7 +33,7 @@ fn operations_per_node(view: &View) -> Vec<u32> {
 }
 
 fn ms(ns: u64) -> String {
-    format!("{}.{} ms", ns / 1_000_000, ns / 100_000 % 10)
+    shardscope_runtime::time_text::milliseconds(ns, 1)
 }
 
 /// Placement splits one hot shard and spreads the parts over five nodes.

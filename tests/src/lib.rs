@@ -6,7 +6,7 @@
 #![cfg(not(target_arch = "wasm32"))]
 
 #[macro_use(print, println, eprintln)]
-extern crate shardscope_cli;
+extern crate shardscope_io;
 
 pub mod date;
 pub mod disk;

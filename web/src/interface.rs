@@ -3,17 +3,26 @@
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use shardscope_engine::calls::CallError;
 use wasm_bindgen::prelude::*;
 
 /// Declares the methods of [`Engine`](crate::Engine) that JavaScript calls.
 ///
-/// Each method is written like a Rust method, with two differences. Its name and arguments are in camel case,
-/// as in JavaScript. And its body may use `?`: JavaScript then gets an `Error` whose message is a sentence
-/// for the user.
+/// It takes the calls of `shardscope_engine::declare_calls`. If one fails, JavaScript gets an `Error` whose message is a
+/// sentence for the user.
 ///
 /// Arguments and answers are plain data: numbers, strings, objects and arrays. With the feature `types`, `declaration`
 /// writes the class in TypeScript, from the same signatures.
 macro_rules! methods {
+    (
+        with_run { $($with_run:tt)* }
+        without_run { $($(#[doc = $doc:literal])+ fn $name:ident($($argument:ident: $type:ty),*) -> $answer:ty $body:block)* }
+    ) => {
+        methods! {
+            $($with_run)*
+            $($(#[doc = $doc])+ fn $name(&mut self $(, $argument: $type)*) -> $answer $body)*
+        }
+    };
     ($(
         $(#[doc = $doc:literal])+
         fn $name:ident(&mut $self:ident $(, $argument:ident: $type:ty)*) -> $answer:ty $body:block
@@ -25,8 +34,10 @@ macro_rules! methods {
                 $(#[doc = $doc])+
                 pub fn $name(&mut $self $(, $argument: JsValue)*) -> Result<JsValue, JsError> {
                     $(let $argument: $type = $crate::interface::read($argument)?;)*
-                    let answer: $answer = $body;
-                    $crate::interface::write(&answer)
+                    $crate::interface::answer(|| {
+                        let answer: $answer = $body;
+                        Ok(answer)
+                    })
                 }
             )*
         }
@@ -80,8 +91,11 @@ pub(crate) fn read<T: DeserializeOwned>(value: JsValue) -> Result<T, JsError> {
         .map_err(|e| JsError::new(&format!("invalid argument: {e}")))
 }
 
-/// Writes an answer.
-pub(crate) fn write(value: &impl Serialize) -> Result<JsValue, JsError> {
+/// Makes a call, and writes its answer.
+pub(crate) fn answer<T: Serialize>(
+    call: impl FnOnce() -> Result<T, CallError>,
+) -> Result<JsValue, JsError> {
+    let value = call().map_err(|error| JsError::new(&error.to_string()))?;
     // Numbers, not BigInts: all of them are far below 2^53.
     let plain = serde_wasm_bindgen::Serializer::new()
         .serialize_missing_as_null(true)

@@ -1,4 +1,4 @@
-// A film of a run: what the page draws at each moment. Rust writes it (simulator/base/src/cluster/film.rs). With it, the page goes back without
+// A film of a run: what the page draws at each moment. Rust writes it (crates/engine/src/cluster/film.rs). With it, the page goes back without
 // running anything again. Used by film-engine.js.
 
 /** @import { Activity, AvailabilityChange, Cause, EventView, Message, MessageDiagram, Operation, Operations, SentMessage, View } from '../types.d.ts' */

@@ -1,4 +1,4 @@
-// The engine of an application of the user's own, which runs in the process that serves this page: simulator/src/page/calls.rs answers the calls.
+// The engine of an application of the user's own, which runs in the process that serves this page: crates/simulator/src/page/calls.rs answers the calls.
 // Going back needs no call, because each answer brings what the film of the run has got since. Only commands in the past run the application
 // again. Used by module.js.
 
@@ -36,7 +36,6 @@ const CALLS = /** @type {const} */ ([
   'continueCauseSearch',
   'continueDecisionSearch',
   'startCauseSearch',
-  'incidentReport',
   'settings',
   'opening',
   'save',
@@ -301,7 +300,7 @@ export class RemoteEngine extends FilmEngine {
 
   beforeLastCommand() {
     const [fired, timeNs, commands, steps, event] = this.frame;
-    return this.ask('beforeLastCommand', { fired, timeNs, commands, steps, event });
+    return this.ask('lastCommandBefore', { fired, timeNs, commands, steps, event });
   }
 
   /** @param {number} event */
@@ -331,7 +330,15 @@ export class RemoteEngine extends FilmEngine {
 
   /** @param {Parameters<Engine['startDecisionSearch']>[0]} question */
   startDecisionSearch(question) {
-    return this.ask('startDecisionSearch', this.recordingRead, question);
+    return this.ask('startDecisionSearchIn', this.recordingRead, question);
+  }
+
+  /**
+   * The report has no link, because the page's address works only while the test runs.
+   * @param {Parameters<Engine['incidentReport']>[0]} findings
+   */
+  incidentReport(findings) {
+    return this.ask('incidentReport', findings, null);
   }
 
   /** The text of a recording needs no film: it is only read after a panic of the engine in this tab. */

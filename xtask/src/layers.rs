@@ -1,30 +1,69 @@
-//! Checks that the modules of a crate have no import cycle.
+//! Checks that imports run one way, between crates and inside each.
 //!
 //! The compiler rejects cycles between crates, not inside one. Modules in a cycle can only be understood together.
 //! The check searches the sources for `crate::…` and leaves out tests.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
+use duct::cmd;
 
-/// The crates whose modules are checked.
-const CRATES: [&str; 4] = ["core", "core/sim", "server", "simulator/base"];
+/// The folders that have a crate in each of their own folders.
+const FOLDERS_OF_CRATES: [&str; 3] = ["", "crates", "examples"];
+
+/// A package, how the names of packages begin that it must not need, and the exceptions.
+const LIMITS: [(&str, &[&str], &[&str]); 3] = [
+    (
+        "shardscope-core",
+        &["shardscope", "openraft-recorder", "openraft-simulator"],
+        &["shardscope-runtime"],
+    ),
+    ("shardscope-server", &["shardscope-engine"], &[]),
+    ("shardscope-engine", &["openraft"], &[]),
+];
 
 /// What each module imports, by name.
 type Imports = BTreeMap<String, BTreeSet<String>>;
 
-/// Fails if there is a cycle. The error names its modules.
+/// Fails if a crate needs one that it must not, or if its modules have a cycle. The error names them.
 pub(crate) fn check(root: &Path) -> Result<()> {
-    for name in CRATES {
-        let cycle = cycle(imports(&root.join(name).join("src"))?);
-        if !cycle.is_empty() {
-            let cycle = cycle.into_iter().collect::<Vec<_>>().join(", ");
-            bail!("these modules of {name}/ have an import cycle: {cycle}");
+    for (package, forbidden, allowed) in LIMITS {
+        let options = ["--all-features", "--target=all", "--edges=normal,build", "--prefix=none"];
+        let tree = cmd("cargo", ["tree", "--package", package].iter().chain(&options));
+        let tree = tree.dir(root).read().context("cargo tree failed")?;
+        let mut needed = tree.lines().skip(1).filter_map(|line| line.split(' ').next());
+        let is_forbidden = |name: &&str| {
+            forbidden.iter().any(|start| name.starts_with(start)) && !allowed.contains(name)
+        };
+        if let Some(name) = needed.find(is_forbidden) {
+            bail!(
+                "{package} must not need {name}: see `cargo tree --package {package} --invert {name}`"
+            );
         }
     }
+    for folder in crates(root)? {
+        let cycle = Vec::from_iter(cycle(imports(&root.join(&folder).join("src"))?)).join(", ");
+        ensure!(
+            cycle.is_empty(),
+            "these modules of {} have an import cycle: {cycle}",
+            folder.display()
+        );
+    }
     Ok(())
+}
+
+/// The folders of all crates, relative to `root`.
+fn crates(root: &Path) -> Result<Vec<PathBuf>> {
+    let mut crates = Vec::new();
+    for folder in FOLDERS_OF_CRATES {
+        for entry in fs::read_dir(root.join(folder))? {
+            crates.push(Path::new(folder).join(entry?.file_name()));
+        }
+    }
+    crates.retain(|folder| root.join(folder).join("Cargo.toml").is_file());
+    Ok(crates)
 }
 
 /// Removes all modules that import none of the others until there are no more. The rest is a cycle, or imports one.
@@ -52,11 +91,28 @@ fn imports(sources: &Path) -> Result<Imports> {
         }
         read(&path, &module, &mut imports)?;
     }
-    let modules: BTreeSet<String> = imports.keys().cloned().collect();
+    let root = fs::read_to_string(sources.join("lib.rs")).unwrap_or_default();
+    let owners = owners(&root, imports.keys());
     for (name, of) in &mut imports {
-        of.retain(|other| other != name && modules.contains(other));
+        let modules = of.iter().filter_map(|item| owners.get(item)).filter(|other| *other != name);
+        *of = modules.cloned().collect();
     }
     Ok(imports)
+}
+
+/// The module of each name at the top of a crate: the modules themselves, and what `root` re-exports from them.
+fn owners<'a>(root: &str, modules: impl Iterator<Item = &'a String>) -> BTreeMap<String, String> {
+    let mut owners = BTreeMap::new();
+    for module in modules {
+        for statement in root.split(&format!("use {module}::")).skip(1) {
+            let items = statement.split(';').next().unwrap_or_default().split(is_separator);
+            owners.extend(
+                items.filter(|item| !item.is_empty()).map(|item| (item.to_owned(), module.clone())),
+            );
+        }
+        owners.insert(module.clone(), module.clone());
+    }
+    owners
 }
 
 /// Adds what is imported by a file, or by all files of a folder.
@@ -78,15 +134,36 @@ fn read(path: &Path, module: &str, imports: &mut Imports) -> Result<()> {
     Ok(())
 }
 
-/// The modules named after `crate::`, outside of comments and tests.
+/// The first names of the paths after `crate::`, outside of comments and tests.
 fn imported(text: &str) -> BTreeSet<String> {
     // In this project, tests are at the end of a file or in their own file.
     let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
-    let lines = code.lines().filter(|line| !line.trim_start().starts_with("//"));
-    let names = lines.flat_map(|line| line.split("crate::").skip(1));
-    let name =
-        |rest: &str| rest.split(|c: char| !c.is_alphanumeric() && c != '_').next().map(Into::into);
-    names.filter_map(name).collect()
+    let code: String =
+        code.split_inclusive('\n').filter(|line| !line.trim_start().starts_with("//")).collect();
+    let paths = code.split("crate::").skip(1).flat_map(|rest| match rest.strip_prefix('{') {
+        Some(group) => paths_in(group),
+        None => vec![rest],
+    });
+    paths.filter_map(|path| path.trim_start().split(is_separator).next().map(Into::into)).collect()
+}
+
+/// The paths of a group such as `{a::B, c::{D, E}}`, from the text after its first brace.
+fn paths_in(group: &str) -> Vec<&str> {
+    let (mut paths, mut depth) = (vec![group], 0);
+    for (at, character) in group.char_indices() {
+        match (character, depth) {
+            ('}', 0) => break,
+            (',', 0) => paths.push(&group[at + 1..]),
+            ('{', _) => depth += 1,
+            ('}', _) => depth -= 1,
+            _ => {}
+        }
+    }
+    paths
+}
+
+fn is_separator(character: char) -> bool {
+    !character.is_alphanumeric() && character != '_'
 }
 
 #[cfg(test)]
@@ -105,6 +182,21 @@ mod tests {
         let cyclic =
             [("node", &["raft"][..]), ("raft", &["event"]), ("event", &["raft"]), ("id", &[])];
         assert_eq!(cycle(of(&cyclic)), ["event", "node", "raft"].map(Into::into).into());
+    }
+
+    #[test]
+    fn a_cycle_through_a_group_and_a_re_export_is_found() {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        for (name, text) in [
+            ("lib.rs", "pub use node::{Node, NodeId};"),
+            ("node.rs", "use crate::{\n    id::{A, B},\n    raft::Raft,\n};"),
+            ("raft.rs", "use crate::NodeId;"),
+            ("id.rs", ""),
+        ] {
+            fs::write(folder.path().join(name), text).expect("a file");
+        }
+        let imports = imports(folder.path()).expect("the files are there");
+        assert_eq!(cycle(imports), ["node", "raft"].map(Into::into).into());
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Shared by the programs `xtask` and `page-tools`: paths, files, steps and child processes.
 
 #[macro_use(print, println)]
-extern crate shardscope_cli;
+extern crate shardscope_io;
 
 pub mod files;
 pub mod process;

@@ -4,7 +4,7 @@
 //! Parses the command line. Each command is a module of its own. [`setup`] installs the tools that a command needs.
 
 #[macro_use(println, eprintln)]
-extern crate shardscope_cli;
+extern crate shardscope_io;
 
 mod bench;
 mod check;

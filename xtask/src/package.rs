@@ -18,14 +18,14 @@ use crate::setup::npm;
 const PACKAGE: &str = "shardscope";
 
 /// Its folder.
-pub(crate) const FOLDER: &str = "cli";
+pub(crate) const FOLDER: &str = "crates/shardscope";
 
 /// The files of the checkout's root that the archive contains besides the crates.
 const ROOT_FILES: [&str; 5] =
     ["Cargo.toml", "Cargo.lock", "README.md", "LICENSE-APACHE", "LICENSE-MIT"];
 
-/// The parts of a crate that its build does not need.
-const TESTS: [&str; 2] = ["tests", "proptest-regressions"];
+/// The parts of a crate that its build does not need. `core/sim` is a link.
+const LEFT_OUT: [&str; 3] = ["tests", "proptest-regressions", "sim"];
 
 /// Writes the archive to the folder `out`.
 pub(crate) fn run(project: &Project, out: &Path) -> Result<()> {
@@ -58,8 +58,7 @@ fn copy_sources(project: &Project, folder: &Path) -> Result<()> {
         let source = project.root.join(name);
         for file in files_below(&source)? {
             let path = file.strip_prefix(&source)?;
-            let is_test = TESTS.iter().any(|tests| path.starts_with(tests));
-            if !is_test && !is_of_inner_crate(&source, path) {
+            if !LEFT_OUT.iter().any(|part| path.starts_with(part)) {
                 copy_file(&file, &folder.join(name).join(path))?;
             }
         }
@@ -70,12 +69,6 @@ fn copy_sources(project: &Project, folder: &Path) -> Result<()> {
     // Removes the packages of all other crates from the copy of `Cargo.lock`.
     let metadata = cmd!("cargo", "metadata", "--offline", "--format-version=1");
     process::run_quietly(&metadata.dir(folder), "cargo metadata")
-}
-
-/// Whether a file belongs to a crate inside the crate `source`.
-fn is_of_inner_crate(source: &Path, path: &Path) -> bool {
-    let mut folders = path.ancestors().skip(1).filter(|folder| !folder.as_os_str().is_empty());
-    folders.any(|folder| source.join(folder).join("Cargo.toml").is_file())
 }
 
 /// The folders of the workspace's crates that the program consists of.

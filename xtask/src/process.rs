@@ -7,7 +7,7 @@ use std::process::{ExitCode, ExitStatus, exit};
 
 use anyhow::{Context, Result, bail};
 use duct::Expression;
-use shardscope_cli::OUTPUT_CLOSED;
+use shardscope_io::OUTPUT_CLOSED;
 use which::WhichConfig;
 use which::sys::{RealSys, Sys};
 

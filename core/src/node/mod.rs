@@ -21,6 +21,8 @@ mod sleep;
 mod split;
 pub mod status;
 #[cfg(test)]
+mod test_cluster;
+#[cfg(test)]
 mod tests;
 
 use std::cell::{Cell, RefCell};

@@ -60,7 +60,7 @@ impl Node {
         }
         let disk = &self.0.context.disk;
         let live = rows::live(self.0.context.node, disk).into_iter();
-        live.map(|address| ReplicaStatus::from_disk(address, disk)).collect()
+        live.map(|address| crate::replica::stored_status(address, disk)).collect()
     }
 
     /// The last `entries` of the log of each replica that has started, or is on the disk of a node that is

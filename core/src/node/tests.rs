@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::Node;
 use super::catalog::Admission;
 use super::operation_queue::SERVING_MAX;
-use crate::custom_host::TestCluster;
+use super::test_cluster::TestCluster;
 use crate::event::Origin;
 use crate::id::{ReplicaAddress, ReplicaId, ShardId};
 use crate::key::Key;

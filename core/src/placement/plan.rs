@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 /// A learner that lacks at most this many entries has caught up. A learner that lacks more has also caught up
 /// if all of them are new: under load, a distant replica always lacks the entries that are on their way.
-pub const LEARNER_LAG_MAX: u64 = openraft_simulator_base::statements::CAUGHT_UP_WITHIN;
+pub const LEARNER_LAG_MAX: u64 = shardscope_runtime::status::LEARNER_LAG_MAX;
 
 /// The nodes that must have the shard's replicas.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -12,7 +12,7 @@ use openraft::raft::linearizable_read::Linearizer;
 use openraft::raft::{AppendEntriesRequest, SnapshotResponse};
 use openraft::type_config::TypeConfigExt;
 use openraft::{ChangeMembers, Config, Precondition, Raft, ServerState};
-use serde::{Deserialize, Serialize};
+pub use shardscope_runtime::status::RaftStatus;
 
 use super::candidates::{Candidate, RecentCandidates};
 use super::compaction::Compaction;
@@ -64,27 +64,6 @@ pub struct RaftParts<P> {
     pub probe: Probe,
     /// Reports to the node.
     pub notify: NotifyNode,
-}
-
-/// What OpenRaft reports of a replica.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RaftStatus {
-    /// Leader, follower, candidate or learner.
-    pub role: Role,
-    /// The newest term that the replica knows of.
-    pub term: u64,
-    /// The leader of that term, if the replica knows it.
-    pub leader: Option<ReplicaId>,
-    /// Index of the last entry in the log.
-    pub last_log: u64,
-    /// Index of the last entry that the replica knows to be committed.
-    pub committed: u64,
-    /// Index of the last entry that the replica has applied.
-    pub applied: u64,
-    /// Index of the last entry in the snapshot; 0 without one.
-    pub snapshot: u64,
-    /// For a leader: the last index at which each other replica is known to match.
-    pub matched: Vec<(ReplicaId, u64)>,
 }
 
 impl RaftHandle {

@@ -13,7 +13,6 @@ mod receive;
 mod serve;
 mod sleep;
 mod status;
-mod view;
 mod wake;
 
 use std::cell::{Cell, RefCell};
@@ -23,8 +22,9 @@ use litemap::LiteMap;
 
 pub use faults::FaultError;
 pub(crate) use health::StallDetector;
+pub use shardscope_runtime::status::ReplicaStatus;
 pub(crate) use sleep::SleepState;
-pub use status::{LogTail, ReplicaStatus};
+pub use status::{LogTail, stored_status};
 pub(crate) use wake::WakeReason;
 
 use wake::GrantedLease;

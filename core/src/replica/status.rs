@@ -1,82 +1,46 @@
-//! The status of a replica as plain data, for views, metrics and checkers.
-//!
-//! The status can be sent to other processes, whose clocks differ. So times are given as durations up to now.
-
-use std::time::Duration;
+//! Reads the status of a replica and the end of its log, for views, metrics and checkers.
 
 use serde::{Deserialize, Serialize};
 
-use super::Replica;
+use super::{Replica, ReplicaStatus};
 use crate::event::{EntryKind, Role};
 use crate::id::{ReplicaAddress, ReplicaId};
-use crate::key::Descriptor;
 use crate::raft::entry::entry_kind;
 use crate::raft::log_store::LogStore;
 use crate::raft::types::{LogId, NodeDisk, Part, ReplicaRows, Row, Vote};
 use crate::raft::{RaftHandle, RaftStatus, rows};
 
-/// The status of a replica.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ReplicaStatus {
-    /// The replica's shard, node and id.
-    pub address: ReplicaAddress,
-    /// The shard as this replica has applied it; `None` while uninitialized.
-    pub descriptor: Option<Descriptor>,
-    /// Role, term and log; `None` until the replica's raft has started. A sleeping replica keeps its last
-    /// ones.
-    pub raft: Option<RaftStatus>,
-    /// Time since the replica received the last message of a leader; `None` if it has received none.
-    pub since_leader_message: Option<Duration>,
-    /// For a leader: time since a quorum last confirmed its leadership.
-    pub since_quorum_ack: Option<Duration>,
-    /// Term and candidate of its vote.
-    pub vote: Option<(u64, ReplicaId)>,
-    /// Number of keys.
-    pub keys: u64,
-    /// Whether an operator stopped the replica from applying entries. It still appends them to its log.
-    pub is_apply_held: bool,
-    /// Whether the replica is asleep or still waking up.
-    pub is_asleep: bool,
-}
-
-impl ReplicaStatus {
-    /// The status of a replica that does not run, from its rows on the disk.
-    pub fn from_disk(address: ReplicaAddress, disk: &NodeDisk) -> Self {
-        let log = LogStore::new(disk.clone(), address.replica);
-        let stored = rows::snapshot(disk, address.replica);
-        let index = |id: Option<LogId>| id.map_or(0, |id| id.index);
-        let committed = match disk.get(&address.replica.row(Part::Committed)) {
-            Some(Row::LogId(id)) => index(id),
-            _ => 0,
-        };
-        let snapshot = index(stored.as_ref().and_then(|stored| stored.meta.last_log_id));
-        let vote = log.vote();
-        let raft = RaftStatus {
-            role: Role::Follower,
-            term: vote.map_or(0, |vote| vote.leader_id.term),
-            leader: None,
-            last_log: index(log.last_log_id()),
-            committed,
-            applied: snapshot,
-            snapshot,
-            matched: Vec::new(),
-        };
-        Self {
-            address,
-            descriptor: rows::descriptor(disk, address.replica),
-            raft: Some(raft),
-            since_leader_message: None,
-            since_quorum_ack: None,
-            vote: vote.map(term_and_candidate),
-            keys: stored.map_or(0, |stored| stored.state.data.len() as u64),
-            is_apply_held: false,
-            is_asleep: false,
-        }
-    }
-
-    /// Whether the replica believes that it leads. There may be a newer leader.
-    pub fn leads(&self) -> bool {
-        self.raft.as_ref().is_some_and(|raft| raft.role == Role::Leader)
+/// The status of a replica that does not run, from its rows on the disk.
+pub fn stored_status(address: ReplicaAddress, disk: &NodeDisk) -> ReplicaStatus {
+    let log = LogStore::new(disk.clone(), address.replica);
+    let stored = rows::snapshot(disk, address.replica);
+    let index = |id: Option<LogId>| id.map_or(0, |id| id.index);
+    let committed = match disk.get(&address.replica.row(Part::Committed)) {
+        Some(Row::LogId(id)) => index(id),
+        _ => 0,
+    };
+    let snapshot = index(stored.as_ref().and_then(|stored| stored.meta.last_log_id));
+    let vote = log.vote();
+    let raft = RaftStatus {
+        role: Role::Follower,
+        term: vote.map_or(0, |vote| vote.leader_id.term),
+        leader: None,
+        last_log: index(log.last_log_id()),
+        committed,
+        applied: snapshot,
+        snapshot,
+        matched: Vec::new(),
+    };
+    ReplicaStatus {
+        address,
+        descriptor: rows::descriptor(disk, address.replica),
+        raft: Some(raft),
+        since_leader_message: None,
+        since_quorum_ack: None,
+        vote: vote.map(term_and_candidate),
+        keys: stored.map_or(0, |stored| stored.state.data.len() as u64),
+        is_apply_held: false,
+        is_asleep: false,
     }
 }
 

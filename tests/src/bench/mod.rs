@@ -32,7 +32,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{Parser, ValueEnum};
-use shardscope_cli::print_if_read;
+use shardscope_io::print_if_read;
 
 pub(crate) use allocations::CountingAllocator;
 use report::{Figure, Report};

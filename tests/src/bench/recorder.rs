@@ -1,4 +1,4 @@
-//! Measures what a flight recorder costs: the writes per second of the bank in `simulator/example`, with a recorder and without one.
+//! Measures what a flight recorder costs: the writes per second of the bank in `examples/bank`, with a recorder and without one.
 //!
 //! In each run, clients write to two groups of three processes in turns. So other load on the machine affects both.
 
@@ -29,7 +29,7 @@ const RATIO_MIN: f64 = 0.98;
 /// Measures the program that `SHARDSCOPE_BANK` names.
 pub(crate) fn measure(runs: u32) -> Result<Vec<Figure>, String> {
     let bank = std::env::var_os("SHARDSCOPE_BANK");
-    let bank = bank.ok_or("set SHARDSCOPE_BANK to the program of simulator/example")?;
+    let bank = bank.ok_or("set SHARDSCOPE_BANK to the program of examples/bank")?;
     let mut pairs = CLIENTS.map(|_| Vec::new());
     for run in 0..runs {
         measure_groups(&bank, run, &mut pairs).map_err(|error| error.to_string())?;

@@ -4,7 +4,7 @@
 
 #[cfg(not(target_arch = "wasm32"))]
 #[macro_use(eprintln)]
-extern crate shardscope_cli;
+extern crate shardscope_io;
 
 use std::process::ExitCode;
 

@@ -5,7 +5,7 @@
 fn main() {
     let count = std::env::args().nth(1).and_then(|count| count.parse().ok());
     let runs = shardscope_tests::native_runs::to_json(count.expect("the number of swarm runs"));
-    shardscope_cli::println!("{runs}");
+    shardscope_io::println!("{runs}");
 }
 
 /// The tests of this package are also built for browsers, where this program does nothing.

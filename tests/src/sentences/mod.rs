@@ -5,7 +5,7 @@ mod claims;
 mod flights;
 mod ledger;
 
-use openraft_simulator_base::cluster::SimulatedCluster as _;
+use shardscope_engine::cluster::SimulatedCluster as _;
 use shardscope_sim::view::View;
 use shardscope_sim::{Recording, Run, SeekTarget, StopConditions};
 

@@ -1,9 +1,9 @@
 //! Reduces a failing script to what causes the failure.
 //!
-//! It uses delta debugging (Zeller and Hildebrandt, *Simplifying and Isolating Failure-Inducing Input*, 2002): first on
-//! the commands, where the start and the end of a fault stay together, then on the time between them, then on the
-//! options. A number of runs is the limit, not a time, so the result is deterministic.
+//! It removes commands, where the start and the end of a fault stay together, then time between them, then options. A
+//! number of runs is the limit, not a time, so the result is deterministic.
 
+use shardscope_engine::shrink::remove_parts;
 use shardscope_sim::{Command, Recording, WakeOrder};
 
 use super::guard::catch_panics;
@@ -92,30 +92,13 @@ impl Search<'_> {
 
     /// Removes commands, in smaller and smaller groups.
     fn cut_commands(&mut self) {
-        let mut parts = 2;
-        loop {
-            let groups = groups(&self.best.commands);
-            if groups.is_empty() {
-                return;
-            }
-            parts = parts.min(groups.len());
-            let size = groups.len().div_ceil(parts);
-            // Starts at the end, because late commands are often only consequences.
-            let cut = groups.chunks(size).rev().any(|part| {
-                let removed: Vec<usize> = part.iter().flatten().copied().collect();
-                let kept = self.best.commands.iter().enumerate();
-                let kept = kept.filter(|(i, _)| !removed.contains(i)).map(|(_, c)| c.clone());
-                let commands = kept.collect();
-                self.fails(RunScript { commands, ..self.best.clone() })
-            });
-            if cut {
-                parts = (parts - 1).max(2);
-            } else if size == 1 || self.runs == 0 {
-                return;
-            } else {
-                parts *= 2;
-            }
-        }
+        remove_parts(groups(&self.best.commands).len(), |part| {
+            let removed = groups(&self.best.commands)[part].concat();
+            let kept = self.best.commands.iter().enumerate();
+            let kept = kept.filter(|(i, _)| !removed.contains(i)).map(|(_, c)| c.clone());
+            let fewer = RunScript { commands: kept.collect(), ..self.best.clone() };
+            self.fails(fewer).then(|| groups(&self.best.commands).len())
+        });
     }
 
     /// Shortens the pauses between commands.

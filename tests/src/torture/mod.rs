@@ -20,11 +20,11 @@ use std::time::Duration;
 
 use clap::Parser;
 // If nobody reads the output, the test continues, so that it can end the cluster's processes.
-use shardscope_cli::println_if_read as println;
 use shardscope_core::client::{ClientTask, LoadOptions};
 use shardscope_core::event::EventKind;
 use shardscope_core::key::{Key, KeyRange};
 use shardscope_core::operation::Operation;
+use shardscope_io::println_if_read as println;
 use shardscope_server::addresses::Addresses;
 use shardscope_server::client::{
     ConnectedClient, allocate_session, client_id, connect, manual_load,

@@ -29,7 +29,7 @@ use std::time::{Duration, Instant};
 
 use clap::Parser;
 // If nobody reads the output, the search continues, because it also writes its results to files.
-use shardscope_cli::println_if_read as println;
+use shardscope_io::println_if_read as println;
 use shardscope_sim::Plant;
 
 use crate::swarm::{

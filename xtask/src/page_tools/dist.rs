@@ -15,8 +15,9 @@ use xtask::files::{copy_file, files_below};
 use xtask::project::{ENGINE, Project};
 use xtask::{process, step};
 
-use crate::single_file::{self, SCRIPT};
+use crate::single_file;
 use crate::versions;
+use shardscope_single_file::SCRIPT;
 
 /// Largest size of the wasm module, gzipped.
 const WASM_BYTES_MAX: usize = 1_000_000;

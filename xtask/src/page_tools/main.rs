@@ -4,7 +4,7 @@
 //! and calls it.
 
 #[macro_use(println)]
-extern crate shardscope_cli;
+extern crate shardscope_io;
 
 mod compressed;
 mod dist;

@@ -10,7 +10,7 @@ use xtask::files::{copy_folder, files_below};
 use xtask::process;
 use xtask::project::Project;
 
-#[path = "../../../core/sim/source_digest.rs"]
+#[path = "../../../sim/source_digest.rs"]
 mod source_digest;
 
 /// The folder of all versions, in a published page.
@@ -22,7 +22,7 @@ const ARCHIVES: &str = "web/versions";
 /// Adds all versions to the new page in `partial`: this one, those of the page `published` before, and the archived ones.
 pub(crate) fn add(project: &Project, partial: &Path, published: &Path) -> Result<()> {
     let versions = partial.join(VERSIONS);
-    let this = versions.join(source_digest::source_digest(&project.root.join("core/sim")));
+    let this = versions.join(source_digest::source_digest(&project.root.join("sim")));
     copy_folder(partial, &this)?;
     let earlier = published.join(VERSIONS);
     if earlier.is_dir() {

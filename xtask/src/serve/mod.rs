@@ -1,27 +1,27 @@
 //! `cargo xtask serve`: builds the page, serves it, and rebuilds it when a source changes.
 
-pub(crate) mod reload;
-pub(crate) mod static_files;
+mod reload;
 mod watch;
 
+use std::path::Path;
 use std::sync::Arc;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Error, Result};
+use shardscope_page_server::{Folder, Server, Site, listen, listen_or_explain};
 use xtask::project::Project;
 
 use crate::page::{self, Build};
 use reload::Reload;
-use static_files::StaticFiles;
 use watch::{Change, Watch};
 
 /// Serves until the program is stopped.
 pub(crate) fn run(project: &Project, port: u16, open: bool) -> Result<()> {
     // Listen before the build: a port in use is reported at once, and a browser that connects early waits for the page.
-    let listener = static_files::listen(port)?;
+    let listener = listen_or_explain(port).map_err(Error::msg)?;
     let mut watch = Watch::new(&project.root);
     page::build(project, Build::Development)?;
     let reload = Arc::new(Reload::new());
-    let server = StaticFiles::start(&project.www(), listener, Some(Arc::clone(&reload)))?;
+    let server = Server::start(listener, Arc::clone(&reload).handler(project.www()))?;
     let url = server.url();
     println!("\nShardScope is at {url}. It reloads when a source changes. Press Ctrl-C to stop.");
     if open {
@@ -38,4 +38,10 @@ pub(crate) fn run(project: &Project, port: u16, open: bool) -> Result<()> {
         }
         reload.trigger();
     }
+}
+
+/// Serves the files of a folder on a free port, for tests.
+pub(crate) fn files(folder: &Path) -> Result<Server> {
+    let site = Site::new(Folder(folder.to_owned()));
+    Ok(Server::start(listen(0)?, move |request| site.answer(&request))?)
 }

@@ -3,15 +3,18 @@
 //! The server adds [`SCRIPT`] to the page it serves. The script asks for the version of the page; the server answers
 //! when the version changes, or after [`ANSWER_AFTER`].
 
-use std::sync::{Condvar, Mutex, PoisonError};
+use std::path::PathBuf;
+use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use shardscope_page_server::{Folder, Request, Response, Site, content};
+
 /// The address of the current version. Its query is the version that the page has.
-pub(crate) const VERSION_PATH: &str = "/xtask/version";
+const VERSION_PATH: &str = "/xtask/version";
 /// The address of [`SCRIPT`].
-pub(crate) const SCRIPT_PATH: &str = "/xtask/reload.js";
+const SCRIPT_PATH: &str = "/xtask/reload.js";
 /// The script that the server adds to the page.
-pub(crate) const SCRIPT: &str = include_str!("reload.js");
+const SCRIPT: &str = include_str!("reload.js");
 /// How long the server waits for a new version before it answers. Browsers and proxies give up after a minute.
 const ANSWER_AFTER: Duration = Duration::from_secs(25);
 
@@ -34,8 +37,20 @@ impl Reload {
         self.changed.notify_all();
     }
 
+    /// Answers requests for the page in `www`, with [`SCRIPT`] added to it.
+    pub(crate) fn handler(self: Arc<Self>, www: PathBuf) -> impl Fn(Request) -> Response {
+        let site = Site::new(Folder(www)).with_script(SCRIPT_PATH);
+        move |request| match request.uri().path() {
+            VERSION_PATH => {
+                content("text/plain", self.version_after(request.uri().query().unwrap_or_default()))
+            }
+            SCRIPT_PATH => content("text/javascript", SCRIPT),
+            _ => site.answer(&request),
+        }
+    }
+
     /// The version, as soon as it differs from `known`.
-    pub(crate) fn version_after(&self, known: &str) -> String {
+    fn version_after(&self, known: &str) -> String {
         let version = self.version.lock().unwrap_or_else(PoisonError::into_inner);
         let is_known = |version: &mut u128| version.to_string() == known;
         let waited = self.changed.wait_timeout_while(version, ANSWER_AFTER, is_known);
@@ -49,7 +64,25 @@ mod tests {
     use std::sync::Arc;
     use std::thread;
 
-    use super::Reload;
+    use super::{Reload, Request};
+
+    #[test]
+    fn the_page_gets_a_script_that_asks_for_its_version() {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        std::fs::write(folder.path().join("index.html"), "<head></head>").expect("a file");
+        let handler = Arc::new(Reload::new()).handler(folder.path().to_owned());
+        let get = |address: &str| {
+            let mut request = Request::default();
+            *request.uri_mut() = address.parse().expect("an address");
+            let response = handler(request);
+            assert_eq!(response.status(), 200, "{address}");
+            let body = response.into_body().into_inner().expect("it has content");
+            String::from_utf8_lossy(&body).into_owned()
+        };
+        assert!(get("/").ends_with("src=\"/xtask/reload.js\"></script></head>"));
+        assert!(get("/xtask/reload.js").contains("/xtask/version"));
+        get("/xtask/version?").parse::<u128>().expect("a version is a number");
+    }
 
     #[test]
     fn answers_an_outdated_page_at_once_and_others_at_the_next_change() {

@@ -12,7 +12,7 @@ use super::native::PROFILE;
 use super::tally::{Runner, Tally};
 use crate::cluster;
 use crate::page::{self, Build};
-use crate::serve::static_files::{self, StaticFiles};
+use crate::serve;
 use crate::setup::rust::{self, WASM};
 use crate::setup::{browsers, cargo_tools, npm};
 
@@ -73,7 +73,7 @@ fn wasm_pack(project: &Project, browser: &str, driver: &Path) -> Result<Tally> {
 }
 
 pub(super) fn four_phases(&Context { project, .. }: &Context<'_>) -> Result<Tally> {
-    let server = StaticFiles::start(&project.www(), static_files::listen(0)?, None)?;
+    let server = serve::files(&project.www())?;
     four_phases_at(project, server.url())
 }
 
@@ -83,7 +83,7 @@ pub(super) fn four_phases_at(project: &Project, url: String) -> Result<Tally> {
 }
 
 pub(super) fn page(&Context { project, selection }: &Context<'_>) -> Result<Tally> {
-    let server = StaticFiles::start(&bundled(project), static_files::listen(0)?, None)?;
+    let server = serve::files(&bundled(project))?;
     let path = |path: &Path| path.display().to_string();
     let program = |name| path(&project.program(PROFILE, name));
     let runs = if selection.is_thorough() { NATIVE_RUNS.1 } else { NATIVE_RUNS.0 };

@@ -33,7 +33,9 @@ pub(super) fn test(&super::Context { project, .. }: &super::Context<'_>) -> Resu
 
 fn test_in(project: &Project, folder: &Path) -> Result<Tally> {
     forget_program(project)?;
-    depend_on_old_path(project, folder)?;
+    for path in ["sim", "core/sim"] {
+        depend_on_path(project, folder, path)?;
+    }
     let address = format!("file://{}", project.root.display());
     let from_git = install(project, folder, "git", &["--git", &address, "shardscope"])?;
     let tally = four_phases(project, &from_git)?;
@@ -47,13 +49,13 @@ fn test_in(project: &Project, folder: &Path) -> Result<Tally> {
     Ok(tally + four_phases(project, &from_package)?)
 }
 
-/// Rust tests that earlier versions of the page have copied name the folder `sim`, which is a link now.
-fn depend_on_old_path(project: &Project, folder: &Path) -> Result<()> {
+/// Rust tests that earlier versions of the page have copied name the folder `sim`, or `core/sim`, which is a link to it.
+fn depend_on_path(project: &Project, folder: &Path, path: &str) -> Result<()> {
     let package = folder.join("copied");
     fs::create_dir_all(package.join("src"))?;
     fs::copy(project.root.join("Cargo.lock"), package.join("Cargo.lock"))?;
     fs::copy(project.root.join("tests/golden/copied_test_0_1.rs"), package.join("src/lib.rs"))?;
-    let path = project.root.join("sim");
+    let path = project.root.join(path);
     let manifest = format!(
         "[package]\nname = \"copied\"\nedition = \"2024\"\n[dev-dependencies]\nshardscope-sim = {{ path = {path:?} }}\n"
     );

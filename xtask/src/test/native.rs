@@ -35,7 +35,7 @@ const WORKSPACE: [&str; 5] = [
 const SIMULATOR: [&str; 1] = ["--package=openraft-simulator"];
 
 /// The manifest of an example application, which is a separate workspace.
-pub(crate) const EXAMPLE_MANIFEST: &str = "simulator/example/Cargo.toml";
+pub(crate) const EXAMPLE_MANIFEST: &str = "examples/bank/Cargo.toml";
 
 /// Cargo's arguments to build that application.
 pub(crate) const EXAMPLE: [&str; 5] = [

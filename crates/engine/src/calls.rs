@@ -1,0 +1,340 @@
+//! The calls that the page makes to its engine, for every host: the wasm module with the sharded cluster, and a test
+//! program with an application of its own.
+//!
+//! A host implements [`Host`] and expands [`declare_calls!`](crate::declare_calls). It decides only how arguments and
+//! answers travel, and adds the calls that it alone has.
+
+use crate::cluster::{RunOptions, SimulatedCluster};
+use crate::script::ScriptFile;
+use crate::session::Session;
+
+/// Why a call failed. Its text is a sentence for the user.
+pub type CallError = Box<dyn std::error::Error>;
+
+/// What the calls need from their host.
+pub trait Host {
+    /// The options of its runs.
+    type Options: RunOptions;
+    /// How the page asks for a new run.
+    type StartOptions;
+
+    /// The run that the page shows.
+    fn session(&self) -> &Session<<Self::Options as RunOptions>::Cluster>;
+
+    /// The same, to change it.
+    fn session_mut(&mut self) -> &mut Session<<Self::Options as RunOptions>::Cluster>;
+
+    /// The options of the run that the page asks for.
+    ///
+    /// # Errors
+    /// If one of them is invalid.
+    fn options_of(&self, start: Self::StartOptions) -> Result<Self::Options, CallError>;
+
+    /// Returns a function that tells whether less than `limit_ms` have passed on the wall clock.
+    fn timer(limit_ms: f64) -> impl FnMut() -> bool + 'static;
+
+    /// Shows another run.
+    fn replace(&mut self, session: Session<<Self::Options as RunOptions>::Cluster>) {
+        *self.session_mut() = session;
+    }
+
+    /// The cluster at the current moment.
+    fn simulation(&self) -> &<Self::Options as RunOptions>::Cluster {
+        self.session().run().simulation()
+    }
+
+    /// The options of the run, for another script. The captions of a built-in scenario would not fit it.
+    fn options_without_scenario(&self) -> Self::Options {
+        self.simulation().options().clone()
+    }
+}
+
+/// Starts a run that follows a script. Options that the script sets replace those given here.
+///
+/// # Errors
+/// If the script or the options are invalid.
+pub fn start_script<O: RunOptions>(
+    options: &O,
+    text: &str,
+) -> Result<Session<O::Cluster>, CallError> {
+    let file = ScriptFile::<O>::parse(text)?;
+    let mut session = Session::new(&file.options_from(options)?)?;
+    session.run_script(file.script)?;
+    Ok(session)
+}
+
+/// Reads a seed. The page sends it as text, because it may exceed what a JavaScript number holds.
+///
+/// # Errors
+/// If it is no whole number in range.
+pub fn read_seed(seed: &str) -> Result<u64, CallError> {
+    let error =
+        |_| format!("the seed must be a whole number from 0 to {}, not \"{seed}\"", u64::MAX);
+    Ok(seed.trim().parse().map_err(error)?)
+}
+
+/// The names that the calls use, except for the host's own types.
+pub mod prelude {
+    pub use super::{CallError, Host, read_seed, start_script};
+    pub use crate::cluster::{RunOptions as _, SimulatedCluster as _};
+    pub use crate::command::Command;
+    pub use crate::difference::{Comparison, RunSummary};
+    pub use crate::error::Error;
+    pub use crate::export::Export;
+    pub use crate::moment::SeekTarget;
+    pub use crate::replay::{
+        CauseSearchView, ChangedReplay, Countermeasure, DecisionSearchView, Experiment,
+        MeasuredReplay, ReplayComparison, ReplayFrom, ReplayOutcome, ReplayStatistics,
+        ReplaySummary, Setting,
+    };
+    pub use crate::report::{ReplayFindings, Report, ReportView};
+    pub use crate::run::{StopConditions, StopReason};
+    pub use crate::session::{BranchView, Position};
+    pub use crate::view::CauseView;
+}
+
+/// Passes the calls of all hosts, followed by a host's own, to that host's macro `$declare`.
+///
+/// Each call is written like a Rust function, with two differences. Its name and arguments are in camel case, as in
+/// JavaScript. And its body may use `?`, with any error that becomes a [`CallError`].
+///
+/// The calls `with_run` are methods of a [`Host`]; the others can run on any thread. The module that expands this imports
+/// [`prelude`], and names its own types `Session`, `Recording`, `ReplayPlan`, `ScriptFile` and `StartOptions`.
+#[macro_export]
+macro_rules! declare_calls {
+    ($declare:ident; with_run { $($with_run:tt)* } without_run { $($without_run:tt)* }) => { $declare! {
+        with_run {
+            /// Replaces the run by a new one.
+            fn start(&mut self, options: StartOptions) -> () {
+                let options = self.options_of(options)?;
+                self.replace(Session::new(&options)?);
+            }
+
+            /// Replaces the run by a new one that follows a script.
+            fn startScript(&mut self, options: StartOptions, script: String) -> () {
+                let options = self.options_of(options)?;
+                self.replace(start_script(&options, &script)?);
+            }
+
+            /// Replaces the run by a recorded one, at its beginning.
+            fn openRecording(&mut self, recording: String) -> () {
+                self.replace(Session::open(&Recording::from_text(&recording)?)?);
+            }
+
+            /// Goes back to the beginning of the run and forgets its commands and branches. Runs the script, if there is one.
+            fn restart(&mut self, script: Option<String>) -> () {
+                let session = match script {
+                    Some(script) => start_script(&self.options_without_scenario(), &script)?,
+                    None => self.session().restarted()?,
+                };
+                self.replace(session);
+            }
+
+            /// The run with all its branches as text, for `reopen`.
+            fn save(&mut self) -> String {
+                self.session_mut().to_text()
+            }
+
+            /// Replaces the run by a saved one, at its beginning. Returns where it was.
+            fn reopen(&mut self, saved: String) -> SeekTarget {
+                let (session, at) = Session::reopen(&saved)?;
+                self.replace(session);
+                at
+            }
+
+            /// Replaces the run by a replay with another seed, at its beginning.
+            fn startReplay(&mut self, plan: String, seed: String) -> () {
+                let (options, script) = ReplayPlan::from_text(&plan)?.for_seed(read_seed(&seed)?);
+                let mut session = Session::new(&options)?;
+                session.run_script(script)?;
+                self.replace(session);
+            }
+
+            /// Carries out a command. In the past, it opens a new branch.
+            fn submit(&mut self, command: Command) -> () {
+                self.session_mut().submit(command)?;
+            }
+
+            /// Runs a script from now on.
+            fn runScript(&mut self, text: String) -> () {
+                let file = ScriptFile::parse(&text)?;
+                file.check_run(self.simulation().options())?;
+                self.session_mut().run_script(file.script)?;
+            }
+
+            /// Advances to a target ahead on this branch. Stops early after `sliceMs` of wall time or at one of the `stops`.
+            fn advance(&mut self, target: SeekTarget, stops: StopConditions, sliceMs: Option<f64>) -> Position {
+                let has_time = Self::timer(sliceMs.unwrap_or(f64::INFINITY));
+                let stop = self.session_mut().advance(target, stops, has_time)?;
+                self.session().position(stop)
+            }
+
+            /// Where the run is.
+            fn position(&mut self) -> Position {
+                self.session().position(StopReason::TargetReached)
+            }
+
+            /// Opens a new branch here, without the commands that the current branch has after this moment.
+            fn branchWithoutRest(&mut self) -> () {
+                self.session_mut().branch_without_later_commands()?;
+            }
+
+            /// The end of a branch; `null` stands for the current one.
+            fn head(&mut self, branch: Option<u32>) -> SeekTarget {
+                let branch = branch.unwrap_or(self.session().tree().current().id);
+                let found = self.session().tree().branch(branch);
+                SeekTarget::Moment(found.ok_or(Error::NoSuchBranch(branch))?.head)
+            }
+
+            /// Renames a branch.
+            fn renameBranch(&mut self, branch: u32, name: String) -> () {
+                self.session_mut().tree_mut().rename(Some(branch), &name);
+            }
+
+            /// Removes a branch. It must not be the current one, nor have branches of its own.
+            fn removeBranch(&mut self, branch: u32) -> () {
+                self.session_mut().tree_mut().remove(branch)?;
+            }
+
+            /// All branches, in the order in which they began.
+            fn branches(&mut self) -> Vec<BranchView> {
+                self.session().branches()
+            }
+
+            /// Compares the current branch with any other run, of which this is the summary.
+            fn compareWithSummary(&mut self, summary: String) -> Comparison {
+                self.session().compare_results_with(&RunSummary::from_text(&summary)?)
+            }
+
+            /// The run as text, for `compareWithSummary` in another engine.
+            fn summary(&mut self) -> String {
+                RunSummary::of(self.simulation()).to_text()
+            }
+
+            /// What led to an event of the last seconds, the nearest cause first.
+            fn causesOf(&mut self, event: u64) -> Vec<CauseView> {
+                self.simulation().log().causes_of(event)
+            }
+
+            /// The run as text: up to here, or the `whole` branch.
+            fn recording(&mut self, whole: bool) -> String {
+                let recording = if whole { self.session().recording() } else { self.simulation().recording() };
+                recording.to_text()
+            }
+
+            /// The run so far as a script.
+            fn script(&mut self) -> String {
+                self.session().script()
+            }
+
+            /// A script with lines for the options of this run that it depends on, so that others can run it.
+            fn completeScript(&mut self, text: String) -> String {
+                ScriptFile::complete(&text, self.simulation().options())?
+            }
+
+            /// The commands of the run so far as a plan that can be replayed with other seeds.
+            fn replayPlan(&mut self) -> String {
+                ReplayPlan::from_run(self.simulation()).to_text()
+            }
+
+            /// Changes the seed from this moment on, and runs the rest of a plan next.
+            fn continueWithSeed(&mut self, plan: String, seedOffset: u32) -> () {
+                self.session_mut().continue_with_salt(&ReplayPlan::from_text(&plan)?, seedOffset.into())?;
+            }
+
+            /// A report of the run so far, with what replays have shown.
+            fn incidentReport(&mut self, findings: ReplayFindings, page: Option<String>) -> ReportView {
+                Report::of(self.simulation(), &findings, page.as_deref()).into()
+            }
+
+            /// The settings of this run that people can change by hand.
+            fn settings(&mut self) -> Vec<Setting> {
+                Setting::all(self.simulation().options())
+            }
+
+            $($with_run)*
+        }
+
+        without_run {
+            /// The last `spanNs` nanoseconds of a recording in the format of another tool. This runs the recording again, so
+            /// the page calls it in a worker without a run.
+            fn exportRecording(recording: String, format: Export, spanNs: f64) -> String {
+                let recording = Recording::from_text(&recording)?;
+                let end_ns = recording.end.time_ns;
+                format.render_recording(&recording, end_ns.saturating_sub(spanNs as u64)..=end_ns)?
+            }
+
+            /// Continues the search with the outcomes of the replays that it needed.
+            fn continueDecisionSearch(state: String, replays: Vec<ReplayFrom>) -> DecisionSearchView {
+                DecisionSearchView::resume(&state, &replays)?
+            }
+
+            /// Starts the search for the commands that caused the outcome of a plan; `null` if nothing went wrong.
+            fn startCauseSearch(plan: String, outcome: MeasuredReplay) -> Option<CauseSearchView> {
+                CauseSearchView::start(&outcome, ReplayPlan::from_text(&plan)?.removals())
+            }
+
+            /// Continues the search with the outcomes of the replays that it needed.
+            fn continueCauseSearch(state: String, replays: Vec<ChangedReplay>) -> CauseSearchView {
+                CauseSearchView::resume(&state, &replays)?
+            }
+
+            /// Replays a plan with another seed, and measures what its clients felt.
+            fn measureWithSeed(plan: String, seed: String) -> MeasuredReplay {
+                ReplayPlan::from_text(&plan)?.measure(read_seed(&seed)?)?
+            }
+
+            /// Replays a plan with another seed, and returns the outcome.
+            fn outcomeWithSeed(plan: String, seed: String) -> ReplayOutcome {
+                ReplayPlan::from_text(&plan)?.replay(read_seed(&seed)?)?
+            }
+
+            /// Replays a plan with another seed, and returns the summary for `compareWithSummary`.
+            fn summaryWithSeed(plan: String, seed: String) -> String {
+                ReplayPlan::from_text(&plan)?.summary(read_seed(&seed)?)?.to_text()
+            }
+
+            /// Changes a plan by one experiment.
+            fn changePlan(plan: String, change: String) -> String {
+                ReplayPlan::from_text(&plan)?.with_change(&change)?.to_text()
+            }
+
+            /// The experiments that fit a plan.
+            fn experiments(plan: String) -> Vec<Experiment> {
+                ReplayPlan::from_text(&plan)?.experiments()
+            }
+
+            /// The changes that can have prevented an outage of a plan's run.
+            fn countermeasures(plan: String) -> Vec<Countermeasure> {
+                ReplayPlan::from_text(&plan)?.countermeasures()
+            }
+
+            /// Summarizes replays. They need no events for this.
+            fn summarizeReplays(outcomes: Vec<ReplayOutcome>) -> ReplaySummary {
+                ReplaySummary::of(outcomes.iter())
+            }
+
+            /// How many replays recovered later than the first one, or not at all.
+            fn countSlowerReplays(outcomes: Vec<ReplayOutcome>) -> u32 {
+                outcomes.first().map_or(0, |own| ReplaySummary::slower_than(&outcomes, own))
+            }
+
+            /// Compares replays with others of the same seeds, in the same order.
+            fn compareReplays(before: Vec<ReplayOutcome>, after: Vec<ReplayOutcome>) -> ReplayComparison {
+                ReplayComparison::between(&before, &after)
+            }
+
+            /// Finds what many replays have in common. The first one is the run itself.
+            fn replayStatistics(outcomes: Vec<ReplayOutcome>) -> ReplayStatistics {
+                ReplayStatistics::of(&outcomes)
+            }
+
+            /// The title of a script; '' if it has none.
+            fn scriptTitle(text: String) -> String {
+                ScriptFile::parse(&text)?.script.title().unwrap_or_default().into()
+            }
+
+            $($without_run)*
+        }
+    } };
+}

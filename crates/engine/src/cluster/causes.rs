@@ -1,0 +1,556 @@
+//! Traces an event back through its causes to the command or timeout that started it.
+//!
+//! Every event of a step is caused by the timer that the step fired, or by the command that it
+//! carried out. If the timer delivered a message, the cause before it is the step that sent the
+//! message. If the timer ended some work, such as a disk flush, the cause before it is the step
+//! that created the timer. So it is enough to remember where each step started and which timers it
+//! created.
+//!
+//! Some causes are in no timer. A message can bring news of something that began elsewhere: a split, a client's
+//! write, or a higher term. The chain then goes on with the proposal, the request, or the campaign. And a timeout
+//! ends because somebody was silent: the chain goes on with the fault that silenced them.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use super::{RunLog, TimedCommand};
+use crate::command::Command;
+use crate::event::{Event, EventKind, Role};
+use crate::id::{NodeId, ShardId};
+use crate::runtime::Time;
+use crate::time_text::{microseconds, milliseconds};
+use crate::trace::EVENTS_KEPT;
+use crate::traffic::{Endpoint, MessageKind};
+use crate::view::{CauseView, Fault};
+
+/// Longest chain of causes.
+pub const CAUSES_MAX: usize = 64;
+/// Maximum number of steps that are remembered. Most steps record events, so they reach about as far back as the
+/// trace.
+const STEPS_MAX: usize = EVENTS_KEPT;
+/// A longer sleep does not stand for work in progress: it is a timeout or a client's pause, where a
+/// chain starts.
+const WORK_MAX: Duration = Duration::from_millis(20);
+/// A shorter sleep only lets other tasks run.
+const YIELD_MAX: Duration = Duration::from_micros(10);
+/// Messages that were sent before a fault still arrive for about this long.
+const LAST_ARRIVALS: Duration = Duration::from_millis(100);
+
+/// The start of each step whose events the trace still keeps.
+#[derive(Default)]
+pub(super) struct StepStarts(VecDeque<StepStart>);
+
+/// The start of a step.
+#[derive(Clone, Copy)]
+pub(super) struct StepStart {
+    /// The number of its first event. If it records none, that of the next event.
+    pub(super) event: u64,
+    pub(super) has_events: bool,
+    pub(super) time: Time,
+    pub(super) trigger: Trigger,
+    /// The numbers of the timers that the step created: the first one, and the one after the last.
+    pub(super) created: (u64, u64),
+}
+
+/// What a step began with.
+#[derive(Clone, Copy)]
+pub(super) enum Trigger {
+    /// The start of the run.
+    Start,
+    /// The command with this index.
+    Command(usize),
+    /// The end of a sleep: the number of its timer.
+    Sleep(u64),
+    /// The end of a flush, or the arrival of a message: the number of its timer.
+    Work(u64),
+}
+
+/// What caused a step, and the event that caused that; `None` if the chain starts here.
+struct Cause {
+    /// Empty if the step only let other tasks run.
+    text: String,
+    before: Option<u64>,
+    /// Whether a short sleep ended: nodes serve their clients one after the other, and sleep in between.
+    is_turn: bool,
+}
+
+impl Cause {
+    /// The start of a chain.
+    fn first(text: String) -> Self {
+        Self::after(text, None)
+    }
+
+    fn after(text: String, before: Option<u64>) -> Self {
+        Self { text, before, is_turn: false }
+    }
+}
+
+impl StepStarts {
+    pub(super) fn push(&mut self, start: StepStart) {
+        let (first, last) = start.created;
+        if !start.has_events && first == last {
+            return;
+        }
+        if self.0.len() >= STEPS_MAX {
+            self.0.pop_front();
+        }
+        self.0.push_back(start);
+    }
+
+    /// The step that recorded this event.
+    fn with_event(&self, event: u64) -> Option<StepStart> {
+        let at = self.0.partition_point(|start| start.event <= event);
+        self.0.range(..at).rev().find(|start| start.has_events).copied()
+    }
+
+    /// The step that created this timer.
+    fn with_timer(&self, timer: u64) -> Option<StepStart> {
+        let at = self.0.partition_point(|start| start.created.0 <= timer).checked_sub(1)?;
+        self.0.get(at).copied().filter(|start| timer < start.created.1)
+    }
+}
+
+impl RunLog {
+    /// The causes of an event, the nearest first. The last one started the chain, unless the trace
+    /// no longer keeps it. Only the latest events have causes: to ask about an older event, seek to
+    /// it first.
+    #[must_use]
+    pub fn causes_of(&self, event: u64) -> Vec<CauseView> {
+        let mut causes: Vec<CauseView> = Vec::new();
+        let mut origin = None;
+        let mut next = self.kept_event(event);
+        while let Some(effect) = next.take()
+            && causes.len() < CAUSES_MAX
+        {
+            let Some(start) = self.starts.with_event(effect.seq) else { break };
+            let Some(first) = self.kept_event(start.event) else { break };
+            if let Some(invoked) = self.started_operation(&effect, &first) {
+                let given = if matches!(start.trigger, Trigger::Command(_)) {
+                    "a command was given: "
+                } else {
+                    ""
+                };
+                causes.push(view(&invoked, format!("{given}{}", invoked.kind)));
+                break;
+            }
+            origin = self.origin(&effect).or(origin);
+            let cause = self.cause(start, &first, &effect);
+            next = cause.before.and_then(|seq| self.kept_event(seq));
+            if !cause.text.is_empty() {
+                causes.push(view(&first, cause.text));
+            }
+            let sender = match effect.kind {
+                EventKind::MessageSent { from: Endpoint::Node(node), .. } => Some(node),
+                _ => None,
+            };
+            if let Some(node) = sender.filter(|_| cause.is_turn) {
+                origin = origin.or_else(|| self.oldest_request(node, first.seq));
+            }
+            let is_reply = matches!(
+                effect.kind,
+                EventKind::MessageSent { reply: true, to: Endpoint::Client(_), .. }
+            );
+            let is_message = matches!(first.kind, EventKind::MessageDelivered { .. });
+            if (is_message || is_reply || cause.is_turn)
+                && let Some(began) = origin.take().filter(|at| *at < first.seq)
+            {
+                // The message only brought the news.
+                next = self.kept_event(began);
+                let major = next.as_ref().filter(|event| event.kind.is_major());
+                causes.extend(major.map(|event| view(event, event.kind.to_string())));
+            }
+        }
+        causes
+    }
+
+    /// Why a step took place that began with the event `first`, and led to `effect`.
+    fn cause(&self, start: StepStart, first: &Event, effect: &Event) -> Cause {
+        if let EventKind::MessageDelivered { id, kind, reply, from, to, .. } = first.kind {
+            let text = format!("{to} got {}", describe_message(kind, reply, from, to));
+            return Cause::after(text, self.sending_event(id, first.seq));
+        }
+        let is_ordered = matches!(start.trigger, Trigger::Start | Trigger::Command(_));
+        if is_from_outside(&first.kind) && !is_ordered {
+            // Nobody knows what ended a real process.
+            let text = if self.is_recorded { "" } else { "the test had planned it" };
+            return Cause::first(text.into());
+        }
+        let actor = actor(&first.kind);
+        let (mut step, mut until) = (start, first.time);
+        // Steps without events only pass work on.
+        loop {
+            let (timer, is_sleep) = match step.trigger {
+                Trigger::Start => return Cause::first("the run began".into()),
+                Trigger::Command(index) => return Cause::first(self.describe_command(index)),
+                Trigger::Sleep(timer) => (timer, true),
+                Trigger::Work(timer) => (timer, false),
+            };
+            let Some(before) = self.starts.with_timer(timer) else {
+                return match self.is_recorded {
+                    true => self.timeout(first, effect, Duration::ZERO),
+                    false => Cause::first(format!("a timer of {actor} fired")),
+                };
+            };
+            if is_sleep && until.since(before.time) > WORK_MAX {
+                return self.timeout(first, effect, until.since(before.time));
+            }
+            (step, until) = (before, before.time);
+            if step.has_events {
+                break;
+            }
+        }
+        let took = first.time.since(step.time);
+        let text = match start.trigger {
+            _ if took <= YIELD_MAX => String::new(),
+            Trigger::Work(_) => format!("{actor} flushed its disk in {}", format_duration(took)),
+            _ => format!("{actor} finished its work after {}", format_duration(took)),
+        };
+        let is_turn = matches!(start.trigger, Trigger::Sleep(_));
+        Cause { text, before: Some(step.event), is_turn }
+    }
+
+    /// The start of a client's operation, if `effect` is its first request or the start itself. `first` began the step.
+    fn started_operation(&self, effect: &Event, first: &Event) -> Option<Event> {
+        let client = match effect.kind {
+            EventKind::Invoked { .. } => return Some(effect.clone()),
+            EventKind::MessageSent { from: Endpoint::Client(client), reply: false, .. } => client,
+            _ => return None,
+        };
+        let invoked = self.last_event(
+            effect.seq,
+            |kind| matches!(kind, EventKind::Invoked { client: of, .. } if *of == client),
+        );
+        invoked.filter(|seq| *seq >= first.seq).and_then(|seq| self.kept_event(seq))
+    }
+
+    /// The event with which began what `effect` only completes, if that is another chain than that of the last
+    /// message: under load, each message follows the answer to the one before.
+    fn origin(&self, effect: &Event) -> Option<u64> {
+        use EventKind as E;
+        match &effect.kind {
+            E::RoleChanged { shard, role: Role::Follower | Role::Learner, term, .. } => self
+                .last_event(effect.seq, |kind| match kind {
+                    E::RoleChanged { shard: of, role: Role::Candidate, term: new, .. } => {
+                        (of, new) == (shard, term)
+                    }
+                    _ => false,
+                }),
+            E::SplitApplied { parent, child, .. } => {
+                self.last_event(effect.seq, |kind| match kind {
+                    E::SplitProposed { shard, child: new, .. } => {
+                        (*shard, *new) == (parent.shard, child.shard)
+                    }
+                    _ => false,
+                })
+            }
+            E::MembershipApplied { descriptor, .. } => self.last_event(
+                effect.seq,
+                |kind| matches!(kind, E::PlacementStep { shard, .. } if *shard == descriptor.shard),
+            ),
+            E::PlacementStep { shard, .. } => self.command_for(*shard, effect.seq),
+            E::WriteApplied { client, .. }
+            | E::MessageSent { reply: true, to: Endpoint::Client(client), .. } => {
+                self.last_event(effect.seq, |kind| match kind {
+                    E::MessageDelivered { from, reply: false, .. } => {
+                        *from == Endpoint::Client(*client)
+                    }
+                    _ => false,
+                })
+            }
+            E::MessageSent {
+                kind: MessageKind::Append,
+                reply: false,
+                shard: Some(shard),
+                from: Endpoint::Node(node),
+                ..
+            } => self.appended(*shard, *node, effect.seq),
+            _ => None,
+        }
+    }
+
+    /// The origin of the entry that a leader sends with event `sent`: of the one that it applies next.
+    fn appended(&self, shard: ShardId, node: NodeId, sent: u64) -> Option<u64> {
+        let mut applied = None;
+        self.trace.for_each_since(sent, |event| {
+            let is_entry = matches!(
+                event.kind,
+                EventKind::WriteApplied { .. }
+                    | EventKind::SplitApplied { .. }
+                    | EventKind::MembershipApplied { .. }
+            );
+            let is_here = (event.kind.node(), event.kind.shard()) == (Some(node), Some(shard));
+            if applied.is_none() && is_entry && is_here {
+                applied = Some(event.clone());
+            }
+        });
+        self.origin(&applied?).filter(|began| *began < sent)
+    }
+
+    /// The client's request that has waited longest for an answer of this node.
+    fn oldest_request(&self, node: NodeId, before: u64) -> Option<u64> {
+        let mut waiting: Vec<(Endpoint, u64)> = Vec::new();
+        self.trace.for_each_since(0, |event| match event.kind {
+            EventKind::MessageDelivered {
+                reply: false,
+                from: from @ Endpoint::Client(_),
+                to,
+                ..
+            } if event.seq < before && to == Endpoint::Node(node) => {
+                waiting.retain(|(client, _)| *client != from);
+                waiting.push((from, event.seq));
+            }
+            EventKind::MessageSent { reply: true, from, to, .. }
+                if event.seq < before && from == Endpoint::Node(node) =>
+            {
+                waiting.retain(|(client, _)| *client != to);
+            }
+            _ => {}
+        });
+        waiting.first().map(|(_, seq)| *seq)
+    }
+
+    /// The command that changed the layout of a shard, unless placement has carried it out before.
+    fn command_for(&self, shard: ShardId, before: u64) -> Option<u64> {
+        let is_about = |command: &Command| match command {
+            Command::NextPhase | Command::Phase { .. } => true,
+            Command::Split { shard: of, .. }
+            | Command::Move { shard: of, .. }
+            | Command::TransferLeader { shard: of, .. } => *of == shard,
+            _ => false,
+        };
+        let reached = self.last_event(
+            before,
+            |kind| matches!(kind, EventKind::PlacementReached { shard: of } if *of == shard),
+        );
+        let command = self.starts.0.iter().rev().find(|start| match start.trigger {
+            Trigger::Command(index) => {
+                let command = self.commands.get(index);
+                start.event < before && command.is_some_and(|timed| is_about(&timed.command))
+            }
+            _ => false,
+        });
+        let event = command.filter(|start| start.has_events)?.event;
+        Some(event).filter(|at| reached.is_none_or(|reached| reached < *at))
+    }
+
+    /// Why a sleep that took this long ended in `effect`.
+    fn timeout(&self, first: &Event, effect: &Event, took: Duration) -> Cause {
+        use EventKind as E;
+        if let E::SteppedDown { node, shard, .. } = first.kind {
+            let text = format!("{node} had lost contact with the quorum of {shard}");
+            return Cause::after(text, self.silencing_fault(None, node, first));
+        }
+        match effect.kind {
+            E::MessageSent {
+                kind: MessageKind::Vote | MessageKind::PreVote,
+                reply: false,
+                shard: Some(shard),
+                from: Endpoint::Node(node),
+                ..
+            }
+            | E::RoleChanged { role: Role::Candidate, node, shard, .. } => {
+                self.election_timeout(node, shard, first)
+            }
+            E::MessageSent {
+                kind: MessageKind::Append | MessageKind::Heartbeat,
+                reply: false,
+                from,
+                ..
+            } => Cause::first(format!("the next heartbeat of {from} was due")),
+            E::MessageSent { kind: MessageKind::Placement, reply: false, from, .. } => {
+                Cause::first(format!("the next report of {from} was due"))
+            }
+            _ if self.is_recorded => Cause::first(String::new()),
+            _ => Cause::first(format!(
+                "{} had waited for {} ms",
+                actor(&first.kind),
+                took.as_millis()
+            )),
+        }
+    }
+
+    /// Why a replica found that its shard has no leader.
+    fn election_timeout(&self, node: NodeId, shard: ShardId, first: &Event) -> Cause {
+        use EventKind as E;
+        let mut leader = None;
+        let heard = self.last_event(first.seq, |kind| match kind {
+            E::MessageDelivered {
+                kind: MessageKind::Append | MessageKind::Heartbeat | MessageKind::Snapshot,
+                reply: false,
+                shard: Some(of),
+                from: Endpoint::Node(from),
+                to: Endpoint::Node(to),
+                ..
+            } if (*of, *to) == (shard, node) => {
+                leader = Some(*from);
+                true
+            }
+            _ => false,
+        });
+        let changed = self.last_event(first.seq, |kind| {
+            matches!(kind, E::RoleChanged { node: on, shard: of, .. } if (*on, *of) == (node, shard))
+        });
+        let last = heard.max(changed).and_then(|seq| self.kept_event(seq));
+        let Some(last) = last else {
+            return Cause::first(format!("{node} had heard no leader of {shard}"));
+        };
+        let silent = first.time.since(last.time).as_millis();
+        match leader.filter(|_| heard > changed) {
+            Some(leader) => Cause::after(
+                format!(
+                    "{node} had heard nothing from {leader}, the leader of {shard}, for {silent} ms"
+                ),
+                self.silencing_fault(Some((leader, last.time)), node, first),
+            ),
+            None => Cause::after(
+                format!("{node} had waited {silent} ms for a leader of {shard}"),
+                Some(last.seq),
+            ),
+        }
+    }
+
+    /// The last fault that kept messages from `to`: those of one node since about the time when the last one
+    /// arrived, or those of any.
+    fn silencing_fault(
+        &self,
+        from: Option<(NodeId, Time)>,
+        to: NodeId,
+        first: &Event,
+    ) -> Option<u64> {
+        use EventKind as E;
+        let is_from = |node: &NodeId| from.map_or(*node != to, |(from, _)| *node == from);
+        let fault = self.last_event(first.seq, |kind| match kind {
+            E::NodeCrashed { node, .. }
+            | E::ProcessEnded { node, .. }
+            | E::NodePaused { node }
+            | E::DiskHeld { node }
+            | E::StoreStuck { node }
+            | E::DiskFilled { node } => is_from(node),
+            E::SteppedDown { node, .. } => from.is_some() && is_from(node),
+            E::LinkCut { traffic } | E::LinkHeld { traffic } => {
+                is_from(&traffic.from) && traffic.to == to
+            }
+            _ => false,
+        });
+        let is_recent =
+            |fault: &Event| from.is_none_or(|(_, heard)| fault.time + LAST_ARRIVALS >= heard);
+        fault.and_then(|seq| self.kept_event(seq)).filter(is_recent).map(|fault| fault.seq)
+    }
+
+    /// The last kept event before number `before` for which `is_it` holds.
+    fn last_event(&self, before: u64, mut is_it: impl FnMut(&EventKind) -> bool) -> Option<u64> {
+        let mut last = None;
+        self.trace.for_each_since(0, |event| {
+            if event.seq < before && is_it(&event.kind) {
+                last = Some(event.seq);
+            }
+        });
+        last
+    }
+
+    /// A command with its nodes, such as `crash n1`.
+    fn describe_command(&self, index: usize) -> String {
+        let Some(TimedCommand { command, .. }) = self.commands.get(index) else {
+            return "a command was given".into();
+        };
+        let mut text = format!("a command was given: {}", command.name().replace('_', " "));
+        if let Command::Phase { phase } = command {
+            text += &format!(" {phase}");
+        }
+        for node in command.nodes() {
+            text += &format!(" {node}");
+        }
+        text
+    }
+
+    fn kept_event(&self, seq: u64) -> Option<Event> {
+        self.trace.since(seq.checked_sub(1)?, 1).pop().filter(|event| event.seq == seq)
+    }
+
+    /// The event with which a message was sent that was delivered by event `delivered`.
+    fn sending_event(&self, mut message: u64, delivered: u64) -> Option<u64> {
+        let mut sent = Vec::new();
+        self.trace.for_each_since(0, |event| match event.kind {
+            EventKind::MessageSent { id, .. } => sent.push((event.seq, id, None)),
+            EventKind::MessageDuplicated { id, copy } => sent.push((event.seq, copy, Some(id))),
+            _ => {}
+        });
+        // Latest first, so that a copy leads to its original.
+        for (seq, id, original) in sent.into_iter().rev().filter(|(seq, ..)| *seq < delivered) {
+            match original {
+                _ if id != message => {}
+                None => return Some(seq),
+                Some(original) => message = original,
+            }
+        }
+        None
+    }
+}
+
+/// A cause that began with this event.
+fn view(event: &Event, text: String) -> CauseView {
+    let node = match event.kind {
+        EventKind::MessageDelivered { to: Endpoint::Node(to), .. } => Some(to),
+        ref kind => kind.node(),
+    };
+    CauseView {
+        seq: event.seq,
+        time_ns: event.time.as_nanos(),
+        node: node.map(|node| node.0),
+        text,
+    }
+}
+
+/// A message as its receiver sees it, such as `n1's answer to its append`.
+fn describe_message(kind: MessageKind, reply: bool, from: Endpoint, to: Endpoint) -> String {
+    let what = match (kind, to) {
+        (MessageKind::Vote, _) => "request for a vote".into(),
+        (MessageKind::PreVote, _) => "request for a pre-vote".into(),
+        (MessageKind::Placement, to) if (to == Endpoint::Placement) != reply => "report".into(),
+        (MessageKind::Placement, _) => "order".into(),
+        _ => kind.to_string(),
+    };
+    if reply { format!("{from}'s answer to its {what}") } else { format!("{from}'s {what}") }
+}
+
+fn format_duration(duration: Duration) -> String {
+    match crate::runtime::nanos(duration) {
+        ns @ ..1_000_000 => microseconds(ns),
+        ns => milliseconds(ns, 1),
+    }
+}
+
+/// Whether nothing in the cluster causes such an event, but somebody who tests it, or the world around it.
+fn is_from_outside(kind: &EventKind) -> bool {
+    use EventKind as E;
+    let is_end = matches!(
+        kind,
+        E::NodeStarted { .. }
+            | E::ProcessStarted { .. }
+            | E::NodeResumed { .. }
+            | E::NodeReconnected { .. }
+            | E::LinkHealed { .. }
+            | E::LinkReleased { .. }
+            | E::LinksHealed {}
+            | E::DiskReleased { .. }
+            | E::StoreReleased { .. }
+            | E::DiskFreed { .. }
+            | E::ApplyReleased { .. }
+            | E::Noted { .. }
+    );
+    is_end || Fault::of(kind).is_some()
+}
+
+/// The node or client that caused an event.
+fn actor(kind: &EventKind) -> String {
+    match kind {
+        EventKind::MessageSent { from, .. } => from.to_string(),
+        EventKind::Invoked { client, .. } | EventKind::Completed { client, .. } => {
+            client.to_string()
+        }
+        EventKind::PlacementStep { .. } | EventKind::PlacementReached { .. } => {
+            "placement".to_owned()
+        }
+        kind => kind.node().map_or_else(|| "the cluster".to_owned(), |node| node.to_string()),
+    }
+}

@@ -1,0 +1,251 @@
+//! The section of a report that compares what could have prevented a failure.
+
+use super::{Prevention, ReportSection};
+use crate::replay::{
+    CauseSearch, ConfidenceInterval, Countermeasure, MeasuredReplay, Question, ReplaySummary,
+    Symptom,
+};
+use crate::time_text::span;
+
+const HEADS: [&str; 10] = [
+    "tried",
+    "median outage",
+    "longest outage",
+    "longest wait",
+    "latency",
+    "failed operations",
+    "stale reads",
+    "violations",
+    "false elections",
+    "its cost",
+];
+
+/// The same seeds without and with a change.
+struct Trial {
+    measure: Countermeasure,
+    before: Runs,
+    after: Runs,
+}
+
+/// What became of many replays.
+#[derive(Clone, Copy)]
+struct Runs {
+    summary: ReplaySummary,
+    /// How many had a stale read.
+    stale: u32,
+    with_false_election: u32,
+    /// The medians over all replays.
+    latency_ns: Option<u64>,
+    longest_wait_ns: Option<u64>,
+}
+
+impl Trial {
+    /// A seed counts only if no command was refused on either side.
+    fn of(Prevention { measure, before, after }: &Prevention) -> Self {
+        let pairs = before
+            .iter()
+            .zip(after)
+            .filter(|(a, b)| !a.outcome.is_refused && !b.outcome.is_refused);
+        let counted: (Vec<_>, Vec<_>) = pairs.unzip();
+        let refused = u32::try_from(before.len() - counted.0.len()).unwrap_or(u32::MAX);
+        Self {
+            measure: measure.clone(),
+            before: Runs::of(&counted.0, refused),
+            after: Runs::of(&counted.1, refused),
+        }
+    }
+}
+
+impl Runs {
+    fn of(replays: &[&MeasuredReplay], refused: u32) -> Self {
+        let median = |of: fn(&&MeasuredReplay) -> Option<u64>| {
+            let mut values: Vec<u64> = replays.iter().filter_map(of).collect();
+            values.sort_unstable();
+            values.get(values.len() / 2).copied()
+        };
+        Self {
+            summary: ReplaySummary {
+                refused,
+                ..ReplaySummary::of(replays.iter().map(|one| &one.outcome))
+            },
+            stale: replays.iter().map(|one| u32::from(one.has_stale_read)).sum(),
+            with_false_election: replays.iter().map(|one| u32::from(one.has_false_election)).sum(),
+            latency_ns: median(|one| one.latency_ns),
+            longest_wait_ns: median(|one| Some(one.longest_wait_ns)),
+        }
+    }
+}
+
+/// What was tried, the best first. Without a search for causes, it only compares.
+pub(super) fn section(tried: &[Prevention], search: Option<&CauseSearch>) -> Option<ReportSection> {
+    let tried: Vec<Trial> = tried.iter().map(Trial::of).collect();
+    let before = tried.iter().map(|one| one.before).max_by_key(|before| before.summary.counted)?;
+    let mut sorted: Vec<&Trial> = tried.iter().collect();
+    let mut text = Vec::new();
+    if let Some(symptom) = search.filter(|search| !search.is_too_rare()).map(CauseSearch::symptom) {
+        // A change with which most seeds cannot be run has not shown much.
+        let helps = |one: &Trial| {
+            2 * one.after.summary.counted > before.summary.counted && helps(symptom, one)
+        };
+        sorted.sort_by_key(|one| if helps(one) { harm(symptom, &one.after) } else { u64::MAX });
+        text = advice(symptom, &sorted[..sorted.partition_point(|one| helps(one))]);
+    }
+    text.push(format!(
+        "Each row has the same {} seeds. Counts are runs. The longest wait of a client and the latency in a run's last second are \
+         medians. An election is false if the leader took writes.",
+        before.summary.counted + before.summary.refused
+    ));
+    let mut table = vec![HEADS.map(Into::into).into(), row("as it was", &before, "")];
+    table.extend(sorted.iter().map(|one| row(&one.measure.name, &one.after, &one.measure.cost)));
+    Some(ReportSection {
+        heading: "What would have helped".into(),
+        text,
+        table,
+        ..ReportSection::default()
+    })
+}
+
+/// How bad the symptom is: a time in nanoseconds, or a share of the runs in thousandths.
+fn harm(symptom: Symptom, runs: &Runs) -> u64 {
+    match (failures(symptom, runs), symptom) {
+        (Some(count), _) => u64::from(count) * 1_000 / u64::from(runs.summary.counted.max(1)),
+        (None, Symptom::Failure(_)) => runs.summary.median_ns.unwrap_or(u64::MAX),
+        (None, Symptom::SlowOperation { .. }) => runs.longest_wait_ns.unwrap_or(u64::MAX),
+    }
+}
+
+/// How many runs have the symptom; `None` if its length matters instead.
+fn failures(symptom: Symptom, runs: &Runs) -> Option<u32> {
+    match symptom {
+        Symptom::Failure(Question::Violation) => Some(runs.summary.violated),
+        Symptom::Failure(Question::Unrecovered) => Some(runs.summary.unrecovered),
+        Symptom::Failure(Question::FaultError) => Some(runs.summary.failed),
+        Symptom::Failure(Question::Outage { .. }) | Symptom::SlowOperation { .. } => None,
+    }
+}
+
+/// Whether a change takes away more than a quarter of the harm, and adds no worse one.
+fn helps(symptom: Symptom, Trial { before, after, .. }: &Trial) -> bool {
+    let is_safe = (after.summary.violated, after.summary.unrecovered)
+        <= (before.summary.violated, before.summary.unrecovered);
+    // With few seeds, a few failures more or less are chance.
+    let interval =
+        |runs: &Runs| Some(ConfidenceInterval::of(failures(symptom, runs)?, runs.summary.counted));
+    let is_clear =
+        interval(after).zip(interval(before)).is_none_or(|(after, before)| after.high < before.low);
+    is_safe && is_clear && harm(symptom, after) < harm(symptom, before) / 4 * 3
+}
+
+/// `helpful` has the best change first.
+fn advice(symptom: Symptom, helpful: &[&Trial]) -> Vec<String> {
+    let describe =
+        |one: &Trial| format!("\"{}\" helps most: {}.", one.measure.name, effect(symptom, one));
+    let always =
+        helpful.iter().find(|one| !one.measure.needs_planned_work()).map(|one| describe(one));
+    match helpful.first().filter(|best| best.measure.needs_planned_work()) {
+        Some(best) => vec![
+            format!("If machines were stopped on purpose, {}", describe(best)),
+            format!(
+                "Otherwise, {}",
+                always.as_deref().unwrap_or("nothing that was tried helps much.")
+            ),
+        ],
+        None => vec![always.unwrap_or_else(|| "Nothing that was tried helps much.".into())],
+    }
+}
+
+fn effect(symptom: Symptom, Trial { before, after, .. }: &Trial) -> String {
+    let runs = |what: &str, count: fn(&Runs) -> u32| {
+        format!(
+            "{} of {} runs {what}, instead of {}",
+            count(after),
+            after.summary.counted,
+            count(before)
+        )
+    };
+    match symptom {
+        Symptom::Failure(Question::Violation) => {
+            runs("violate a property", |runs| runs.summary.violated)
+        }
+        Symptom::Failure(Question::Unrecovered) => {
+            runs("do not recover", |runs| runs.summary.unrecovered)
+        }
+        Symptom::Failure(Question::FaultError) => {
+            runs("have failed operations", |runs| runs.summary.failed)
+        }
+        Symptom::Failure(Question::Outage { .. }) if after.summary.median_ns == Some(0) => {
+            runs("have an outage", |runs| runs.summary.with_outage)
+        }
+        Symptom::Failure(Question::Outage { .. }) => {
+            format!(
+                "the median outage is {} instead of {}",
+                outage(after.summary.median_ns),
+                outage(before.summary.median_ns)
+            )
+        }
+        Symptom::SlowOperation { .. } => {
+            format!(
+                "the longest wait is {} instead of {}",
+                time(after.longest_wait_ns),
+                time(before.longest_wait_ns)
+            )
+        }
+    }
+}
+
+fn time(ns: Option<u64>) -> String {
+    ns.map_or("–".into(), span)
+}
+
+fn outage(ns: Option<u64>) -> String {
+    ns.map_or("endless".into(), |ns| if ns == 0 { "none".into() } else { span(ns) })
+}
+
+fn row(name: &str, runs: &Runs, cost: &str) -> Vec<String> {
+    let mut cells = vec![match runs.summary.refused {
+        0 => name.to_owned(),
+        refused => format!("{name} (not counted: {refused} in which a command was refused)"),
+    }];
+    if runs.summary.counted > 0 {
+        let longest = match runs.summary.unrecovered {
+            0 => outage(runs.summary.longest_ns),
+            unrecovered => format!("{unrecovered} did not end"),
+        };
+        cells.extend([
+            outage(runs.summary.median_ns),
+            longest,
+            time(runs.longest_wait_ns),
+            time(runs.latency_ns),
+        ]);
+        cells.extend(
+            [runs.summary.failed, runs.stale, runs.summary.violated, runs.with_false_election]
+                .map(|count| count.to_string()),
+        );
+    }
+    cells.resize(HEADS.len() - 1, "–".into());
+    cells.push(cost.into());
+    cells
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::replay::ReplayOutcome;
+
+    #[test]
+    fn a_change_helps_only_if_it_helps_much_and_breaks_nothing() {
+        let runs = |outage_ns, violations| {
+            let outcome =
+                ReplayOutcome { outage_ns, violations, is_over: true, ..Default::default() };
+            vec![MeasuredReplay { outcome, ..Default::default() }]
+        };
+        let helps = |after| {
+            let tried =
+                Prevention { measure: Countermeasure::default(), before: runs(2_000, 0), after };
+            helps(Symptom::Failure(Question::Outage { least_ns: 1_000 }), &Trial::of(&tried))
+        };
+        assert!(helps(runs(1_000, 0)));
+        assert!(!helps(runs(1_950, 0)));
+        assert!(!helps(runs(1_000, 1)));
+    }
+}

@@ -1,0 +1,558 @@
+//! A run and its branches, as the page drives them: seek in time, branch off, compare.
+//!
+//! Seeking back needs a keyframe, a copy of the memory that all of this lives in. The owner of the
+//! keyframes calls [`plan_seek`](Session::plan_seek), restores the keyframe that it names, and
+//! hands the branch tree to [`resume`](Session::resume). Without keyframes,
+//! [`rerun_to`](Session::rerun_to) runs the branch again from its start and reaches the same state.
+
+use serde::{Deserialize, Serialize};
+
+use crate::cluster::{Recording, RunOptions, SimulatedCluster};
+use crate::command::Command;
+use crate::difference::{Comparison, Difference, RunSummary, gaps, outages};
+use crate::error::{CommandError, Error};
+use crate::moment::{Moment, RunOutcome, SeekTarget};
+use crate::replay::{ReplayOutcome, ReplayPlan, message_by_id};
+use crate::run::{
+    Branch, BranchTree, RecordedCommand, Run, StartedScript, StopConditions, StopReason,
+};
+use crate::script::{Script, ScriptFile, ScriptWriter};
+use crate::time_text::seconds;
+use crate::view::{AvailabilityChange, CaptionView, EventView, OutcomeView, View, set_title};
+
+/// How the ids of captions begin that come from commands.
+const OWN_CAPTION: &str = "own-";
+
+/// A run and its branches. One branch is current; the run stands somewhere on it.
+pub struct Session<C> {
+    run: Run<C>,
+    tree: BranchTree,
+}
+
+/// A session as data.
+#[derive(Serialize, Deserialize)]
+struct SavedSession<O> {
+    options: O,
+    tree: BranchTree,
+    /// Where the run was.
+    at: Moment,
+}
+
+/// How to reach a moment.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+pub struct SeekPlan {
+    /// The keyframe to restore first; `None` if advancing the run is enough.
+    pub keyframe: Option<u32>,
+    /// The branch tree as text, for [`Session::resume`].
+    pub tree: String,
+}
+
+/// A branch in the page's list.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS), ts(rename = "Branch"))]
+#[serde(rename_all = "camelCase")]
+pub struct BranchView {
+    /// Its id.
+    pub id: u32,
+    /// The branch that it forked from.
+    pub parent: Option<u32>,
+    /// Its name for people.
+    pub name: String,
+    /// When it forked.
+    pub from_ns: u64,
+    /// The latest time that the run reached on it.
+    pub head_ns: u64,
+    /// Whether the run is on it.
+    pub current: bool,
+    /// Its outcome so far.
+    pub outcome: RunOutcome,
+    /// Its outcome so far, as users felt it.
+    pub result: OutcomeView,
+    /// Start and end of each period in which some key could not be written.
+    pub gaps: Vec<(u64, u64)>,
+}
+
+/// The events and changes on the current branch's timeline, including those after the current
+/// moment.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[serde(rename_all = "camelCase")]
+pub struct Timeline {
+    /// The major events.
+    pub marks: Vec<EventView>,
+    /// When the availability of which keys changed.
+    pub changes: Vec<AvailabilityChange>,
+}
+
+/// Where a run is, and why it stopped there.
+#[derive(Clone, Copy, Debug, Serialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[serde(rename_all = "camelCase")]
+pub struct Position {
+    #[serde(flatten)]
+    /// Its moment.
+    pub moment: Moment,
+    /// Why the run stopped there.
+    pub stop: StopReason,
+    /// The end of the current branch.
+    pub head_ns: u64,
+    /// Whether the current branch continues after this moment.
+    pub is_in_past: bool,
+    /// Whether a script is running.
+    pub is_running_script: bool,
+    /// When the run began to differ from its recording; `null` if it does not.
+    pub diverged_ns: Option<u64>,
+}
+
+const FIRST_BRANCH_NAME: &str = "Original run";
+
+fn summarize(branch: &Branch) -> RunSummary {
+    RunSummary {
+        events: branch.marks.clone(),
+        outcome: branch.outcome,
+        result: branch.result,
+        gaps: gaps(&branch.changes, branch.head.time_ns),
+        outages: outages(&branch.changes, branch.head.time_ns),
+        end_ns: branch.head.time_ns,
+    }
+}
+
+/// The name of a branch that begins with this command, such as `crash n1, 1.700 s`.
+fn branch_name(command: &Command, at_ns: u64) -> String {
+    format!("{}, {}", Script::format_command(command), seconds(at_ns, 3))
+}
+
+/// Whether a person gave this command, to change something in the cluster.
+fn is_manual(given: &RecordedCommand) -> bool {
+    !given.by_script && !given.timed.command.is_narration()
+}
+
+impl<C: SimulatedCluster> Session<C> {
+    /// A run at its start. If the options name a scenario, the run follows its script.
+    ///
+    /// # Errors
+    /// [`Error::Options`] names the option that is out of range.
+    pub fn new(options: &C::Options) -> Result<Self, Error> {
+        let run = Run::new(options)?;
+        let tree = BranchTree::new(&run, FIRST_BRANCH_NAME);
+        Ok(Self { run, tree })
+    }
+
+    /// The run of a recording, at its start. The recording's end is the branch's
+    /// [`head`](Self::head).
+    ///
+    /// # Errors
+    /// [`Error::Recording`] and [`Error::Options`] if the recording or its options are invalid.
+    pub fn open(recording: &Recording<C::Options>) -> Result<Self, Error> {
+        let run = Run::from_recording(recording)?;
+        let tree = BranchTree::from_recording(&run, FIRST_BRANCH_NAME, recording);
+        Ok(Self { run, tree })
+    }
+
+    /// A new session with the same options, and so the same seed and scenario, at its start.
+    ///
+    /// # Errors
+    /// None in practice: the options are valid.
+    pub fn restarted(&self) -> Result<Self, Error> {
+        Self::new(self.run.simulation().options())
+    }
+
+    /// The run with all its branches and scripts as text, for [`reopen`](Self::reopen).
+    #[must_use]
+    pub fn to_text(&mut self) -> String {
+        self.tree.record_timeline(&self.run);
+        let simulation = self.run.simulation();
+        let (options, at) = (simulation.options().clone(), simulation.log().moment());
+        let saved = SavedSession { options, tree: self.tree.without_keyframes(), at };
+        serde_json::to_string(&saved).expect("plain data without maps always has a JSON form")
+    }
+
+    /// Reads the text of [`to_text`](Self::to_text). Returns the session at its start, and where it
+    /// was.
+    ///
+    /// # Errors
+    /// [`Error::Recording`] and [`Error::Options`] say what is wrong with the text.
+    pub fn reopen(text: &str) -> Result<(Self, SeekTarget), Error> {
+        let saved = serde_json::from_str(text).map_err(|e| Error::Recording(e.to_string()))?;
+        let SavedSession { options, mut tree, at } = saved;
+        let current = tree.current_id();
+        if !tree.switch(current) {
+            return Err(Error::NoSuchBranch(current));
+        }
+        let run = Run::new_on(&options, tree.current())?;
+        Ok((Self { run, tree }, SeekTarget::Moment(at)))
+    }
+
+    /// The run at the current moment.
+    #[must_use]
+    pub fn run(&self) -> &Run<C> {
+        &self.run
+    }
+
+    /// The view that the page draws, with or without the replicas' logs. A run that began with a title
+    /// has it at every moment.
+    #[must_use]
+    pub fn view(&self, logs: bool) -> View {
+        let mut view = self.run.simulation().view_with(logs);
+        if let (None, Some(title)) = (&view.scenario, self.first_title()) {
+            let View { phase, scenario, captions, .. } = &mut view;
+            set_title(title, phase, scenario, captions);
+        }
+        view
+    }
+
+    /// The title that the run has from its start, also before the command was given.
+    fn first_title(&self) -> Option<&str> {
+        let Branch { given, scripts, .. } = self.tree.current();
+        if let Some(Command::Title { text }) = given.first().map(|given| &given.timed.command) {
+            return Some(text);
+        }
+        let first =
+            scripts.first().filter(|script| script.at.position() == Moment::default().position());
+        first?.script.title()
+    }
+
+    /// The latest moment that the run reached on the current branch.
+    #[must_use]
+    pub fn head(&self) -> Moment {
+        self.tree.current().head
+    }
+
+    /// Where the run is. `stop` is why it stopped there.
+    #[must_use]
+    pub fn position(&self, stop: StopReason) -> Position {
+        Position {
+            moment: self.run.simulation().log().moment(),
+            stop,
+            head_ns: self.head().time_ns,
+            is_in_past: self.is_in_past(),
+            is_running_script: self.run.is_running_script(),
+            diverged_ns: self.run.diverged_after_ns(),
+        }
+    }
+
+    /// Whether the run stands before the head of its branch. It then repeats what was done there.
+    #[must_use]
+    pub fn is_in_past(&self) -> bool {
+        self.tree.is_before_head(&self.run)
+    }
+
+    /// Carries out a command. In the past, this forks a branch that is named after the command.
+    ///
+    /// # Errors
+    /// [`CommandError`] says why the command is refused. Nothing has changed then.
+    pub fn submit(&mut self, command: Command) -> Result<(), CommandError> {
+        if !self.is_in_past() {
+            self.run.submit(command)?;
+            self.tree.record_progress(&self.run);
+            return Ok(());
+        }
+        let (left, now) = (self.tree.current().id, self.run.simulation().log().moment());
+        self.tree.fork(&self.run)?;
+        let name = branch_name(&command, now.time_ns);
+        if let Err(refused) = self.run.submit(command) {
+            self.tree.undo_fork(left);
+            return Err(refused);
+        }
+        self.tree.rename(None, &name);
+        self.tree.record_progress(&self.run);
+        Ok(())
+    }
+
+    /// The moment before the last command or script that a person gave; `None` if there is none. A script
+    /// with which the run began is no such command. To undo it, seek there and call
+    /// [`branch_without_later_commands`](Self::branch_without_later_commands).
+    #[must_use]
+    pub fn before_last_command(&self) -> Option<SeekTarget> {
+        self.last_command_before(self.run.simulation().log().moment())
+    }
+
+    /// The same, seen from a moment of the current branch.
+    #[must_use]
+    pub fn last_command_before(&self, now: Moment) -> Option<SeekTarget> {
+        let Branch { given, scripts, .. } = self.tree.current();
+        let mut given = given.iter().take(now.commands).enumerate();
+        let command = given.rfind(|(_, given)| is_manual(given)).map(|(commands, given)| {
+            let (fired, time_ns) = (given.timed.fired, given.timed.time_ns);
+            Moment { fired, time_ns, commands, ..Moment::default() }
+        });
+        let is_later = |script: &&StartedScript| {
+            let at = script.at.position();
+            at > Moment::default().position() && at <= now.position()
+        };
+        let script = scripts.iter().rfind(is_later).map(|script| script.at);
+        // A command at the same position came after the script.
+        let last = match (command, script) {
+            (Some(command), Some(script)) if script.commands > command.commands => script,
+            (command, script) => command.or(script)?,
+        };
+        Some(SeekTarget::Moment(last))
+    }
+
+    /// Forks a branch here on which the later commands of the current branch are not repeated.
+    ///
+    /// # Errors
+    /// [`CommandError::TooManyBranches`].
+    pub fn branch_without_later_commands(&mut self) -> Result<(), CommandError> {
+        let now = self.run.simulation().log().moment();
+        let next = self.tree.current().given.get(now.commands).cloned();
+        if !next.as_ref().is_some_and(is_manual) {
+            self.run.forget_script_from_here();
+        }
+        self.tree.fork(&self.run)?;
+        self.run.clear_schedule();
+        if let Some(skipped) = next {
+            let name = format!("without: {}", branch_name(&skipped.timed.command, now.time_ns));
+            self.tree.rename(None, &name);
+        }
+        Ok(())
+    }
+
+    /// The current branch up to its head.
+    #[must_use]
+    pub fn recording(&self) -> Recording<C::Options> {
+        let here = self.run.simulation().recording();
+        if !self.is_in_past() {
+            return here;
+        }
+        let Branch { given, checkpoints, end, .. } = self.tree.current();
+        let commands = given.iter().map(|given| given.timed.clone()).collect();
+        Recording { commands, checkpoints: checkpoints.clone(), end: *end, ..here }
+    }
+
+    /// The run up to this moment as a script that people can change, with its title and captions.
+    #[must_use]
+    pub fn script(&self) -> String {
+        let run = self.run.simulation();
+        let mut writer = ScriptWriter::default();
+        for timed in run.log().commands() {
+            let mut command = timed.command.clone();
+            let id = command.message_mut().copied();
+            writer.add(timed, id.and_then(|id| message_by_id(run, id, timed.time_ns)));
+        }
+        // The captions of a built-in scenario are not among its commands.
+        let Some(scenario) = run.options().scenario() else {
+            return ScriptFile::with_options(run.options(), &writer.finish(""));
+        };
+        for CaptionView { id, say, told_ns, .. } in run.view_with(false).captions {
+            if let Some(shown_ns) = told_ns.filter(|_| !id.starts_with(OWN_CAPTION)) {
+                writer.say(shown_ns, &say);
+            }
+        }
+        ScriptFile::with_options(run.options(), &writer.finish(&scenario.title))
+    }
+
+    /// Runs a script from here on. In the past, this forks a branch.
+    ///
+    /// # Errors
+    /// [`CommandError::TooManyBranches`].
+    pub fn run_script(&mut self, script: Script) -> Result<(), CommandError> {
+        if self.is_in_past() {
+            self.tree.fork(&self.run)?;
+            self.tree.rename(None, "A script");
+        }
+        self.run.run_script(script);
+        self.tree.record_progress(&self.run);
+        Ok(())
+    }
+
+    /// Replays the rest of a plan from here with other random choices; see
+    /// [`Run::replay_from_here`].
+    ///
+    /// # Errors
+    /// See [`Run::replay_from_here`].
+    pub fn replay_from_here(
+        &mut self,
+        plan: &ReplayPlan<C::Options>,
+        salt: u64,
+    ) -> Result<ReplayOutcome, CommandError> {
+        self.run.replay_from_here(plan, salt)
+    }
+
+    /// Continues from here with the rest of a plan and with other random choices; salt 0 keeps the
+    /// choices. In the past, this forks a branch.
+    ///
+    /// # Errors
+    /// [`CommandError`] if there is no room for another branch or command.
+    pub fn continue_with_salt(
+        &mut self,
+        plan: &ReplayPlan<C::Options>,
+        salt: u64,
+    ) -> Result<(), CommandError> {
+        let rest = plan.remaining_script(&self.run.simulation().log().moment());
+        if salt > 0 {
+            self.submit(Command::Luck { salt })?;
+        }
+        self.run_script(rest)
+    }
+
+    /// Advances the run to a later moment on this branch; see [`Run::advance`].
+    ///
+    /// # Errors
+    /// See [`Run::advance`].
+    pub fn advance(
+        &mut self,
+        target: SeekTarget,
+        stops: StopConditions,
+        has_time: impl FnMut() -> bool,
+    ) -> Result<StopReason, Error> {
+        let stop = self.run.advance(target, stops, has_time);
+        self.tree.record_progress(&self.run);
+        stop
+    }
+
+    /// Plans the shortest way to a moment on a branch, and makes that branch the current one.
+    ///
+    /// # Errors
+    /// [`Error::NoSuchBranch`].
+    pub fn plan_seek(&mut self, branch: u32, target: &SeekTarget) -> Result<SeekPlan, Error> {
+        self.tree.record_timeline(&self.run);
+        let (now, left) = (self.run.simulation().log().moment(), self.tree.current().id);
+        let Some((keyframe, at)) = self.tree.switch_to_keyframe(branch, target) else {
+            return Err(Error::NoSuchBranch(branch));
+        };
+        let can_advance =
+            left == branch && target.is_ahead_of(&now) && at.position() <= now.position();
+        Ok(SeekPlan { keyframe: (!can_advance).then_some(keyframe), tree: self.tree.to_text() })
+    }
+
+    /// Continues from a restored keyframe. `tree` is the branch tree of the [`SeekPlan`].
+    ///
+    /// # Errors
+    /// Says where the text is damaged.
+    pub fn resume(&mut self, tree: &str) -> Result<(), String> {
+        self.tree = BranchTree::from_text(tree)?;
+        self.run.schedule_branch(self.tree.current());
+        Ok(())
+    }
+
+    /// Seeks to a moment on a branch by running that branch again from its start.
+    ///
+    /// # Errors
+    /// [`Error::NoSuchBranch`], and those of [`Run::advance`].
+    pub fn rerun_to(&mut self, branch: u32, target: SeekTarget) -> Result<StopReason, Error> {
+        self.rerun(branch)?;
+        self.run.advance(target, StopConditions::default(), || true)
+    }
+
+    /// Goes back to the start of a branch. What was done on it is repeated then.
+    ///
+    /// # Errors
+    /// [`Error::NoSuchBranch`].
+    pub fn rerun(&mut self, branch: u32) -> Result<(), Error> {
+        self.tree.record_timeline(&self.run);
+        if !self.tree.switch(branch) {
+            return Err(Error::NoSuchBranch(branch));
+        }
+        self.run = self.run.restarted(self.tree.current())?;
+        Ok(())
+    }
+
+    /// The branches and keyframes.
+    #[must_use]
+    pub fn tree(&self) -> &BranchTree {
+        &self.tree
+    }
+
+    /// The branches and keyframes, to rename and remove some.
+    pub fn tree_mut(&mut self) -> &mut BranchTree {
+        &mut self.tree
+    }
+
+    /// Registers a keyframe of the current moment and returns its id. The caller copies the memory
+    /// next.
+    pub fn add_keyframe(&mut self) -> u32 {
+        self.tree.add_keyframe(&self.run)
+    }
+
+    /// All branches, oldest first.
+    #[must_use]
+    pub fn branches(&self) -> Vec<BranchView> {
+        let current = self.tree.current().id;
+        let view = |branch: &Branch| {
+            let at_head = branch.id == current && !self.is_in_past();
+            let outcome = at_head.then(|| self.run.simulation().outcome());
+            let result = at_head.then(|| self.run.simulation().outcome_view());
+            let changes =
+                at_head.then(|| self.run.simulation().history().availability.changes_since(0));
+            BranchView {
+                id: branch.id,
+                parent: branch.parent,
+                name: branch.name.clone(),
+                from_ns: branch.from.time_ns,
+                head_ns: branch.head.time_ns,
+                current: branch.id == current,
+                outcome: outcome.unwrap_or(branch.outcome),
+                result: result.unwrap_or(branch.result),
+                gaps: gaps(changes.as_ref().unwrap_or(&branch.changes), branch.head.time_ns),
+            }
+        };
+        self.tree.branches().iter().map(view).collect()
+    }
+
+    /// Compares the current branch with another one.
+    ///
+    /// # Errors
+    /// [`Error::NoSuchBranch`].
+    pub fn compare(&self, with: u32) -> Result<Difference, Error> {
+        let other = self.tree.branch(with).ok_or(Error::NoSuchBranch(with))?;
+        Ok(self.compare_with(&summarize(other)))
+    }
+
+    /// Compares the current branch with any other run.
+    #[must_use]
+    pub fn compare_with(&self, other: &RunSummary) -> Difference {
+        Difference::between(&self.summary(), other)
+    }
+
+    /// Compares the current branch with another one, and what users felt.
+    ///
+    /// # Errors
+    /// [`Error::NoSuchBranch`].
+    pub fn compare_results(&self, with: u32) -> Result<Comparison, Error> {
+        let other = self.tree.branch(with).ok_or(Error::NoSuchBranch(with))?;
+        Ok(self.compare_results_with(&summarize(other)))
+    }
+
+    /// Compares two branches, as [`compare_results`](Self::compare_results) does.
+    ///
+    /// # Errors
+    /// [`Error::NoSuchBranch`].
+    pub fn compare_branches(&self, branch: u32, with: u32) -> Result<Comparison, Error> {
+        if branch == self.tree.current().id {
+            return self.compare_results(with);
+        }
+        let found = self.tree.branch(branch).ok_or(Error::NoSuchBranch(branch))?;
+        let other = self.tree.branch(with).ok_or(Error::NoSuchBranch(with))?;
+        let is_current = with == self.tree.current().id;
+        let other = if is_current { self.summary() } else { summarize(other) };
+        Ok(Comparison::between(&summarize(found), &other))
+    }
+
+    /// Compares the current branch with any other run, and what users felt.
+    #[must_use]
+    pub fn compare_results_with(&self, other: &RunSummary) -> Comparison {
+        Comparison::between(&self.summary(), other)
+    }
+
+    /// The summary of the whole current branch.
+    fn summary(&self) -> RunSummary {
+        if self.is_in_past() {
+            summarize(self.tree.current())
+        } else {
+            RunSummary::of(self.run.simulation())
+        }
+    }
+
+    /// The timeline of the current branch.
+    #[must_use]
+    pub fn timeline(&self) -> Timeline {
+        let (simulation, branch) = (self.run.simulation(), self.tree.current());
+        if self.is_in_past() && !branch.marks.is_empty() {
+            return Timeline { marks: branch.marks.clone(), changes: branch.changes.clone() };
+        }
+        let marks = simulation.log().event_views_since(0);
+        Timeline { marks, changes: simulation.history().availability.changes_since(0) }
+    }
+}

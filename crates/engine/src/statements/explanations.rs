@@ -1,0 +1,182 @@
+//! Explains what is stuck: questions and answers for the page.
+//!
+//! Each answer follows from the view alone, so a reader can check it against the page.
+
+use super::obstacle::{obstacle, own_trouble, replica_on};
+use super::wording::{list, node_names, number, troubles, word};
+use crate::status::LEARNER_LAG_MAX;
+use crate::view::{ClientView, ExplanationView, Obstacle, ReplicaView, RoleView, ShardView, View};
+
+/// Maximum number of explanations. Nobody reads more.
+const EXPLANATIONS_MAX: usize = 24;
+
+/// Explains everything that is stuck, the most urgent first.
+#[must_use]
+pub fn explanations(view: &View) -> Vec<ExplanationView> {
+    let mut explanations = Vec::new();
+    for shard in &view.shards {
+        explanations.extend(unwritable_shard(view, shard));
+    }
+    explanations.extend(running_phase(view));
+    explanations.extend(view.clients.iter().filter_map(pending_operation));
+    for shard in &view.shards {
+        explanations.extend(uncommitted_entry(view, shard));
+    }
+    explanations.extend(view.replicas.iter().filter_map(|replica| nonvoter(view, replica)));
+    explanations.truncate(EXPLANATIONS_MAX);
+    explanations
+}
+
+fn explanation(kind: &str, id: u64, question: String, answer: String) -> ExplanationView {
+    ExplanationView { kind: kind.into(), id, question, answer }
+}
+
+/// Why a shard cannot be written.
+fn unwritable_shard(view: &View, shard: &ShardView) -> Option<ExplanationView> {
+    let obstacle = obstacle(view, shard)?;
+    let answer = match &obstacle {
+        Obstacle::Handover { .. } => match view.placement_note.strip_prefix(&shard.name) {
+            Some(step) => format!("Writes wait until this step is complete{step}."),
+            None => "Writes wait until a leader transfer or a split is complete.".into(),
+        },
+        Obstacle::NoQuorum { left, missing, needed } => {
+            let voters = left.len() + missing.len();
+            let needed = if voters > 2 {
+                format!("{} of {}", number(*needed), number(voters))
+            } else {
+                number(*needed)
+            };
+            let left = match &left[..] {
+                [] => "no voter is left that can".into(),
+                left => format!("only {} can", list(&node_names(left), "and")),
+            };
+            format!(
+                "A write needs {needed} voters that store it together, and {left}: {}.",
+                troubles(missing)
+            )
+        }
+        Obstacle::StuckLeader { leader } => {
+            format!("n{} leads, but does not do its work: {}.", leader.node, troubles(&[*leader]))
+        }
+        Obstacle::Campaign { node, term } => format!("n{node} asks for votes in term {term}."),
+        Obstacle::UnconfirmedLeader { node } => format!(
+            "n{node} leads, but has not committed an entry in its term yet, or has lost contact \
+             with the majority."
+        ),
+        Obstacle::NoLeader { next, .. } => {
+            let node = next.map_or_else(String::new, |node| format!(", probably on n{node}"));
+            format!(
+                "It has no leader. An election starts when the first election timeout ends{node}."
+            )
+        }
+        Obstacle::JointConfiguration { missing } => {
+            let cause = match &missing[..] {
+                [] => String::new(),
+                missing => format!(" {}.", troubles(missing)),
+            };
+            format!(
+                "Its members are changing: a write needs a majority of the old ones and one of the \
+                 new ones.{cause}"
+            )
+        }
+    };
+    let question = format!("Why can {} not be written?", shard.name);
+    Some(explanation("shard", shard.id, question, answer))
+}
+
+/// Why the running phase is not complete, or what placement is doing between phases.
+fn running_phase(view: &View) -> Option<ExplanationView> {
+    let (running, waits) = (view.phase.running, &view.phase.waiting_for);
+    if running > 0 && !waits.is_empty() {
+        let question = format!("Why is phase {running} not complete?");
+        return Some(explanation("phase", running.into(), question, format!("{waits}.")));
+    }
+    if running > 0 || view.placement_note.is_empty() {
+        return None;
+    }
+    let answer = format!("{}.", view.placement_note);
+    Some(explanation("phase", 0, "What is placement waiting for?".into(), answer))
+}
+
+/// Why a client's operation is not done: the result of its last attempt.
+fn pending_operation(client: &ClientView) -> Option<ExplanationView> {
+    if client.pending.is_empty() || client.setback.is_empty() {
+        return None;
+    }
+    let question = format!("Why is {} of client {} not done?", client.pending, client.id);
+    let answer = format!("{} The client tries again.", client.setback);
+    Some(explanation("client", client.id, question, answer))
+}
+
+/// Why the first uncommitted entry is not committed.
+fn uncommitted_entry(view: &View, shard: &ShardView) -> Option<ExplanationView> {
+    let voters = &shard.voters;
+    let leader = replica_on(view, shard.id, shard.leader?)?;
+    let index = leader.committed + 1;
+    if leader.last_log < index {
+        return None;
+    }
+    let quorum = voters.len() / 2 + 1;
+    let mut confirmed = vec![format!("n{}", leader.node)];
+    let mut missing = Vec::new();
+    for other in voters.iter().filter(|node| **node != leader.node) {
+        let matched = leader.progress.iter().find(|p| p.node == *other).map(|p| p.matched);
+        // At first, a leader knows nothing of the others.
+        let matched = matched.filter(|matched| *matched > 0);
+        if matched.is_some_and(|matched| matched >= index) {
+            confirmed.push(format!("n{other}"));
+            continue;
+        }
+        let progress = matched.map(|matched| format!("up to {matched}"));
+        let state = own_trouble(view, shard, *other).map(|trouble| word(trouble).to_owned());
+        let details: Vec<String> = progress.into_iter().chain(state).collect();
+        let details =
+            if details.is_empty() { "nothing confirmed yet".into() } else { details.join(", ") };
+        missing.push(format!("n{other} ({details})"));
+    }
+    let missing = if missing.is_empty() { "nobody".into() } else { missing.join(", ") };
+    let answer = format!(
+        "It is committed once {} of {} voters have confirmed that it is on their disk. Confirmed by \
+         {}; missing from {missing}.",
+        number(quorum),
+        number(voters.len()),
+        confirmed.join(", "),
+    );
+    let question = format!("Why is entry {index} of {} not committed?", shard.name);
+    Some(explanation("shard", shard.id, question, answer))
+}
+
+/// Why a replica has no vote.
+fn nonvoter(view: &View, replica: &ReplicaView) -> Option<ExplanationView> {
+    let answer = match replica.role {
+        RoleView::Uninitialized if replica.awaits_split => {
+            "The split has not reached this node yet. Then it creates this replica from the data that \
+             it has."
+                .to_string()
+        }
+        RoleView::Uninitialized => {
+            "A message has created this replica, and it has no data yet. It can get a vote once a \
+             snapshot or the split has given it data."
+                .to_string()
+        }
+        RoleView::Learner => {
+            let others = view.replicas.iter().filter(|r| r.shard == replica.shard);
+            let last = others.map(|r| r.last_log).max().unwrap_or(replica.last_log);
+            let behind = last.saturating_sub(replica.last_log);
+            let next = if behind > LEARNER_LAG_MAX {
+                format!(
+                    "It is {behind} entries behind the leader. It can get a vote once it is at most \
+                     {LEARNER_LAG_MAX} behind."
+                )
+            } else {
+                "It has caught up with the leader, so it can get a vote.".into()
+            };
+            format!("It is a learner: it copies the log and does not vote. {next}")
+        }
+        _ => return None,
+    };
+    let shard = view.shards.iter().find(|s| s.id == replica.shard);
+    let shard = shard.map_or_else(|| format!("shard {}", replica.shard), |s| s.name.clone());
+    let question = format!("Why may n{} not vote in {shard}?", replica.node);
+    Some(explanation("replica", replica.id, question, answer))
+}

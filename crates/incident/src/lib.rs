@@ -1,0 +1,327 @@
+//! Shows what several nodes have recorded with [`openraft_recorder`], as one run.
+//!
+//! The recordings are put on one clock (`clocks`), cut to a time without gaps (`window`), and then read together (`facts`): which processes ran, which messages got lost, and when
+//! nobody could write. `replay` repeats that on the engine of the simulator, which finds causes and makes the page's sentences.
+
+mod clocks;
+mod cluster;
+mod facts;
+mod replay;
+mod sources;
+mod window;
+
+use openraft_recorder::Recording;
+use shardscope_engine::cluster::Filmed;
+use shardscope_engine::view::{IncidentView, Outage};
+use shardscope_runtime::runtime::Time;
+
+use clocks::{Clocks, Effects};
+use facts::Facts;
+use replay::Replay;
+use sources::Sources;
+
+/// What several recordings tell together.
+pub struct Incident {
+    /// The time 0 of all others, in nanoseconds since 1970.
+    pub start_ns: u64,
+    /// How long the recordings are, in nanoseconds.
+    pub length_ns: u64,
+    /// When nobody could write.
+    pub outages: Vec<Outage>,
+    /// The last faults, and the outages that they caused.
+    pub faults: Vec<IncidentView>,
+    /// What has to be known about the recordings, such as how far the clocks were apart, in sentences.
+    pub notes: Vec<String>,
+    /// What the page shows: see [`Film`](shardscope_engine::cluster::Film).
+    pub film: String,
+}
+
+impl Incident {
+    /// Reads the recordings of several nodes, each of another one.
+    ///
+    /// # Errors
+    /// With a sentence, if there is nothing to show, or if two recordings are of the same node.
+    pub fn new(recordings: Vec<Recording>) -> Result<Self, String> {
+        Self::with_observer(recordings, |_| ())
+    }
+
+    /// Like [`new`](Self::new), but shows the run to `look` after each step.
+    ///
+    /// # Errors
+    /// As for [`new`](Self::new).
+    pub fn with_observer(
+        recordings: Vec<Recording>,
+        look: impl FnMut(&dyn Filmed),
+    ) -> Result<Self, String> {
+        let mut sources = Sources::new(recordings)?;
+        if sources.all.iter().all(|source| source.recording.records.is_empty()) {
+            return Err("nothing is recorded in these files".into());
+        }
+        let effects = Effects::new(&sources);
+        let clocks = Clocks::align(&sources, &effects);
+        let missing = window::cut(&mut sources, &clocks)?;
+        let facts = Facts::new(&sources, &effects, &clocks);
+        let mut notes = [missing, clocks.notes.clone(), facts.notes.clone()].concat();
+        for node in sources.names.keys().filter(|node| sources.all.iter().all(|s| s.node != **node))
+        {
+            notes.push(format!(
+                "{node} has no recording, so its faults are not known, and an outage may have begun earlier if it led"
+            ));
+        }
+        for source in &sources.all {
+            let Some(since) = source.recording.messages_since else { continue };
+            let since = clocks.time((source.node, since.start), since.time_ns);
+            let Some(since) = since.checked_sub(facts.start_ns) else { continue };
+            let seconds = since / 1_000_000_000;
+            notes.push(format!(
+                "messages and entries of {} are only known from {seconds} s on",
+                source.node
+            ));
+        }
+        let (film, replay) = Replay::film(&facts, &sources, &notes, look);
+        let history = replay.history();
+        Ok(Self {
+            start_ns: facts.start_ns,
+            length_ns: facts.end,
+            outages: history.availability.outages(),
+            faults: history.incidents(Time::from_nanos(facts.end)),
+            notes,
+            film,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use openraft_recorder::{Gap, Kind, Record, Timestamp};
+    use rand::{Rng, RngExt as _, SeedableRng as _};
+    use rand_xoshiro::Xoshiro256PlusPlus;
+
+    use super::*;
+
+    const KINDS: [Kind; 13] = [
+        Kind::Started,
+        Kind::State,
+        Kind::Vote,
+        Kind::Append,
+        Kind::Truncated,
+        Kind::Purged,
+        Kind::Applied,
+        Kind::Exchange,
+        Kind::SnapshotBuilt,
+        Kind::SnapshotInstalled,
+        Kind::Members,
+        Kind::Failed,
+        Kind::RefusedWrites,
+    ];
+
+    /// Mostly a small number, and sometimes any.
+    fn number(random: &mut impl Rng) -> u64 {
+        if random.random_ratio(1, 20) { random.random() } else { random.random_range(0..50) }
+    }
+
+    fn record(random: &mut impl Rng) -> Record {
+        let time_ns = 1_700_000_000_000_000_000 + random.random_range(0..3_000_000_000);
+        Record {
+            time_ns: if random.random_ratio(1, 500) { random.random() } else { time_ns },
+            kind: KINDS[random.random_range(0..KINDS.len())],
+            flag: random.random_range(0..7),
+            start: random.random_range(1..3),
+            peer: random.random_range(0..4),
+            fields: std::array::from_fn(|i| match i {
+                // How it ended, and after what time.
+                3 => random.random_range(0..6) << 56 | random.random_range(0..600_000_000),
+                _ => number(random),
+            }),
+            text: if random.random_ratio(1, 2) { "0,1,2;".into() } else { "7,x;;".into() },
+        }
+    }
+
+    /// Whatever stands in recordings, the answer is a picture or a sentence.
+    #[test]
+    fn nonsense_is_shown_or_refused() {
+        let mut random = Xoshiro256PlusPlus::seed_from_u64(1);
+        let mut shown = 0;
+        for _ in 0..100 {
+            let recordings = (1..=3).map(|node: u8| {
+                let mut names = vec![node.to_string()];
+                names.extend((1..=3).filter(|other| *other != node).map(|other| other.to_string()));
+                let count = random.random_range(0..150);
+                let mut records: Vec<Record> = (0..count).map(|_| record(&mut random)).collect();
+                records.sort_by_key(|record| record.time_ns);
+                let mut moment = || {
+                    let Record { start, time_ns, .. } = record(&mut random);
+                    Some(Timestamp { start, time_ns }).filter(|_| time_ns % 4 > 0)
+                };
+                let gaps =
+                    moment().map(|at| Gap { from: moment(), to: Some(at) }).into_iter().collect();
+                Recording { names, records, messages_since: moment(), gaps }
+            });
+            if let Ok(incident) = Incident::new(recordings.collect()) {
+                assert!(incident.film.contains("frames"));
+                shown += 1;
+            }
+        }
+        assert!(shown >= 20, "only {shown} of 100 were shown");
+    }
+
+    /// Given a log up to entry 10 of which 4 were not on the disk, then only more than these 4 count as lost.
+    #[test]
+    fn only_entries_on_the_disk_have_to_survive() {
+        let record = |second: u64, start, kind, last: u64, waiting: u64| Record {
+            time_ns: 1_700_000_000_000_000_000 + second * 1_000_000_000,
+            kind,
+            flag: 2,
+            start,
+            peer: 0,
+            fields: [1, last, 0, 0, u64::from(u32::MAX) | waiting << 32],
+            text: String::new(),
+        };
+        for (last, is_lost) in [(6, false), (5, true)] {
+            let records = vec![
+                record(0, 1, Kind::Started, 0, 0),
+                record(1, 1, Kind::State, 10, 4),
+                record(2, 2, Kind::Started, 0, 0),
+                record(3, 2, Kind::State, last, 0),
+            ];
+            let recording = Recording { names: vec!["1".into()], records, ..Recording::default() };
+            let incident = Incident::new(vec![recording]).expect("there are records");
+            assert_eq!(incident.film.contains("came back with its log"), is_lost, "{last}");
+        }
+    }
+
+    fn follower(ms: u64, start: u16) -> Record {
+        Record {
+            time_ns: 1_700_000_000_000_000_000 + ms * 1_000_000,
+            kind: Kind::State,
+            flag: 2,
+            start,
+            peer: 0,
+            fields: [1, 0, 0, 0, u64::from(u32::MAX)],
+            text: String::new(),
+        }
+    }
+
+    /// Given entries that are not known to be on the disk for a second, then its log store is stuck only if they are of the current term:
+    /// OpenRaft does not tell of older ones.
+    #[test]
+    fn entries_of_an_older_term_do_not_wait_for_the_disk() {
+        for (term, faults) in [(1, 0), (2, 1)] {
+            let (last, waiting) = (10, 5);
+            let appended = Record {
+                kind: Kind::Append,
+                flag: 0,
+                fields: [term, 6, last, 1 << 56 | 1_000, 0],
+                ..follower(0, 1)
+            };
+            let fields = [2, last, 0, 0, waiting << 32];
+            let states = (1..10).map(|i| Record { fields, ..follower(100 * i, 1) });
+            let records = std::iter::once(appended).chain(states).collect();
+            let recording = Recording { names: vec!["1".into()], records, ..Recording::default() };
+            let incident = Incident::new(vec![recording]).expect("there are records");
+            assert_eq!(incident.faults.len(), faults, "{term}: {:?}", incident.faults);
+        }
+    }
+
+    #[test]
+    fn a_moment_between_two_outages_does_not_end_the_first() {
+        for (answered_until_ms, outages) in [(2_050, 1), (2_500, 2)] {
+            let leader = |ms: u64| {
+                let answered_ms = match ms {
+                    1_000..2_000 => 1_000,
+                    2_000..3_500 => ms.min(answered_until_ms),
+                    _ => ms,
+                };
+                let fields = [1, 0, 0, 0, (ms - answered_ms) * 1_000];
+                Record { flag: openraft_recorder::State::Leader as u8, fields, ..follower(ms, 1) }
+            };
+            let records = (0..80).map(|i| leader(50 * i)).collect();
+            let recording = Recording { names: vec!["1".into()], records, ..Recording::default() };
+            let incident = Incident::new(vec![recording]).expect("there are records");
+            let later = incident.outages.iter().filter(|outage| outage.from_ns > 0);
+            assert_eq!(later.count(), outages, "{:?}", incident.outages);
+        }
+    }
+
+    /// Given a first leader that is answered only once or for a short time, then the outage that follows is reported, whether it
+    /// ends or not.
+    #[test]
+    fn an_outage_soon_after_the_first_election_is_reported() {
+        for (answered_for_ms, end_ms) in
+            [0, 10, 50, 100, 150, 300].into_iter().flat_map(|ms| [(ms, 2_900), (ms, 4_000)])
+        {
+            let state = |ms: u64| {
+                let answered_ms = if ms < 3_000 { ms.min(500 + answered_for_ms) } else { ms };
+                let leader = Record {
+                    flag: openraft_recorder::State::Leader as u8,
+                    fields: [1, 0, 0, 0, (ms - answered_ms) * 1_000],
+                    ..follower(ms, 1)
+                };
+                if ms < 500 { follower(ms, 1) } else { leader }
+            };
+            let records = (0..end_ms / 50).map(|i| state(50 * i)).collect();
+            let recording = Recording { names: vec!["1".into()], records, ..Recording::default() };
+            let outages = Incident::new(vec![recording]).expect("there are records").outages;
+            let later = outages.iter().filter(|outage| outage.leader_before.is_some());
+            let ms = |ns: u64| ns / 1_000_000;
+            let later: Vec<_> = later.map(|one| (ms(one.from_ns), one.to_ns.map(ms))).collect();
+            let expected = (500 + answered_for_ms, Some(3_000).filter(|ms| *ms < end_ms));
+            assert_eq!(later, [expected], "{outages:?}");
+        }
+    }
+
+    /// Given a process that reads its stores for two seconds, then it was not frozen.
+    #[test]
+    fn a_slow_start_is_no_fault() {
+        let recording = |node: &str| {
+            let started = Record { kind: Kind::Started, ..follower(0, 1) };
+            let records = std::iter::once(started).chain((20..40).map(|i| follower(100 * i, 1)));
+            let (names, records) = (vec![node.into()], records.collect());
+            Recording { names, records, ..Recording::default() }
+        };
+        let incident = Incident::new(vec![recording("1"), recording("2")]);
+        assert_eq!(incident.expect("there are records").faults, []);
+    }
+
+    /// Given a process that met nobody, and whose clock somebody had set back or forward, then it still ran after the one before it, and
+    /// before the next one.
+    #[test]
+    fn the_processes_of_a_node_are_in_order() {
+        let process = |from, start| (0..10_u64).map(move |i| follower(from + 100 * i, start));
+        for set_to in [2_000, 9_500] {
+            let records = process(5_000, 1).chain(process(set_to, 2)).chain(process(9_000, 3));
+            let mut records: Vec<Record> = records.collect();
+            records.sort_by_key(|record| record.time_ns);
+            let recording = Recording { names: vec!["1".into()], records, ..Recording::default() };
+            let incident = Incident::new(vec![recording]).expect("there are records");
+            assert_eq!(incident.faults.len(), 2, "{set_to}: {:?}", incident.faults);
+        }
+    }
+
+    /// Given a follower whose oldest states are overwritten, and which stored one entry a second before them, then it was not frozen in
+    /// between.
+    #[test]
+    fn overwritten_states_are_no_fault() {
+        let append = |second: u64| Record {
+            kind: Kind::Append,
+            flag: 0,
+            fields: [1, second, second, 1 << 56 | 1_000, 0],
+            ..follower(1_000 * second, 1)
+        };
+        let states = (50..100).map(|i| follower(100 * i, 1));
+        let records = (0..5).map(append).chain(states).collect();
+        let to = Some(Timestamp { start: 1, time_ns: follower(5_000, 1).time_ns });
+        let gaps = vec![Gap { from: None, to }];
+        let recording = Recording { names: vec!["1".into()], records, gaps, messages_since: None };
+        let incident = Incident::new(vec![recording]).expect("there are records");
+        assert_eq!((incident.faults, incident.length_ns), (vec![], 4_900_000_000));
+        assert!(incident.notes[0].starts_with("older records are overwritten"));
+    }
+
+    #[test]
+    fn two_files_of_one_node_are_refused() {
+        let recording = || Recording { names: vec!["1".into()], ..Recording::default() };
+        let refused = Incident::new(vec![recording(), recording()]).err();
+        assert_eq!(refused.as_deref(), Some("two of the recordings are of node 1"));
+    }
+}

@@ -1,0 +1,7 @@
+//! What the command-line programs share: printing, and reading text files.
+
+mod output;
+mod text_file;
+
+pub use output::{OUTPUT_CLOSED, print_error, print_if_read, print_or_exit};
+pub use text_file::read_text;

@@ -1,0 +1,346 @@
+//! A one-line description of each event.
+
+use std::fmt::{self, Display, Formatter};
+
+use super::{DropReason, EventKind, Origin, PlacementStep, Refusal, Role};
+use crate::id::{NodeId, ShardId, term_of};
+use crate::key::KeyRange;
+use crate::operation::WriteAnswer;
+use crate::time_text::milliseconds;
+use crate::traffic::LinkFaults;
+
+/// A one-line description. The alternate form `{:#}` omits counters such as terms, so that the same
+/// event reads the same in two runs.
+impl Display for EventKind {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        world(self, f)
+            .or_else(|| replica(self, f))
+            .or_else(|| entry(self, f))
+            .or_else(|| message(self, f))
+            .or_else(|| fault(self, f))
+            .unwrap_or_else(|| f.write_str(self.name()))
+    }
+}
+
+/// Phases, nodes and placement.
+fn world(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
+    use EventKind as E;
+    Some(match event {
+        E::PhaseStarted { phase } => write!(f, "phase {phase} started"),
+        E::PhaseCompleted { phase } => write!(f, "phase {phase} complete"),
+        E::NodeStarted { node, replicas: 0 } => write!(f, "{node} started, its disk is empty"),
+        E::NodeStarted { node, replicas } => {
+            write!(f, "{node} started with {} from its disk", counted(*replicas, "replica"))
+        }
+        E::NodeCrashed { node, unflushed } if f.alternate() || *unflushed == 0 => {
+            write!(f, "{node} crashed")
+        }
+        E::NodeCrashed { node, unflushed } => {
+            write!(f, "{node} crashed, {} lost", counted(*unflushed, "unflushed batch"))
+        }
+        E::Noted { text } => f.write_str(text),
+        E::ProcessStarted { node } => write!(f, "a process of {node} is recorded from here on"),
+        E::ProcessEnded { node, may_be_frozen } => {
+            write!(
+                f,
+                "the process of {node} ended{}",
+                if *may_be_frozen { " or froze" } else { "" }
+            )
+        }
+        E::StoreStuck { node } => write!(f, "the log store of {node} is stuck"),
+        E::StoreReleased { node } => write!(f, "the log store of {node} works again"),
+        E::NodePaused { node } => write!(f, "{node} paused"),
+        E::NodeResumed { node } => write!(f, "{node} resumed"),
+        E::PlacementStep { shard, step } => write!(f, "placement, {shard}: {step}"),
+        E::ShardHot { shard, operations_per_second, key } => write!(
+            f,
+            "placement: {shard} is hot, {operations_per_second} operations/s: a split at {key} \
+             would balance it"
+        ),
+        E::BalanceMoves { shard, from, to, replica } => {
+            let what = if *replica { "a replica" } else { "leadership" };
+            write!(f, "placement balances the nodes: moves {what} of {shard} from {from} to {to}")
+        }
+        E::PlacementReached { shard } => write!(f, "placement, {shard}: target reached"),
+        E::StepRefused { shard, step, why } => {
+            write!(f, "placement, {shard}: refused to {step}, because {why}")
+        }
+        E::PlacementCrashed { unflushed: 0 } => write!(f, "placement crashed"),
+        E::PlacementCrashed { unflushed } => {
+            write!(f, "placement crashed, {} lost", counted(*unflushed, "unflushed batch"))
+        }
+        E::PlacementRestarted {} => write!(f, "placement restarted from its disk"),
+        _ => return None,
+    })
+}
+
+/// Replicas, their roles and snapshots.
+fn replica(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
+    use EventKind as E;
+    Some(match event {
+        E::ReplicaStarted { node, shard: ShardId::GROUP, origin, .. } => match origin {
+            Origin::Bootstrap => write!(f, "{node} is a member of the new group"),
+            Origin::Restart => write!(f, "{node} has read its stores"),
+            Origin::Message | Origin::Split => write!(f, "{node} joins the group, still empty"),
+        },
+        E::ReplicaStarted { node, shard, replica, origin, range, .. } => {
+            let (verb, detail) = match origin {
+                Origin::Bootstrap => ("created", " for the new cluster"),
+                Origin::Split => ("created", " in the split"),
+                Origin::Message => ("created", ", still empty"),
+                Origin::Restart => ("restarted", ""),
+            };
+            let range = range.map_or_else(String::new, |range| format!(" {range}"));
+            write!(f, "{node} {verb} {shard} {replica}{range}{detail}")
+        }
+        E::ReplicaDestroyed { node, shard, replica, .. } => {
+            write!(f, "{node} destroyed {shard} {replica}")
+        }
+        E::ReplicaSlept { node, shard, .. } => write!(f, "{node} lets {shard} sleep"),
+        E::ReplicaWoke { node, shard, .. } => write!(f, "{node} wakes {shard}"),
+        E::SteppedDown { node, shard, .. } => {
+            write!(f, "{node} stepped down as leader of {shard}: no quorum answers")
+        }
+        E::RoleChanged { node, shard, role, .. } if f.alternate() => match role {
+            Role::Leader => write!(f, "{node} leads {shard}"),
+            Role::Candidate => write!(f, "{node} campaigns for {shard}"),
+            Role::Follower => write!(f, "{node} is a follower of {shard}"),
+            Role::Learner => write!(f, "{node} is a learner of {shard}"),
+        },
+        E::RoleChanged { node, shard, role, term, .. } => {
+            let does = match role {
+                Role::Leader => "leads",
+                Role::Candidate => "campaigns for",
+                Role::Follower => "is a follower of",
+                Role::Learner => "is a learner of",
+            };
+            write!(f, "{node} {does} {shard} in term {}", term_of(*term))
+        }
+        E::SnapshotTaken { node, shard, index, .. } => {
+            write!(f, "{node} took a snapshot of {shard} at entry {index}")
+        }
+        E::SnapshotInstalled { node, shard: ShardId::GROUP, index, .. } => {
+            write!(f, "{node} installed a snapshot up to entry {index}")
+        }
+        E::SnapshotInstalled { node, shard, index, keys, .. } => {
+            write!(f, "{node} installed the snapshot of {shard} at entry {index}: {keys} keys")
+        }
+        E::SnapshotRefused { node, shard, overlaps } => {
+            write!(
+                f,
+                "{node} refused a snapshot of {shard}, because it overlaps {overlaps} on this node"
+            )
+        }
+        E::SplitProposed { node, shard, key, child } => {
+            write!(f, "{node} proposes to split {shard} at {key} into {child}")
+        }
+        E::SplitDropped { node, shard } => {
+            write!(f, "{node} does not split {shard}: it does not lead, or has lost its quorum")
+        }
+        E::TransferStarted { node, shard, to } => {
+            write!(f, "{node} transfers the leadership of {shard} to {to}")
+        }
+        _ => return None,
+    })
+}
+
+/// Applied entries.
+fn entry(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
+    use EventKind as E;
+    Some(match event {
+        E::Applied { node, shard, index, kind, .. } => {
+            write!(f, "{node} applied {shard} entry {index} ({kind:?})")
+        }
+        E::WriteApplied {
+            node,
+            shard,
+            key,
+            answer: WriteAnswer::Unequal { found },
+            fresh: true,
+            ..
+        } => {
+            write!(f, "{node} {shard}: key {key} not written, its value was {}", value(*found))
+        }
+        E::WriteApplied { node, shard, key, change, fresh: true, .. } => {
+            write!(f, "{node} {shard}: key {key} {change}")
+        }
+        E::WriteApplied { node, shard, key, .. } => {
+            write!(f, "{node} {shard}: retried write of key {key}, answered from the session")
+        }
+        E::StaleRefused { node, shard, epoch, current, .. } => {
+            write!(
+                f,
+                "{node} {shard}: an entry had no effect: it names epoch {epoch}, but the epoch is \
+                 {current}"
+            )
+        }
+        E::SplitApplied { node, parent, child, born, .. } => {
+            let (a, b) = (parent.shard, child.shard);
+            let done = if *born { "" } else { " (child not created here)" };
+            write!(f, "✂ {a} split on {node}: {a} {} | {b} {}{done}", parent.range, child.range)
+        }
+        E::MembershipApplied { node, descriptor, .. } => {
+            let joint = if descriptor.joint { " (joint)" } else { "" };
+            write!(f, "{node} applied membership: {descriptor}{joint}")
+        }
+        _ => return None,
+    })
+}
+
+/// Faults of links, messages, disks, clocks and replicas.
+fn fault(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
+    use EventKind as E;
+    Some(match event {
+        E::LinkCut { traffic } => write!(f, "link {traffic} cut"),
+        E::LinkHealed { traffic } => write!(f, "link {traffic} healed"),
+        E::NodeCutOff { node, from } => write!(f, "{node} cut off from {from}"),
+        E::NodeReconnected { node, to } => write!(f, "{node} reconnected to {to}"),
+        E::LinksHealed {} => write!(f, "all links healed"),
+        E::LinkHeld { traffic } => write!(f, "link {traffic} held"),
+        E::LinkReleased { traffic } => write!(f, "link {traffic} released"),
+        E::LinkSlowed { from, to, by_ns } => {
+            write!(f, "link {from} → {to} slower by {}", milliseconds(*by_ns, 3))
+        }
+        E::LinkSpoiled { from, to, lossy } => {
+            let LinkFaults { loss_permille, duplicate_permille, reorder_ns } = lossy;
+            write!(
+                f,
+                "link {from} → {to} loses {loss_permille} ‰, duplicates {duplicate_permille} ‰, \
+                 reorders within {}",
+                milliseconds(*reorder_ns, 3)
+            )
+        }
+        E::MessageDelayed { id, by_ns } => {
+            write!(f, "message {id} delayed by {}", milliseconds(*by_ns, 3))
+        }
+        E::MessageDuplicated { id, copy } => write!(f, "message {id} duplicated as {copy}"),
+        E::MessageReleased { id } => write!(f, "message {id} released"),
+        E::DiskSlowed { node, flush_latency_ns } => {
+            write!(f, "{node} now takes {} to flush its disk", milliseconds(*flush_latency_ns, 3))
+        }
+        E::DiskHeld { node } => write!(f, "{node}'s disk held: nothing becomes durable"),
+        E::DiskReleased { node } => write!(f, "{node}'s disk released"),
+        E::DiskFilled { node } => write!(f, "{node}'s disk is full"),
+        E::DiskFreed { node } => write!(f, "{node}'s disk has free space again"),
+        E::DiskLost { node } => write!(f, "{node}'s disk lost all its data"),
+        E::NodeJoined { node, min_replica_id } => {
+            write!(
+                f,
+                "{node} joined with an empty disk: it accepts only replicas from {min_replica_id} \
+                 on"
+            )
+        }
+        E::ClockSet { node, offset_ns: 0, drift_ppm: 0 } => write!(f, "{node}'s clock set right"),
+        E::ClockSet { node, offset_ns, drift_ppm } => {
+            let side = if *offset_ns < 0 { "behind" } else { "ahead" };
+            let offset = milliseconds(offset_ns.unsigned_abs(), 3);
+            match (offset_ns, drift_ppm) {
+                (_, 0) => write!(f, "{node}'s clock set {offset} {side}"),
+                (0, _) => write!(f, "{node}'s clock drifts by {drift_ppm} ppm"),
+                _ => write!(f, "{node}'s clock set {offset} {side}, drifting by {drift_ppm} ppm"),
+            }
+        }
+        E::ElectionForced { node, shard, .. } => {
+            write!(f, "a command made {node} campaign for {shard}")
+        }
+        E::ApplyHeld { node, shard, .. } => write!(f, "{node} stopped applying {shard}"),
+        E::ApplyReleased { node, shard, .. } => write!(f, "{node} applies {shard} again"),
+        _ => return None,
+    })
+}
+
+/// Messages and client operations.
+fn message(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
+    use EventKind as E;
+    let reply = |reply: &bool| if *reply { " reply" } else { "" };
+    Some(match event {
+        E::MessageSent { kind, reply: r, from, to, .. } => {
+            write!(f, "{from} → {to} {kind}{} sent", reply(r))
+        }
+        E::MessageDelivered { kind, reply: r, from, to, .. } => {
+            write!(f, "{from} → {to} {kind}{}", reply(r))
+        }
+        E::MessageDropped { id, reason } => write!(f, "message {id} dropped: {reason}"),
+        E::Invoked { client, operation, key, .. } => {
+            write!(f, "{client} starts: {} {key}", operation.verb())
+        }
+        E::Scanned { client, start, next, pairs, .. } => {
+            let range = KeyRange { start: *start, end: *next };
+            write!(f, "{client} scanned {range}: {} pairs", pairs.len())
+        }
+        E::Completed { client, operation, key, outcome, attempts: 1, .. } => {
+            write!(f, "{client} {} {key}: {outcome:?}", operation.verb())
+        }
+        E::Completed { client, operation, key, outcome, attempts, .. } => {
+            write!(f, "{client} {} {key}: {outcome:?} after {attempts} attempts", operation.verb())
+        }
+        E::RouteRepaired { client, shard, from: 0, to } => {
+            write!(f, "{client} found a route to {shard}: version {to}")
+        }
+        E::RouteRepaired { client, shard, from, to } => {
+            write!(f, "{client} repaired its route to {shard}: version {from} → {to}")
+        }
+        _ => return None,
+    })
+}
+
+impl Display for DropReason {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::LinkCut => "the link is cut",
+            Self::NobodyThere => "the receiver is not running",
+            Self::TooLate => "its sender no longer waits for the reply",
+            Self::Lost => "the link lost it",
+            Self::Taken => "a command dropped it",
+        })
+    }
+}
+
+impl Display for PlacementStep {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Split { key, child } => write!(f, "split at {key} into {child}"),
+            Self::AddLearner { node, replica } => write!(f, "add learner {node} ({replica})"),
+            Self::Promote { nodes } => write!(f, "promote {} (joint)", list(nodes)),
+            Self::Transfer { to } => write!(f, "transfer leadership to {to}"),
+            Self::Remove { nodes } => write!(f, "remove {} (joint)", list(nodes)),
+            Self::LeaveJoint {} => write!(f, "leave the joint configuration"),
+            Self::Destroy { node, replica } => write!(f, "destroy {replica} on {node}"),
+            Self::RollBack { node, replica } => {
+                write!(f, "remove learner {node} ({replica}), which does not catch up")
+            }
+        }
+    }
+}
+
+impl Display for Refusal {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::NoQuorum { live, voters } => {
+                write!(f, "only {live} of {voters} voters would be live: no quorum")
+            }
+            Self::Silent => write!(f, "the target does not answer"),
+            Self::Stalled => write!(f, "the target does not store and apply entries in time"),
+            Self::Behind { entries } => write!(f, "the target is {entries} entries behind"),
+            Self::Learner => write!(f, "the target is a learner, and only a voter can lead"),
+            Self::NotAMember => write!(f, "the target is not a member"),
+            Self::ChangePending => write!(f, "a membership change is in progress"),
+        }
+    }
+}
+
+fn value(value: Option<u64>) -> String {
+    value.map_or_else(|| "absent".into(), |value| value.to_string())
+}
+
+fn list(nodes: &[NodeId]) -> String {
+    nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
+}
+
+fn counted(count: u32, what: &str) -> String {
+    match (count, what.ends_with("ch")) {
+        (1, _) => format!("1 {what}"),
+        (_, true) => format!("{count} {what}es"),
+        _ => format!("{count} {what}s"),
+    }
+}

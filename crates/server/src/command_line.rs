@@ -1,0 +1,485 @@
+//! The commands that run a cluster and use it. The programs `shardscope-server` and `shardscope` have them.
+
+use std::io::IsTerminal;
+use std::path::PathBuf;
+use std::pin::pin;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use clap::{Args, Parser, Subcommand};
+use serde_json::json;
+use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::key::{Descriptor, Key, Member};
+use shardscope_core::message::ShardLocation;
+use shardscope_core::operation::{Answer, Change, Operation, WriteAnswer};
+use shardscope_io::{eprintln, println};
+use tokio::task::LocalSet;
+use tokio::time::timeout;
+use tracing_subscriber::EnvFilter;
+
+use crate::addresses::{Addresses, HostPort};
+use crate::admin::{self, AdminRequest, AdminResponse, ClusterStatus};
+use crate::node::{NodeConfig, ProcessConfig};
+use crate::placement::PlacementConfig;
+use crate::secret::Secret;
+use crate::{client, cluster, create, node, placement};
+
+/// A sharded key-value store whose keys and values are integers from 0 to 2^64 - 2.
+///
+/// Each shard holds a range of keys and is replicated with Raft. Shards can be split and moved while they
+/// serve requests. A cluster has one process for each node, and one for placement, which decides where
+/// shards go.
+///
+/// To start a whole cluster on this machine, run `shardscope-server cluster data`. To start it step by step:
+///
+///   shardscope-server create data
+///   shardscope-server placement --data data/placement &
+///   shardscope-server node --id 1 --data data/n1 &      (the same for nodes 2 to 5)
+///   shardscope-server put 300 7
+///   shardscope-server split 500
+///   shardscope-server status
+#[derive(Parser)]
+#[command(name = "shardscope-server", version, verbatim_doc_comment)]
+struct Cli {
+    #[command(flatten)]
+    cluster: ClusterArgs,
+    #[command(subcommand)]
+    command: Command,
+}
+
+/// The addresses and the secret of the cluster. Give all processes and commands the same.
+#[derive(Args)]
+pub struct ClusterArgs {
+    /// The addresses of all nodes, n1 first
+    #[arg(
+        long,
+        global = true,
+        value_delimiter = ',',
+        env = "SHARDSCOPE_PEERS",
+        default_value = "127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103,127.0.0.1:7104,127.0.0.1:7105"
+    )]
+    peers: Vec<HostPort>,
+    /// The address of placement
+    #[arg(
+        long,
+        global = true,
+        value_name = "ADDRESS",
+        env = "SHARDSCOPE_PLACEMENT",
+        default_value = "127.0.0.1:7100"
+    )]
+    placement: HostPort,
+    /// A file with the secret that all processes of the cluster share: at least 16 characters
+    #[arg(long, global = true, value_name = "FILE", env = "SHARDSCOPE_SECRET")]
+    secret: Option<PathBuf>,
+}
+
+/// Where a process keeps its data and listens.
+#[derive(Args)]
+pub struct ProcessArgs {
+    /// The folder of the process's data
+    #[arg(long, value_name = "FOLDER")]
+    data: PathBuf,
+    /// The address to listen on, if it differs from the one in --peers or --placement
+    #[arg(long, value_name = "ADDRESS")]
+    listen: Option<HostPort>,
+    /// Allow connections from other machines without a secret. Anyone who can connect can then read and change all data
+    #[arg(long)]
+    trust_network: bool,
+    /// Serve metrics for Prometheus on this address, such as 127.0.0.1:9464
+    #[arg(long, value_name = "ADDRESS")]
+    metrics: Option<HostPort>,
+}
+
+/// A command of a cluster of real processes.
+#[derive(Subcommand)]
+pub enum Command {
+    /// Run a whole cluster on this machine until Ctrl-C
+    Cluster {
+        /// The folder of the cluster's data and logs. It is created if it does not exist
+        folder: PathBuf,
+        /// What placement does by itself.
+        #[command(flatten)]
+        placement: PlacementConfig,
+    },
+    /// Create the data folders of a new cluster
+    Create {
+        /// A new folder, which gets a subfolder for placement and one for each of the first nodes
+        folder: PathBuf,
+        /// The number of replicas of each shard; they are placed on n1, n2 and so on
+        #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=9))]
+        voters: u16,
+        /// The number of shards, which divide the keys equally
+        #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..))]
+        shards: u16,
+    },
+    /// Run a node
+    Node {
+        /// The number of the node: its position in --peers
+        #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
+        id: u16,
+        /// Settings of the node.
+        #[command(flatten)]
+        config: NodeConfig,
+        /// Where it keeps its data and listens.
+        #[command(flatten)]
+        process: ProcessArgs,
+    },
+    /// Run placement
+    Placement {
+        /// What placement does by itself.
+        #[command(flatten)]
+        config: PlacementConfig,
+        /// Where it keeps its data and listens.
+        #[command(flatten)]
+        process: ProcessArgs,
+    },
+    /// Print the value of a key
+    Get {
+        /// The key
+        #[arg(value_parser = integer())]
+        key: u64,
+    },
+    /// Set the value of a key
+    Put {
+        /// The key
+        #[arg(value_parser = integer())]
+        key: u64,
+        /// The new value
+        #[arg(value_parser = integer())]
+        value: u64,
+    },
+    /// Delete a key
+    Delete {
+        /// The key
+        #[arg(value_parser = integer())]
+        key: u64,
+    },
+    /// Set the value of a key if it has the expected value (compare-and-set)
+    Cas {
+        /// The key
+        #[arg(value_parser = integer())]
+        key: u64,
+        /// The expected value, or `none` if the key must not exist
+        #[arg(value_parser = parse_expected)]
+        expected: Expected,
+        /// The new value
+        #[arg(value_parser = integer())]
+        value: u64,
+    },
+    /// Print the keys from FIRST to LAST with their values
+    Scan {
+        /// The first key
+        #[arg(value_parser = integer(), default_value_t = 0)]
+        first: u64,
+        /// The last key
+        #[arg(value_parser = integer(), default_value_t = u64::MAX - 1)]
+        last: u64,
+    },
+    /// Show all shards, their nodes and their leaders
+    Status {
+        /// Print JSON
+        #[arg(long)]
+        json: bool,
+    },
+    /// Split the shard that holds a key
+    Split {
+        /// The first key of the new shard
+        #[arg(value_parser = integer())]
+        key: u64,
+    },
+    /// Move a shard to other nodes while it serves requests
+    Move {
+        /// The shard's name in `status`: `b` or `shard_b`
+        #[arg(value_parser = parse_shard)]
+        shard: ShardId,
+        /// The nodes that get a replica with a vote: `3,4,5`
+        #[arg(required = true, value_delimiter = ',', value_parser = parse_node)]
+        nodes: Vec<NodeId>,
+        /// The nodes that get a replica without a vote: `1,2`
+        #[arg(long, value_name = "NODES", value_delimiter = ',', value_parser = parse_node)]
+        learners: Vec<NodeId>,
+    },
+    /// Make another node the leader of a shard
+    Transfer {
+        /// The shard's name in `status`: `b` or `shard_b`
+        #[arg(value_parser = parse_shard)]
+        shard: ShardId,
+        /// The new leader, one of the shard's nodes
+        #[arg(value_parser = parse_node)]
+        node: NodeId,
+    },
+}
+
+/// The expected value of `cas`; `None` if the key must not exist.
+#[derive(Clone, Copy)]
+pub struct Expected(Option<u64>);
+
+/// Parses a key or a value. `u64::MAX` is excluded, because no range of keys can contain it.
+fn integer() -> clap::builder::RangedU64ValueParser {
+    clap::value_parser!(u64).range(..u64::MAX)
+}
+
+fn parse_expected(text: &str) -> Result<Expected, String> {
+    match text.parse() {
+        Ok(value) => Ok(Expected(Some(value))),
+        Err(_) if text == "none" => Ok(Expected(None)),
+        Err(_) => Err("expected an integer or `none`".into()),
+    }
+}
+
+/// Parses `b` or `shard_b`. After `shard_z` comes `shard_27`.
+fn parse_shard(text: &str) -> Result<ShardId, String> {
+    let name = text.strip_prefix("shard_").unwrap_or(text);
+    let id = match name.as_bytes() {
+        [letter @ b'a'..=b'z'] => u64::from(letter - b'a') + 1,
+        _ => {
+            name.parse().map_err(|_| "expected the name of a shard, such as shard_a".to_owned())?
+        }
+    };
+    Ok(ShardId(id))
+}
+
+/// Parses `3` or `n3`.
+fn parse_node(text: &str) -> Result<NodeId, String> {
+    let id = text.strip_prefix('n').unwrap_or(text).parse();
+    id.map(NodeId).map_err(|_| "expected the number of a node, such as 3".to_owned())
+}
+
+/// Runs the program `shardscope-server`.
+#[must_use]
+pub fn main() -> ExitCode {
+    let Cli { cluster, command } = Cli::parse();
+    run(cluster, command)
+}
+
+/// Runs a command. Prints its result or its error.
+#[must_use]
+pub fn run(cluster: ClusterArgs, command: Command) -> ExitCode {
+    // Tokio catches panics in tasks. A process must not go on without one of its tasks, so a panic ends it.
+    let print_panic = std::panic::take_hook();
+    std::panic::set_hook(Box::new(move |panic| {
+        print_panic(panic);
+        std::process::abort();
+    }));
+    let ClusterArgs { peers, placement, secret } = cluster;
+    start_logging(&command);
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let result = match runtime {
+        Ok(runtime) => {
+            let secret = secret.as_deref().map(Secret::read).transpose();
+            let work = async {
+                let secret = secret?.unwrap_or_default();
+                execute_command(command, &Addresses { nodes: peers, placement, secret }).await
+            };
+            runtime.block_on(LocalSet::new().run_until(work))
+        }
+        Err(error) => Err(format!("cannot start the async runtime: {error}").into()),
+    };
+    match result {
+        Ok(code) => code,
+        Err(error) => {
+            eprintln!("error: {error}");
+            ExitCode::FAILURE
+        }
+    }
+}
+
+/// Logs to stderr: servers from level `info`, other commands only errors. `RUST_LOG` overrides this.
+fn start_logging(command: &Command) {
+    let is_server = matches!(command, Command::Node { .. } | Command::Placement { .. });
+    let default = if is_server { "info,openraft=error" } else { "error" };
+    let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| EnvFilter::new(default));
+    tracing_subscriber::fmt()
+        .with_env_filter(filter)
+        .with_writer(std::io::stderr)
+        .with_ansi(std::io::stderr().is_terminal())
+        .with_target(false)
+        .init();
+}
+
+/// If an operation takes longer, the command prints that it is still trying.
+const SLOW_OPERATION: Duration = Duration::from_secs(3);
+
+type CommandResult = Result<ExitCode, Box<dyn std::error::Error>>;
+
+async fn execute_command(command: Command, addresses: &Addresses) -> CommandResult {
+    match command {
+        Command::Cluster { folder, placement } => {
+            cluster::run(addresses, &folder, placement).await?;
+            Ok(ExitCode::SUCCESS)
+        }
+        Command::Create { folder, voters, shards } => {
+            create::create(&folder, shards, voters, create::ALL_KEYS).await?;
+            println!(
+                "Created a cluster in {}. Now start placement and the nodes.",
+                folder.display()
+            );
+            Ok(ExitCode::SUCCESS)
+        }
+        Command::Node { id, config, process } => {
+            let id = NodeId(id);
+            let own = addresses.node(id).ok_or_else(|| {
+                format!(
+                    "--peers has no address for {id}: it lists {} nodes",
+                    addresses.node_count()
+                )
+            })?;
+            let process = process_config(process, own, addresses)?;
+            node::run(id, &process, addresses, config).await?;
+            Ok(ExitCode::SUCCESS)
+        }
+        Command::Placement { config, process } => {
+            let process = process_config(process, &addresses.placement, addresses)?;
+            placement::run(&process, addresses, config).await?;
+            Ok(ExitCode::SUCCESS)
+        }
+        Command::Get { key } => execute(addresses, key, Operation::Read).await,
+        Command::Put { key, value } => write(addresses, key, Change::Put { value }).await,
+        Command::Delete { key } => write(addresses, key, Change::Delete).await,
+        Command::Cas { key, expected: Expected(expected), value } => {
+            write(addresses, key, Change::CompareAndSet { expected, value }).await
+        }
+        Command::Scan { first, last } => {
+            execute(addresses, first, Operation::Scan { end: Key(last + 1) }).await
+        }
+        Command::Status { json: true } => {
+            if let AdminResponse::Status(status) =
+                admin::request(addresses, AdminRequest::Status).await?
+            {
+                println!("{:#}", status_json(&status));
+            }
+            Ok(ExitCode::SUCCESS)
+        }
+        Command::Status { json: false } => request(addresses, AdminRequest::Status).await,
+        Command::Split { key } => request(addresses, AdminRequest::Split { key: Key(key) }).await,
+        Command::Move { shard, nodes, learners } => {
+            request(addresses, AdminRequest::Move { shard, voters: nodes, learners }).await
+        }
+        Command::Transfer { shard, node } => {
+            request(addresses, AdminRequest::Transfer { shard, node }).await
+        }
+    }
+}
+
+/// Refuses to listen for other machines without a secret, unless the user trusts the network.
+fn process_config(
+    process: ProcessArgs,
+    own: &HostPort,
+    addresses: &Addresses,
+) -> Result<ProcessConfig, String> {
+    let ProcessArgs { data: folder, listen, trust_network, metrics } = process;
+    let listen = listen.unwrap_or_else(|| own.clone());
+    if listen.is_loopback() || trust_network || addresses.secret.file().is_some() {
+        return Ok(ProcessConfig { folder, listen, metrics });
+    }
+    Err(format!(
+        "other machines can reach {listen}, and without a secret they could read and change all data. \
+         Give every process the same --secret"
+    ))
+}
+
+async fn write(addresses: &Addresses, key: u64, change: Change) -> CommandResult {
+    execute(addresses, key, Operation::Write(change)).await
+}
+
+async fn execute(addresses: &Addresses, key: u64, operation: Operation) -> CommandResult {
+    let print_pair = |key, value| println!("{key} {value}");
+    let mut execute = pin!(client::execute(addresses, Key(key), operation, print_pair));
+    let answer = if let Ok(answer) = timeout(SLOW_OPERATION, &mut execute).await {
+        answer?
+    } else {
+        eprintln!("no answer yet, still trying; run `status` to see which nodes are missing");
+        execute.await?
+    };
+    match answer {
+        Answer::Value(value) => println!("{}", value_or_none(value)),
+        Answer::Written(WriteAnswer::Done) => println!("done"),
+        Answer::Written(WriteAnswer::Unequal { found }) => {
+            println!("not set: the value is {}", value_or_none(found));
+            return Ok(ExitCode::FAILURE);
+        }
+        Answer::Scanned { .. } => {}
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+fn value_or_none(value: Option<u64>) -> String {
+    value.map_or_else(|| "none".into(), |value| value.to_string())
+}
+
+async fn request(addresses: &Addresses, request: AdminRequest) -> CommandResult {
+    match admin::request(addresses, request).await? {
+        AdminResponse::Status(status) => print_status(&status),
+        AdminResponse::Started { child: Some(child) } => {
+            println!("started to split off {child}: run `status` to see the progress");
+        }
+        AdminResponse::Started { child: None } => {
+            println!("started: run `status` to see the progress");
+        }
+        AdminResponse::Session(number) => println!("session {number}"),
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+/// The status for scripts. Its names are stable.
+fn status_json(status: &ClusterStatus) -> serde_json::Value {
+    let shard = |located: &ShardLocation| {
+        let Descriptor { shard, range, members, .. } = &located.descriptor;
+        let nodes = |voter| -> Vec<u16> {
+            members.iter().filter(|m| m.voter == voter).map(|m| m.node.0).collect()
+        };
+        json!({
+            "shard": shard.to_string(),
+            "leader": located.leader.map(|node| node.0),
+            "firstKey": range.start.0,
+            "lastKey": range.last().0,
+            "voters": nodes(true),
+            "learners": nodes(false),
+        })
+    };
+    json!({
+        "shards": status.shards.iter().map(shard).collect::<Vec<_>>(),
+        "notResponding": status.silent_nodes.iter().map(|node| node.0).collect::<Vec<_>>(),
+        "placement": status.note,
+    })
+}
+
+fn print_status(status: &ClusterStatus) {
+    println!("{:<10} {:<8} {:<24} keys", "shard", "leader", "nodes");
+    for located in &status.shards {
+        let shard = &located.descriptor;
+        let leader = located.leader.map_or_else(|| "?".into(), |node| node.to_string());
+        let member = |m: &Member| format!("{}{}", m.node, if m.voter { "" } else { " (learner)" });
+        let members = shard.members.iter().map(member).collect::<Vec<_>>().join(" ");
+        let (name, range) = (shard.shard.to_string(), shard.range);
+        println!("{name:<10} {leader:<8} {members:<24} {} to {}", range.start, range.last());
+    }
+    if !status.silent_nodes.is_empty() {
+        let silent = status.silent_nodes.iter().map(ToString::to_string).collect::<Vec<_>>();
+        println!("not responding: {}", silent.join(" "));
+    }
+    let note = if status.note.is_empty() { "idle" } else { &status.note };
+    println!("placement: {note}");
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory;
+
+    use super::*;
+
+    #[test]
+    fn the_command_line_is_valid() {
+        Cli::command().debug_assert();
+        assert_eq!(parse_shard("b"), Ok(ShardId(2)));
+        assert_eq!(parse_shard("shard_27"), Ok(ShardId(27)));
+        assert_eq!(parse_node("n3"), Ok(NodeId(3)));
+        assert!(Cli::try_parse_from(["", "get", &u64::MAX.to_string()]).is_err());
+    }
+
+    #[test]
+    fn the_help_begins_with_what_keys_and_values_are() {
+        let help = Cli::command().render_long_help().to_string();
+        assert!(help.lines().next().is_some_and(|line| line.contains("integers")), "{help}");
+    }
+}

@@ -1,0 +1,17 @@
+//! What the program `shardscope` does itself. The commands for real processes are in `shardscope-server`.
+//!
+//! ```text
+//! page           the files of the page, which are part of the program
+//! serve          serves them on this machine
+//! replay         runs a recording or a script
+//! replay_study   replays it with many seeds, and compares the outcomes
+//! ```
+
+#[macro_use(print, println, eprintln)]
+extern crate shardscope_io;
+
+pub mod incident;
+pub mod page;
+pub mod replay;
+pub mod replay_study;
+pub mod serve;

@@ -1,0 +1,380 @@
+//! `shardscope run FILE` and `cargo xtask replay FILE`: repeats a recording, prints its events, and compares the digest at
+//! each checkpoint. A script is run first, and then repeated in the same way.
+
+mod printer;
+mod report;
+
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+use std::time::Duration;
+
+use clap::Args;
+use shardscope_io::read_text;
+use shardscope_sim::{
+    Checkpoint, ComparedEvent, Difference, Event, Options, Recording, ReplayPlan, Report, Run,
+    RunOutcome, RunSummary, ScriptFile, Simulation, Time, VERSION,
+};
+
+use self::printer::Printer;
+use self::report::{RunReport, describe_run, print_end};
+use crate::replay_study::ReplayStudy;
+
+/// The end of the help text of the program that is called like `program`.
+#[must_use]
+pub fn examples(program: &str) -> String {
+    format!(
+        "\
+A recording is what the page saves with \"Save as a file\". A script is a text with one command a line:
+  title \"Who takes over?\"
+  phase 1
+  after 50 ms crash leader
+  say \"Now the leader is down\"
+  wait 5 s
+The tab \"Script\" of the page runs the same scripts. A run ends with its script, so end with a wait to see what follows.
+
+Exit codes:
+  0  the run is the same as in the recording, or the script has ended; no property is violated
+  1  the run differs, or a property is violated
+  2  the file cannot be read, or a command is refused; the message names the line
+
+Examples:
+  {program} script.txt         run a script, and say what happened
+  {program} run.json           print the events
+  {program} run.json --all     also print messages, log entries and operations
+  {program} run.json --seed 8  compare with another seed
+  {program} run.json --likely  compare with 200 seeds
+  {program} script.txt --report outage.html
+  {program} run.json --what-if 'heartbeat_ms = 100; election_timeout_ms = [300, 600]'
+  {program} run.json --what-if 'transfer_leader shard_a follower of shard_a'"
+    )
+}
+
+/// Which file to run, and what to print.
+#[derive(Args)]
+pub struct ReplayArgs {
+    /// The file of the recording or the script
+    file: PathBuf,
+    /// Also print messages, log entries and operations
+    #[arg(long)]
+    all: bool,
+    /// Print only the result
+    #[arg(long)]
+    quiet: bool,
+    /// Print only the result, as JSON
+    #[arg(long, conflicts_with_all = ["all", "beside", "likely", "decided", "causes", "what_if"])]
+    json: bool,
+    /// Write every event to a file, for a later `--compare`
+    #[arg(long, value_name = "TRACE")]
+    keep: Option<PathBuf>,
+    /// Compare every event with a file written by `--keep`, and print the first difference
+    #[arg(long, value_name = "TRACE")]
+    compare: Option<PathBuf>,
+    /// Compare with another recording, and print the events that differ
+    #[arg(long, value_name = "FILE")]
+    beside: Option<PathBuf>,
+    /// Run a script with this seed instead of its own, or of 7. Compare a recording with a run of the same commands with this seed
+    #[arg(long, value_name = "SEED", conflicts_with = "beside")]
+    seed: Option<u64>,
+    /// Replay the commands with many seeds, and print how often the run ends like this one
+    #[arg(long)]
+    likely: bool,
+    /// Find the moment after which the outcome no longer depended on chance
+    #[arg(long)]
+    decided: bool,
+    /// Find the commands that caused an outage or a violation: replay without each of them, with many seeds
+    #[arg(long)]
+    causes: bool,
+    /// Replay with many seeds, with and without a change, and compare the outcomes. A change sets options or adds
+    /// commands one second before the last fault
+    #[arg(long, value_name = "CHANGE")]
+    what_if: Option<String>,
+    /// Write a report for people who were not there: impact, causes, and what would have helped. As a page if the name ends with
+    /// `.html`, otherwise as Markdown
+    #[arg(long, value_name = "FILE")]
+    report: Option<PathBuf>,
+    /// The number of seeds
+    #[arg(long, default_value_t = 200, value_parser = clap::value_parser!(u32).range(1..=100_000))]
+    times: u32,
+}
+
+/// The exit code for a violation or a different digest.
+const DIFFERS: u8 = 1;
+/// How long a script waits for an event or the end of a phase, in virtual time. This is far longer than any
+/// of them takes.
+const WAIT_MAX: Duration = Duration::from_secs(60);
+/// The exit code for a file that cannot be read or run.
+const UNREADABLE: u8 = 2;
+
+/// Runs the file, and prints what happened or why it cannot be run.
+#[must_use]
+pub fn main(args: &ReplayArgs) -> ExitCode {
+    match run(args) {
+        Ok(true) => ExitCode::SUCCESS,
+        Ok(false) => ExitCode::from(DIFFERS),
+        Err(text) => {
+            eprintln!("error: {}: {text}", args.file.display());
+            ExitCode::from(UNREADABLE)
+        }
+    }
+}
+
+/// What a file holds.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum FileKind {
+    Recording,
+    Script,
+}
+
+/// Whether this text is a recording. No command of a script begins like JSON.
+fn is_recording(text: &str) -> bool {
+    text.trim_start().starts_with(['{', '['])
+}
+
+/// Reads a recording, or runs a script and returns its recording. A `seed` replaces that of the script.
+fn read(path: &Path, seed: Option<u64>) -> Result<(Recording, FileKind), String> {
+    let text = read_text(path).map_err(|e| e.to_string())?;
+    if is_recording(&text) {
+        let recording = Recording::from_text(&text).map_err(|e| e.to_string())?;
+        return Ok((recording, FileKind::Recording));
+    }
+    let file = ScriptFile::parse(&text).map_err(|e| e.to_string())?;
+    if file.script.steps.is_empty() {
+        return Err("it has neither a recording nor a command".into());
+    }
+    let mut options = file.options_from(&Options::default()).map_err(|e| e.to_string())?;
+    options.seed = seed.unwrap_or(options.seed);
+    let mut simulation = Simulation::new(&options).map_err(|e| e.to_string())?;
+    file.script.run(&mut simulation, WAIT_MAX).map_err(|e| e.to_string())?;
+    Ok((simulation.recording(), FileKind::Script))
+}
+
+/// Runs a recording, and returns what is compared with others.
+fn summary(recording: &Recording) -> Result<RunSummary, String> {
+    let run = Run::replay(recording).map_err(|e| e.to_string())?;
+    Ok(run.simulation().summary())
+}
+
+/// Prints the differences to another run. Returns true if there are none.
+fn compare(recording: &Recording, other: &RunSummary) -> Result<bool, String> {
+    let Difference { rows, outcomes, .. } = Difference::between(&summary(recording)?, other);
+    let time = |at: Option<u64>| at.map_or_else(String::new, |ns| Time::from_nanos(ns).to_string());
+    for ComparedEvent { at_ns, texts, .. } in &rows {
+        let text = texts.iter().find(|text| !text.is_empty());
+        println!("{:>12} {:>12}  {}", time(at_ns[0]), time(at_ns[1]), text.map_or("", |t| t));
+    }
+    for (name, outcome) in ["this", "other"].iter().zip(outcomes) {
+        let RunOutcome { outage_ns, not_done, violations } = outcome;
+        let outage = Time::from_nanos(outage_ns);
+        println!("{name}: outage {outage}, {not_done} operations failed, {violations} violations");
+    }
+    Ok(rows.is_empty())
+}
+
+/// Runs the commands of a recording with another seed.
+fn with_seed(recording: &Recording, seed: u64) -> Result<RunSummary, String> {
+    let run = Run::replay(recording).map_err(|e| e.to_string())?;
+    ReplayPlan::from_run(run.simulation()).summary(seed).map_err(|e| e.to_string())
+}
+
+/// Answers the questions about other seeds. Returns false if there are none.
+fn print_study(args: &ReplayArgs, recording: &Recording) -> Result<bool, String> {
+    let ReplayArgs { likely, decided, causes, what_if, times, .. } = args;
+    if !likely && !decided && !causes && what_if.is_none() {
+        return Ok(false);
+    }
+    let study = ReplayStudy::of(recording, *times)?;
+    if *likely {
+        print!("{}", study.likely()?);
+    }
+    if *decided {
+        print!("{}", study.decided()?);
+    }
+    if *causes {
+        print!("{}", study.causes()?);
+    }
+    if let Some(change) = what_if {
+        print!("{}", study.what_if(change)?);
+    }
+    Ok(true)
+}
+
+/// The number of seeds with which a report tries each change.
+const REPORT_SEEDS: u32 = 20;
+
+/// Writes a report as a page if the name of the file ends with `.html`, otherwise as Markdown.
+pub(crate) fn write_report(report: &Report, path: &Path) -> Result<(), String> {
+    let is_page = path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("html"));
+    let text = if is_page { report.to_html() } else { report.to_markdown() };
+    std::fs::write(path, text).map_err(|e| format!("cannot write {}: {e}", path.display()))?;
+    println!("The report is in {}.", path.display());
+    Ok(())
+}
+
+/// Replays the recording. Returns true if the run is the same and has no violations.
+fn run(args: &ReplayArgs) -> Result<bool, String> {
+    let (recording, kind) = read(&args.file, args.seed)?;
+    if let Some(other) = &args.beside {
+        return compare(&recording, &summary(&read(other, None)?.0)?);
+    }
+    if let Some(seed) = args.seed.filter(|_| kind == FileKind::Recording) {
+        if args.json {
+            return Err("--json cannot compare a recording with another seed".into());
+        }
+        return compare(&recording, &with_seed(&recording, seed)?);
+    }
+    if let Some(path) = &args.report {
+        return write_report(&ReplayStudy::of(&recording, REPORT_SEEDS)?.report()?, path)
+            .map(|()| true);
+    }
+    if print_study(args, &recording)? {
+        return Ok(true);
+    }
+    let mut replay = Run::from_recording(&recording).map_err(|e| e.to_string())?;
+    let difference = follow_recording(args, &recording, &mut replay)?;
+    let own_build = replay.simulation().recording().build;
+    let difference = difference.map(|text| text + &describe_build(&recording.build, &own_build));
+    let (view, violations) = (replay.simulation().view(), replay.simulation().violations());
+    let is_good = difference.is_none() && violations.is_empty();
+    if args.json {
+        let report = RunReport::new(kind, difference, &view, &violations);
+        println!("{}", serde_json::to_string_pretty(&report).map_err(|e| e.to_string())?);
+        return Ok(is_good);
+    }
+    if let Some(difference) = difference {
+        println!("{difference}");
+        return Ok(false);
+    }
+    match kind {
+        FileKind::Recording => {
+            let (checkpoints, digest) = (recording.checkpoints.len() + 1, recording.end.digest);
+            println!("the run is the same: {checkpoints} equal checkpoints, digest {digest}");
+        }
+        FileKind::Script => println!("{}", describe_run(&view, violations.len())),
+    }
+    for v in &violations {
+        println!("{} {}, event {}: {}", v.id, v.name, v.event.seq, v.text);
+    }
+    print_end(&view);
+    Ok(is_good)
+}
+
+/// If another build made a recording, says so, and how to get that build.
+fn describe_build(recorded: &str, own: &str) -> String {
+    if recorded == own {
+        return String::new();
+    }
+    let version = recorded.split(' ').nth(1).unwrap_or_default();
+    let commit =
+        if version == VERSION { "--rev COMMIT".into() } else { format!("--tag v{version}") };
+    format!(
+        "\nanother build recorded this run, and only that build repeats it exactly: {recorded}\n\
+         to install it: cargo install --locked --git ADDRESS {commit} shardscope"
+    )
+}
+
+/// Runs a recording to its end and prints its events. Returns the first difference to the recording.
+fn follow_recording(
+    args: &ReplayArgs,
+    recording: &Recording,
+    replay: &mut Run,
+) -> Result<Option<String>, String> {
+    let mut printer = Printer::new(args, recording.options.nodes)?;
+    let mut last: Option<Checkpoint> = None;
+    for checkpoint in recording.checkpoints.iter().chain([&recording.end]) {
+        let first_event = printer.seen;
+        let events = printer.follow(replay, last, checkpoint, recording)?;
+        if let Some(difference) = printer.difference.take() {
+            return Ok(Some(difference));
+        }
+        if replay.simulation().digest() != checkpoint.digest {
+            return Ok(Some(describe_difference(checkpoint, last, &events, first_event)));
+        }
+        last = Some(*checkpoint);
+    }
+    if let Some(last_equal_ns) = replay.diverged_after_ns() {
+        let at = Time::from_nanos(last_equal_ns);
+        return Ok(Some(format!(
+            "the run differs: this version refuses a command of the recording, after {at}"
+        )));
+    }
+    printer.finish()
+}
+
+/// Says where the run differs from the recording.
+fn describe_difference(
+    at: &Checkpoint,
+    last: Option<Checkpoint>,
+    events: &[Event],
+    first_event: u64,
+) -> String {
+    let from = last.map_or(0, |last| last.fired);
+    let (recorded, fired) = (at.digest, at.fired);
+    let mut text = format!(
+        "the run differs: after {fired} timers the digest is no longer {recorded}.\n\
+         The first difference is after timer {from} and event {first_event}. To find the event, write a trace of the \
+         other run with --keep and compare with --compare. The events after that point:"
+    );
+    for event in events.iter().take(20) {
+        text += &format!("\n  {:>8} {} {}", event.seq, event.time, event.kind);
+    }
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use clap::FromArgMatches;
+    use shardscope_sim::Budget;
+
+    use super::*;
+
+    #[test]
+    fn a_recording_of_another_build_names_the_command_that_installs_it() {
+        let own = format!("shardscope {VERSION} (00000001), openraft 1.0.0");
+        assert_eq!(describe_build(&own, &own), "");
+        let same_version = describe_build(&own.replace("00000001", "00000002"), &own);
+        assert!(same_version.ends_with("--git ADDRESS --rev COMMIT shardscope"), "{same_version}");
+        let older = describe_build("shardscope 0.0.9 (00000001), openraft 1.0.0", &own);
+        assert!(older.contains("--tag v0.0.9 "), "{older}");
+    }
+
+    /// Given the events of a run: a replay has the same ones. If one of them is changed, exactly that one is reported.
+    #[test]
+    fn the_first_event_that_differs_is_reported() {
+        let folder = tempfile::tempdir().expect("a temporary folder");
+        let [file, trace] = ["run.json", "run.trace"].map(|name| folder.path().join(name));
+        let mut simulation = Simulation::new(&Options::seeded(5)).expect("valid options");
+        simulation.advance(Duration::from_millis(300), Budget::UNBOUNDED);
+        fs::write(&file, simulation.recording().to_text()).expect("a writable folder");
+        let args = |option: &str| {
+            let words = ["".as_ref(), file.as_os_str(), "--quiet".as_ref(), option.as_ref()];
+            let words = words.into_iter().chain([trace.as_os_str()]);
+            let command = ReplayArgs::augment_args(clap::Command::new("replay"));
+            ReplayArgs::from_arg_matches(&command.get_matches_from(words)).expect("valid options")
+        };
+        let replay = |option: &str| run(&args(option)).expect("a valid recording");
+        assert!(replay("--keep"));
+        assert!(replay("--compare"));
+
+        let kept = fs::read_to_string(&trace).expect("the trace exists");
+        let at = kept.lines().count() / 2;
+        let changed = |(i, line): (usize, &str)| {
+            if i == at { line.replace("\"seq\":", "\"seq\":9") } else { line.to_owned() }
+        };
+        let lines: Vec<String> = kept.lines().enumerate().map(changed).collect();
+        fs::write(&trace, lines.join("\n")).expect("a writable folder");
+        assert!(!replay("--compare"));
+        let args = args("--compare");
+        let mut printer = Printer::new(&args, 5).expect("a valid recording");
+        let events: Vec<Event> = kept
+            .lines()
+            .map(|line| serde_json::from_str(line).expect("events are valid JSON"))
+            .collect();
+        for event in &events {
+            printer.keep_and_compare(event).expect("the events can be compared");
+        }
+        let difference = printer.difference.expect("one event differs");
+        assert!(difference.contains(&format!("event {} is the first", at + 1)), "{difference}");
+    }
+}

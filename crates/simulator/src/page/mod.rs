@@ -1,0 +1,73 @@
+//! Shows runs of the application in ShardScope's page: in a browser on this machine, or as a file.
+
+mod calls;
+mod server;
+
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::mpsc;
+use std::time::Duration;
+
+use shardscope_engine::film_page::{FilmPage, PageFiles};
+use shardscope_page_server::{Server, listen};
+use shardscope_runtime::runtime::{Time, nanos};
+
+use crate::run::options::{Application, Options, set_application};
+use crate::system::threads;
+use calls::Player;
+use server::Routes;
+
+/// How long before a failure the page opens.
+const BEFORE_FAILURE: Duration = Duration::from_millis(300);
+
+/// The folder with the page. It is in the same repository as this crate.
+fn page_folder() -> Option<PathBuf> {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../www").canonicalize().ok()
+}
+
+/// A film as a page of its own, which opens shortly before `end`. `None` if the page's files are missing.
+pub(crate) fn film_page(title: &str, parts: &[String], end: Time) -> Option<String> {
+    let files = PageFiles::read(&page_folder()?).ok()?;
+    let opens_at = end.as_nanos().saturating_sub(nanos(BEFORE_FAILURE));
+    let opens_at = Time::from_nanos(opens_at);
+    files.with_film(&FilmPage { title, parts, opens_at, is_recorded: false, report: None })
+}
+
+/// Shows a run until the process is ended. `failure` is when and how it fails; the page opens shortly before that.
+///
+/// # Panics
+/// If the page's files are missing, or no port is free.
+pub(crate) fn show(
+    application: Arc<dyn Application>,
+    options: Options,
+    failure: Option<(Time, &str)>,
+) {
+    let folder =
+        page_folder().expect("the page is in the repository of this crate: depend on that");
+    let port = std::env::var("SHOW_PORT").ok();
+    let wanted = port.as_ref().map_or(0, |port| port.parse().expect("SHOW_PORT is a number"));
+    let listener =
+        listen(wanted).unwrap_or_else(|error| panic!("cannot listen on port {wanted}: {error}"));
+    let (sender, calls) = mpsc::channel();
+    let routes = Routes::new(folder, sender, Arc::clone(&application), options.seed);
+    let server = Server::start(listener, move |request| routes.answer(request));
+    let server = server.expect("the system can start a server");
+    let url = format!("{}/?seed={}", server.url(), options.seed);
+    // The test harness would keep what `println!` writes until the test ends, which it never does.
+    let found = failure.map_or("This seed passes.".into(), |(_, problem)| format!("{problem}."));
+    let text = format!("\n{found}\nThe run is at {url} until you press Ctrl+C.\n");
+    drop(std::io::stderr().write_all(text.as_bytes()));
+    // With a port of their choice, people know where to look.
+    if port.is_none() {
+        drop(open::that_detached(&url));
+    }
+    let failed = failure.map(|(time, _)| time);
+    set_application(application, Some(failed.unwrap_or_default()));
+    let _entered = threads::enter();
+    let mut player = Player::new(options, failed);
+    for (call, reply) in calls {
+        // Fails only if the browser no longer waits.
+        drop(reply.send(player.answer(&call)));
+    }
+}

@@ -1,0 +1,83 @@
+//! What somebody can read of a run later: what was wrong, the requests of its clients, and a film. It outlives a panic.
+
+pub(crate) mod operations;
+
+use std::cell::{Cell, RefCell};
+use std::time::Duration;
+
+use shardscope_engine::cluster::Film;
+use shardscope_runtime::checker::Violation;
+use shardscope_runtime::event::{Event, EventKind};
+use shardscope_runtime::runtime::Time;
+use shardscope_runtime::trace::Trace;
+
+use crate::record::operations::Operations;
+
+/// For how long before a failure the film shows every step, and for how long after it.
+const DETAILS_NS: u64 = 200_000_000;
+const END: Duration = Duration::from_millis(1);
+
+/// Follows one run.
+#[derive(Default)]
+pub(crate) struct Record {
+    /// Only the problem is recorded if nobody will read the rest.
+    pub(crate) has_reader: bool,
+    /// The first problem that was found.
+    pub(crate) problem: RefCell<Option<(Time, String)>>,
+    /// The last event when it was found.
+    found_at: Cell<u64>,
+    /// The time that the run has reached.
+    pub(crate) reached: Cell<Time>,
+    pub(crate) trace: RefCell<Trace>,
+    pub(crate) operations: RefCell<Operations>,
+    /// What the page draws at each moment, if it needs the past as well.
+    pub(crate) film: Option<RefCell<Film>>,
+}
+
+impl Record {
+    /// A record that somebody will read when the run has ended.
+    pub(crate) fn with_reader() -> Self {
+        Self { has_reader: true, ..Self::default() }
+    }
+
+    /// A record with a film, which shows every step shortly before a failure at this time.
+    pub(crate) fn with_film(failed: Time) -> Self {
+        let before = failed.as_nanos().saturating_sub(DETAILS_NS);
+        let film = Film::with_details(Time::from_nanos(before)..failed + END);
+        Self { film: Some(RefCell::new(film)), ..Self::with_reader() }
+    }
+
+    /// What the film has got since the last call, as JSON text.
+    pub(crate) fn take_film(&self) -> String {
+        let operations = |span_ns| self.operations_view(self.reached.get(), span_ns);
+        self.film.as_ref().map_or_else(String::new, |film| film.borrow_mut().take(operations))
+    }
+
+    /// Forgets a run, before it is repeated.
+    pub(crate) fn clear(&self) {
+        self.problem.take();
+        self.reached.take();
+        self.operations.take();
+        if let Some(film) = &self.film {
+            film.borrow_mut().clear();
+        }
+    }
+
+    /// Reports what must not happen. Only the first problem counts: others may follow from it.
+    pub(crate) fn report(&self, now: Time, text: impl Into<String>) {
+        let mut problem = self.problem.borrow_mut();
+        if problem.is_none() {
+            *problem = Some((now, text.into()));
+            self.found_at.set(self.trace.borrow().seq());
+        }
+    }
+
+    /// The first problem, as the engine knows them.
+    pub(crate) fn violation(&self) -> Option<Violation> {
+        let (time, text) = self.problem.borrow().clone()?;
+        let kind = EventKind::Noted { text: "found here".into() };
+        let event = Event { seq: self.found_at.get(), time, kind };
+        // Its text says all.
+        Some(Violation { id: "", name: "", text, event, operations: Vec::new() })
+    }
+}

@@ -1,0 +1,282 @@
+//! What a test can do with a cluster, and what it reports.
+
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpStream;
+use std::process::{Command, Stdio};
+use std::time::Duration;
+
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use flate2::read::GzDecoder;
+use openraft::BasicNode;
+use openraft_simulator::Fault;
+use serde_json::Value;
+
+use crate::counters::{Add, Machine, Variant, counters, model};
+use crate::{WRONG_SEEDS, report_of};
+
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+#[test]
+fn a_new_leader_can_write() {
+    let written = counters(Variant::Usual).run(7, async |cluster| {
+        let add = |by| Add::new("city", by);
+        let first = cluster.write(add(3), Duration::from_secs(5)).await;
+        cluster.crash(cluster.leader().await);
+        (first, cluster.write(add(4), Duration::from_secs(5)).await)
+    });
+    assert_eq!(written.expect("nothing is wrong"), (Ok(3), Ok(7)));
+}
+
+#[test]
+fn a_node_that_joins_later_gets_a_snapshot_and_can_vote() {
+    let larger = counters(Variant::Usual).joining([(6, BasicNode::default())]);
+    let joined = larger.run(3, async |cluster| {
+        let write = || cluster.write(Add::new("city", 1), TIMEOUT);
+        for _ in 0..150 {
+            write().await.expect("the cluster has a leader");
+        }
+        cluster.add_learner(6, TIMEOUT).await.expect("the cluster has a leader");
+        cluster.change_membership([1, 2, 6], TIMEOUT).await.expect("all nodes run");
+        cluster.crash(1);
+        let written = write().await;
+        cluster.sleep(Duration::from_secs(1)).await;
+        let disk = |node| cluster.disk(node).clone();
+        (written, disk(6).first_index() > Some(1), disk(6).counters() == disk(2).counters())
+    });
+    assert_eq!(joined.expect("nothing is wrong"), (Ok(151), true, true));
+}
+
+fn report(variant: Variant) -> String {
+    report_of(|| counters(variant).check(WRONG_SEEDS))
+}
+
+/// The film in the page that a report links.
+fn film_of(report: &str) -> Value {
+    let (_, page) = report.split_once("file://").expect("the report has a link");
+    let page = std::fs::read_to_string(page.trim()).expect("the page exists");
+    assert!(page.len() < 3_000_000, "{} bytes", page.len());
+    let (_, block) = page.split_once("id=\"film\"").expect("the page has a film");
+    let packed = block.split(['>', '<']).nth(1).expect("the block ends");
+    let packed = BASE64_STANDARD.decode(packed).expect("it is encoded");
+    let parts: Value = serde_json::from_reader(GzDecoder::new(&*packed)).expect("it is JSON");
+    parts[0].clone()
+}
+
+fn list<'a>(film: &'a Value, name: &str) -> &'a [Value] {
+    film[name].as_array().expect("it is a list")
+}
+
+/// A value of a view, with those that it refers to.
+fn build(film: &Value, value: &Value) -> Value {
+    match value {
+        Value::Array(items) => items.iter().map(|item| build(film, item)).collect(),
+        Value::Object(fields) => match fields.get("$").and_then(Value::as_u64) {
+            Some(number) => build(film, &film["values"][number as usize]),
+            None => fields.iter().map(|(name, value)| (name.clone(), build(film, value))).collect(),
+        },
+        scalar => scalar.clone(),
+    }
+}
+
+#[test]
+fn a_failure_has_a_page_that_shows_what_happened() {
+    let report = report(Variant::SnapshotWithoutMembership);
+    let film = film_of(&report);
+    let last = list(&film, "frames").last().expect("it has frames");
+    let view = build(&film, &last[5]);
+    let problem = view["safety"]["violation"]["text"].as_str().expect("the test fails here");
+    assert!(report.contains(problem), "{problem}\n{report}");
+    assert_eq!(view["nodes"].as_array().map(Vec::len), Some(5));
+    let has_request = |entry: &Value| entry["text"].as_str().is_some_and(|t| t.contains(" += "));
+    let logs = view["logs"].as_array().expect("there are logs");
+    assert!(logs.iter().flat_map(|log| list(log, "entries")).any(has_request), "{logs:?}");
+    assert!(list(&film, "messages").iter().any(|message| message[1]["kind"] == "append"));
+    let leads = |mark: &Value| mark["text"].as_str().is_some_and(|t| t.contains("leads the group"));
+    assert!(list(&film, "marks").iter().any(leads));
+}
+
+#[test]
+fn a_false_invariant_is_named() {
+    let are_small = async |machine: &Machine| machine.counters().iter().all(|(_, n)| *n < 500);
+    let small_counters = counters(Variant::Usual).invariant("all counters are small", are_small);
+    let report = report_of(|| small_counters.check(WRONG_SEEDS));
+    assert!(report.contains("\"all counters are small\" is false on n"), "{report}");
+}
+
+#[test]
+fn a_report_names_the_faults_that_it_takes() {
+    let report = report(Variant::AcknowledgedBeforeKept);
+    assert!(report.contains("It takes these faults:"), "{report}");
+    assert!(report.contains("crash "), "{report}");
+}
+
+/// Given a run of more than 8 s, when it fails at its end, then the page still has its first messages.
+#[test]
+fn the_page_has_all_messages_of_a_long_run() {
+    let are_small = async |machine: &Machine| machine.counters().iter().all(|(_, n)| *n < 500);
+    let small_counters = counters(Variant::Usual).invariant("all counters are small", are_small);
+    let failure = small_counters.run(3, async |cluster| {
+        cluster.sleep(Duration::from_secs(8)).await;
+        cluster.write(Add::new("city", 500), TIMEOUT).await
+    });
+    let film = film_of(&failure.expect_err("the counter is large").to_string());
+    let first = film["messages"][0][1]["sentNs"].as_u64().expect("there are messages");
+    let end = list(&film, "frames").last().and_then(|frame| frame[1].as_u64());
+    assert!(first < 1_000_000_000 && end >= Some(8_000_000_000), "from {first} to {end:?} ns");
+}
+
+#[test]
+fn a_failed_run_explains_itself_when_it_is_unwrapped() {
+    let never = counters(Variant::Usual).invariant("it never holds", async |_: &Machine| false);
+    let failure = never.run(7, async |cluster| cluster.leader().await).expect_err("it is false");
+    let text = format!("{failure:?}");
+    assert!(text.starts_with("seed 7, after 0."), "{text}");
+    assert!(text.contains("\"it never holds\" is false on n"), "{text}");
+    assert!(!text.contains("SEED="), "only `check` reads it: {text}");
+}
+
+/// The status line and the rest of the answer to a request.
+fn ask(address: &str, request: &str) -> (String, String) {
+    let mut stream = TcpStream::connect(address).expect("the page is served");
+    stream.set_read_timeout(Some(Duration::from_secs(60))).expect("it is not zero");
+    stream.write_all(request.as_bytes()).expect("it reads requests");
+    let mut reader = BufReader::new(stream);
+    let (mut status, mut length) = (String::new(), 0);
+    reader.read_line(&mut status).expect("it answers");
+    loop {
+        let mut line = String::new();
+        reader.read_line(&mut line).expect("it answers");
+        match line.trim_end().split_once(": ") {
+            Some(("Content-Length", bytes)) => length = bytes.parse().expect("it is a number"),
+            Some(_) => {}
+            None => break,
+        }
+    }
+    let mut body = vec![0; length];
+    reader.read_exact(&mut body).expect("the answer is complete");
+    (status, String::from_utf8(body).expect("it is text"))
+}
+
+/// Given a test that runs with `SHOW`: then it serves the page, and only to this machine's own.
+#[test]
+fn a_run_is_shown_to_this_machine_only() {
+    let program = std::env::current_exe().expect("this is a program");
+    let mut command = Command::new(program);
+    command
+        .args(["--exact", "stores::the_usual_stores_pass"])
+        .envs([("SHOW", "2"), ("SHOW_PORT", "0")]);
+    let mut test = command.stderr(Stdio::piped()).spawn().expect("it starts");
+    let mut lines = BufReader::new(test.stderr.take().expect("it is piped")).lines();
+    let line = lines.find_map(|line| Some(line.ok()?.split_once("http://")?.1.to_owned()));
+    let line = line.expect("it prints its address");
+    let address = line.split('/').next().expect("it has a host");
+    let call = |host: &str, media_type: &str| {
+        let body = r#"["start",{"seed":"2"}]"#;
+        let head = format!(
+            "POST /engine HTTP/1.1\r\nHost: {host}\r\nContent-Type: {media_type}\r\nContent-Length: {}\r\n\r\n",
+            body.len()
+        );
+        ask(address, &(head + body))
+    };
+    let (status, answer) = call(address, "application/json");
+    assert!(status.contains("200") && answer.contains("\"film\""), "{status}{answer}");
+    assert!(call("example.com", "application/json").0.contains("403"));
+    assert!(call(address, "text/plain").0.contains("405"), "a form of another site can send that");
+    let file =
+        |path: &str| ask(address, &format!("GET {path} HTTP/1.1\r\nHost: {address}\r\n\r\n"));
+    assert!(file("/").1.contains("<html data-application"));
+    assert!(file("/../Cargo.toml").0.contains("404"));
+    test.kill().expect("it runs");
+    test.wait().expect("it was killed");
+}
+
+/// The faults of an incident, as a report writes them for other applications.
+const OUTAGE: &str = "
+    at 1500 ms transfer_leader shard_a n1
+    at 2 s cut n1 n2 for 3 s
+    at 2500 ms crash leader for 2 s
+    at 6 s slow_disk n3 flush_latency_ns=10s
+    at 6500 ms slow_disk n3 flush_latency_ns=0
+    at 9 s pause follower for 1500 ms
+";
+
+#[test]
+fn a_test_can_follow_the_script_of_an_incident() {
+    counters(Variant::Usual).model(model).follow(7, OUTAGE).expect("its stores are right");
+    let fails = |seed| counters(Variant::AcknowledgedBeforeKept).follow(seed, OUTAGE).err();
+    let failure = (1..=WRONG_SEEDS).find_map(fails);
+    let report = failure.expect("it loses entries when its leader crashes").to_string();
+    assert!(report.contains("which its log store had acknowledged"), "{report}");
+    let refused = report_of(|| drop(counters(Variant::Usual).follow(7, "restart n1")));
+    assert!(refused.contains("line 1"), "{refused}");
+}
+
+#[test]
+fn the_tests_in_the_reports_of_the_docs_run() {
+    for name in
+        ["clients-only", "clock-jump", "disk-hangs", "learner", "one-link", "rolling-restart"]
+    {
+        let path = format!("{}/../../docs/incidents/{name}.md", env!("CARGO_MANIFEST_DIR"));
+        let report = std::fs::read_to_string(path).expect("it is part of the repository");
+        let (_, rest) = report.split_once("let script = \"").expect("it has a test");
+        let (script, _) = rest.split_once('"').expect("the script ends");
+        counters(Variant::Usual).follow(1, script).expect(name);
+    }
+}
+
+#[test]
+fn a_failure_can_be_kept_as_a_test_that_names_its_faults() {
+    let faults = [(2_456, Fault::Crash(3)), (2_500, Fault::Crash(1)), (3_000, Fault::Restart(3))];
+    counters(Variant::Usual).repeat(2, &faults).expect("its stores are right");
+    let mut failure =
+        counters(Variant::KeptByDestructor).repeat(2, &faults).expect_err("it loses entries");
+    failure.file = Some("seed-2.json".into());
+    let call = "repeat(2, &[(2456, Fault::Crash(3)), (2500, Fault::Crash(1)), (3000, Fault::Restart(3))]).unwrap()";
+    assert!(failure.to_string().contains(call), "{failure}");
+}
+
+#[test]
+fn single_links_can_be_cut_slowed_and_healed() {
+    let seen = counters(Variant::Usual).run(7, async |cluster| {
+        let leader = cluster.leader().await;
+        let follower = leader % 5 + 1;
+        let arrives = async || {
+            cluster.write(Add::new("city", 1), TIMEOUT).await.expect("a majority is left");
+            cluster.sleep(Duration::from_millis(100)).await;
+            cluster.disk(follower).counters() == cluster.disk(leader).counters()
+        };
+        let mut seen = Vec::new();
+        for is_cut in [true, false] {
+            match is_cut {
+                true => cluster.cut(leader, follower),
+                false => cluster.slow_link(leader, follower, Duration::from_millis(150)),
+            }
+            seen.push(arrives().await);
+            cluster.heal_link(leader, follower);
+            cluster.sleep(Duration::from_secs(1)).await;
+            seen.push(arrives().await);
+        }
+        seen
+    });
+    assert_eq!(seen.expect("nothing is wrong"), [false, true, false, true]);
+}
+
+#[test]
+fn held_disks_stop_writes_until_they_are_released() {
+    let written = counters(Variant::Usual).run(7, async |cluster| {
+        let write = async || cluster.write(Add::new("city", 1), TIMEOUT).await.is_ok();
+        let before = write().await;
+        (1..=3).for_each(|node| cluster.hold_disk(node));
+        let during = write().await;
+        (1..=3).for_each(|node| cluster.release_disk(node));
+        [before, during, write().await]
+    });
+    assert_eq!(written.expect("nothing is wrong"), [true, false, true]);
+}
+
+#[test]
+fn a_store_is_not_blamed_for_the_backlog_of_a_very_slow_disk() {
+    let script = "at 1 s slow_disk leader flush_latency_ns=10s\nwait 2 s";
+    counters(Variant::Usual).follow(1, script).expect("its stores are right");
+}

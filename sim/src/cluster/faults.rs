@@ -1,0 +1,193 @@
+//! The commands that inject faults into nodes, disks and clocks.
+
+use std::time::Duration;
+
+use super::Cluster;
+use crate::command::Command;
+use crate::error::CommandError;
+use crate::medium::Stall;
+use shardscope_core::event::{EventKind, Origin};
+use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::node::{FaultError, Node, NodeStatus};
+
+/// Refuses a command that does not fit the current state.
+fn not_now(text: String) -> Result<(), CommandError> {
+    Err(CommandError::NotNow(text))
+}
+
+impl Cluster {
+    /// Begins or ends a fault. The network has those of links and messages.
+    pub(super) fn inject(&self, command: &Command) -> Result<(), CommandError> {
+        match *command {
+            Command::Crash { node } => self.crash(node),
+            Command::Restart { node } => self.restart(node),
+            Command::Pause { node } => self.running_node(node).map(Node::pause),
+            Command::Resume { node } => self.resume(node),
+            Command::Elect { shard, node } => self.elect(shard, node),
+            Command::HoldApply { node, shard } => self.hold_apply(node, shard, true),
+            Command::ReleaseApply { node, shard } => self.hold_apply(node, shard, false),
+            Command::SlowDisk { node, flush_latency_ns } => self.slow_disk(node, flush_latency_ns),
+            Command::HoldDisk { node } => self.hold_disk(node, true),
+            Command::ReleaseDisk { node } => self.hold_disk(node, false),
+            Command::FillDisk { node } => self.fill_disk(node, true),
+            Command::FreeDisk { node } => self.fill_disk(node, false),
+            Command::LoseDisk { node } => self.lose_disk(node),
+            Command::SetClock { node, offset_ns, drift_ppm } => {
+                self.set_clock(node, offset_ns, drift_ppm)
+            }
+            Command::CrashPlacement => self.crash_placement(),
+            Command::RestartPlacement => self.restart_placement(),
+            _ => {
+                let done = shardscope_engine::link_commands::carry_out(
+                    &self.wire,
+                    self.options.nodes,
+                    command,
+                );
+                done.unwrap_or_else(|| Err(CommandError::not_here()))
+            }
+        }
+    }
+
+    fn crash(&self, id: NodeId) -> Result<(), CommandError> {
+        let node = self.node(id)?;
+        if node.status() == NodeStatus::Down {
+            return Err(CommandError::NotUp(id));
+        }
+        if node.status() == NodeStatus::Paused {
+            self.runtime.resume_node(id.0);
+        }
+        node.crash();
+        Ok(())
+    }
+
+    fn restart(&self, id: NodeId) -> Result<(), CommandError> {
+        let node = self.node(id)?;
+        if node.status() != NodeStatus::Down {
+            return Err(CommandError::NotDown(id));
+        }
+        node.start(Origin::Restart, |_| false);
+        Ok(())
+    }
+
+    fn resume(&self, id: NodeId) -> Result<(), CommandError> {
+        let node = self.node(id)?;
+        if node.status() != NodeStatus::Paused {
+            return Err(CommandError::NotPaused(id));
+        }
+        node.resume();
+        Ok(())
+    }
+
+    fn crash_placement(&self) -> Result<(), CommandError> {
+        self.check_placement_up()?;
+        self.placement.crash();
+        Ok(())
+    }
+
+    fn restart_placement(&self) -> Result<(), CommandError> {
+        if self.placement.is_up() {
+            return Err(CommandError::PlacementUp);
+        }
+        self.placement.restart();
+        Ok(())
+    }
+
+    /// Refuses a command that needs placement while it is down.
+    pub(crate) fn check_placement_up(&self) -> Result<(), CommandError> {
+        if self.placement.is_up() { Ok(()) } else { Err(CommandError::PlacementDown) }
+    }
+
+    fn elect(&self, shard: ShardId, node: NodeId) -> Result<(), CommandError> {
+        self.running_node(node)?.elect(shard).map_err(|why| refusal(why, shard, node))
+    }
+
+    fn hold_apply(&self, node: NodeId, shard: ShardId, hold: bool) -> Result<(), CommandError> {
+        self.running_node(node)?.hold_apply(shard, hold).map_err(|why| refusal(why, shard, node))
+    }
+
+    fn slow_disk(&self, id: NodeId, flush_latency_ns: u64) -> Result<(), CommandError> {
+        let node = self.node(id)?;
+        CommandError::check("flush_latency_ns", flush_latency_ns, Command::DELAY_MAX_NS)?;
+        self.medium(node).set_latency(Duration::from_nanos(flush_latency_ns));
+        self.trace.record(EventKind::DiskSlowed { node: id, flush_latency_ns });
+        Ok(())
+    }
+
+    fn hold_disk(&self, id: NodeId, held: bool) -> Result<(), CommandError> {
+        let node = self.node(id)?;
+        let stall = self.medium(node).stall();
+        if stall.held == held {
+            let not = if held { "already" } else { "not" };
+            return not_now(format!("{id}'s disk is {not} held"));
+        }
+        self.trace.record(if held {
+            EventKind::DiskHeld { node: id }
+        } else {
+            EventKind::DiskReleased { node: id }
+        });
+        self.medium(node).set_stall(Stall { held, ..stall }, node.disk());
+        Ok(())
+    }
+
+    fn fill_disk(&self, id: NodeId, full: bool) -> Result<(), CommandError> {
+        let node = self.node(id)?;
+        let stall = self.medium(node).stall();
+        if stall.full == full {
+            let not = if full { "already" } else { "not" };
+            return not_now(format!("{id}'s disk is {not} full"));
+        }
+        self.trace.record(if full {
+            EventKind::DiskFilled { node: id }
+        } else {
+            EventKind::DiskFreed { node: id }
+        });
+        self.medium(node).set_stall(Stall { full, ..stall }, node.disk());
+        Ok(())
+    }
+
+    fn lose_disk(&self, id: NodeId) -> Result<(), CommandError> {
+        let disk = self.node(id)?.disk();
+        match self.node(id)?.status() {
+            NodeStatus::Up | NodeStatus::Paused => self.crash(id)?,
+            NodeStatus::Down if disk.row_counts().0 == 0 => {
+                return not_now(format!("{id}'s disk is lost already: restart it"));
+            }
+            NodeStatus::Down => {}
+        }
+        disk.erase();
+        self.trace.record(EventKind::DiskLost { node: id });
+        Ok(())
+    }
+
+    fn set_clock(&self, id: NodeId, offset_ns: i64, drift_ppm: i32) -> Result<(), CommandError> {
+        self.node(id)?;
+        CommandError::check(
+            "offset_ns, either way,",
+            offset_ns.unsigned_abs(),
+            Command::CLOCK_OFFSET_MAX_NS,
+        )?;
+        let (drift, limit) = (drift_ppm.unsigned_abs(), Command::CLOCK_DRIFT_MAX_PPM);
+        CommandError::check("drift_ppm, either way,", drift.into(), limit.into())?;
+        self.trace.record(EventKind::ClockSet { node: id, offset_ns, drift_ppm });
+        self.runtime.set_clock(id.0, offset_ns, drift_ppm);
+        Ok(())
+    }
+}
+
+/// Explains why a command for the replica of `shard` on `node` is refused.
+fn refusal(why: FaultError, shard: ShardId, node: NodeId) -> CommandError {
+    CommandError::NotNow(match why {
+        FaultError::NotAVoter => return CommandError::NotAVoter(shard, node),
+        FaultError::NoReplica => {
+            format!("{node} runs no replica of {shard}: name a node that does")
+        }
+        FaultError::Asleep => {
+            format!("{shard} is asleep on {node}: wake it with a read or a write")
+        }
+        FaultError::AlreadyLeads => {
+            format!("{node} already leads {shard}: name another of its voters")
+        }
+        FaultError::ApplyAlreadyHeld => format!("{node} has already stopped applying {shard}"),
+        FaultError::ApplyNotHeld => format!("{node} applies {shard}: there is nothing to release"),
+    })
+}

@@ -1,0 +1,173 @@
+//! What the events of a cluster show: load and latency, availability of keys, incidents and their cost.
+//!
+//! It works for the simulated cluster and for real processes, because it knows only their events. The caller
+//! says which leaders can take writes.
+
+use litemap::LiteMap;
+
+use super::figures::PhaseLatencies;
+use super::recent_load::RecentLoad;
+use crate::view::{AvailabilityChange, Outage, OutcomeView, PhaseCostView};
+use shardscope_core::event::{Event, EventKind, Role};
+use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::key::{Descriptor, KeyRange};
+use shardscope_core::node::status;
+use shardscope_core::raft::bootstrap::INITIAL_TERM;
+use shardscope_core::runtime::Time;
+use shardscope_engine::history::{OutageHistory, VoteCounts};
+
+/// The history of a cluster, from its events.
+pub struct ClusterHistory {
+    pub(super) load: RecentLoad,
+    figures: PhaseLatencies,
+    pub(crate) outages: OutageHistory,
+    pub(super) votes: VoteCounts,
+    /// The newest descriptor of each shard that a replica has applied.
+    descriptors: LiteMap<ShardId, Descriptor>,
+    /// When a shard last got another leader, range or membership.
+    pub(super) moved: Option<Time>,
+    /// When the first script of this run ended; `None` while it runs, or without one.
+    pub(super) script_ended: Option<Time>,
+    /// For each shard that a split created: its parent, and the log index of the split.
+    pub(super) origins: LiteMap<ShardId, (ShardId, u64)>,
+}
+
+impl ClusterHistory {
+    /// The empty history of a cluster with these keys.
+    #[must_use]
+    pub fn new(space: KeyRange) -> Self {
+        Self {
+            load: RecentLoad::new(space),
+            figures: PhaseLatencies::default(),
+            outages: OutageHistory::new(space, Some(INITIAL_TERM)),
+            votes: VoteCounts::default(),
+            descriptors: LiteMap::new(),
+            moved: None,
+            script_ended: None,
+            origins: LiteMap::new(),
+        }
+    }
+
+    /// Adds the next event.
+    pub fn note(&mut self, event: &Event) {
+        self.load.note(event);
+        if let Some(served) = self.figures.note(event) {
+            self.load.add(served);
+        }
+        self.outages.note(event);
+        self.votes.note(event);
+        match event.kind {
+            EventKind::SplitApplied { ref parent, ref child, index, .. } => {
+                self.origins.insert(child.shard, (parent.shard, index));
+                self.moved = Some(event.time);
+                self.note_descriptor(parent);
+                self.note_descriptor(child);
+            }
+            EventKind::MembershipApplied { ref descriptor, .. } => {
+                self.moved = Some(event.time);
+                self.note_descriptor(descriptor);
+            }
+            EventKind::RoleChanged { role: Role::Leader, .. } => self.moved = Some(event.time),
+            _ => {}
+        }
+    }
+
+    fn note_descriptor(&mut self, applied: &Descriptor) {
+        let known = self.descriptors.entry(applied.shard).or_insert_with(|| applied.clone());
+        if known.epoch < applied.epoch {
+            known.clone_from(applied);
+        }
+    }
+
+    /// All shards, by range: the nodes that are up may know none of some, or only old descriptors.
+    pub(super) fn all_shards(&self, found: Vec<Descriptor>) -> Vec<Descriptor> {
+        status::shards(found.into_iter().chain(self.descriptors.values().cloned()))
+    }
+
+    /// Updates the availability of keys, if an event may have changed it. `range` returns the keys of a
+    /// leader that reaches a quorum. It is called for each leader that has committed an entry in its own
+    /// term.
+    pub fn update(&mut self, now: Time, range: impl Fn(NodeId, ShardId) -> Option<KeyRange>) {
+        self.outages.update(now, range);
+    }
+
+    /// The longest time that a client has waited for an operation to end, or is still waiting.
+    pub(crate) fn longest_wait_ns(&self, now: Time) -> u64 {
+        self.figures.longest_wait_ns(now)
+    }
+
+    /// Tells that the first script of this run has ended: from now on, its last caption can become outdated.
+    pub(crate) fn end_script(&mut self, now: Time) {
+        self.script_ended.get_or_insert(now);
+    }
+
+    /// Whether a shard has moved or got another leader since its story was told, which ended at `told`.
+    pub(super) fn has_moved_since(&self, told: Time) -> bool {
+        self.script_ended.is_some_and(|ended| self.moved > Some(ended.max(told)))
+    }
+
+    /// Makes the next [`update`](Self::update) compute the availability again even if no event has happened.
+    /// Callers need this if they learn the state of the cluster later than its events.
+    pub fn invalidate(&mut self) {
+        self.outages.availability.invalidate();
+    }
+
+    /// Adds the throughput and latency up to now to the cost of a phase.
+    #[must_use]
+    pub fn cost(&self, cost: PhaseCostView, now: Time) -> PhaseCostView {
+        let figures = self.figures.of_phase(cost.phase, now);
+        PhaseCostView {
+            operations: figures.operations,
+            operations_per_second: figures.operations_per_second,
+            latency_ns: figures.latency.median_ns,
+            latency_p99_ns: figures.latency.p99_ns,
+            ..cost
+        }
+    }
+
+    /// All outages: first those that have ended, in the order of their ends, then those that continue.
+    #[must_use]
+    pub fn outages(&self) -> Vec<Outage> {
+        self.outages.availability.outages()
+    }
+
+    /// What became of the run so far, without the results of clients and checkers.
+    pub(crate) fn outcome(&self, now: Time) -> OutcomeView {
+        let (operations_per_second, latency) = self.load.all(now);
+        OutcomeView {
+            operations_per_second,
+            latency_ns: Some(latency.median_ns).filter(|_| operations_per_second > 0),
+            ..self.outages.outcome()
+        }
+    }
+
+    /// Changes of the availability of keys, from number `from` on.
+    #[must_use]
+    pub fn availability_since(&self, from: u64) -> Vec<AvailabilityChange> {
+        self.outages.availability.changes_since(from)
+    }
+
+    /// Whether the shard's load calls for a split.
+    #[must_use]
+    pub fn is_hot(&self, shard: ShardId, now: Time) -> bool {
+        self.load.range(shard).is_some_and(|range| self.load.is_hot(range, now))
+    }
+
+    /// Makes [`longest_gap`](Self::longest_gap) start again.
+    pub fn forget_gaps(&mut self) {
+        self.outages.availability.forget_gaps();
+    }
+
+    /// The longest time since [`forget_gaps`](Self::forget_gaps) during which some key could not be written,
+    /// in nanoseconds.
+    #[must_use]
+    pub fn longest_gap(&self, now: Time) -> u64 {
+        self.outages.availability.longest_recent_gap(now)
+    }
+
+    /// A range of keys that cannot be written now.
+    #[must_use]
+    pub fn unwritable(&self) -> Option<KeyRange> {
+        self.outages.availability.unwritable()
+    }
+}

@@ -1,0 +1,419 @@
+//! The simulation: the façade that the page, the tests and the native tools drive.
+//!
+//! It owns the cluster and the observer, counts steps and records commands.
+
+mod operations;
+mod simulated_cluster;
+mod usage;
+
+use std::time::Duration;
+
+pub use usage::{NodeUsage, Usage};
+
+use crate::cluster::Cluster;
+use crate::command::Command;
+use crate::error::{CommandError, Error};
+use crate::moment::{Moment, RunOutcome};
+use crate::observer::{Narration, Observer, Violation, shard_without_quorum};
+use crate::options::Options;
+use crate::scenario::Phases;
+use crate::view::{
+    AvailabilityChange, CauseView, EventView, MessageDiagram, MessageHistoryView, Outage,
+    OutcomeView, View,
+};
+use shardscope_core::client::Client;
+use shardscope_core::event::{Event, EventKind};
+use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::key::Descriptor;
+use shardscope_core::runtime::{Owner, Time};
+use shardscope_core::trace::Digest;
+use shardscope_engine::cluster::{EVENTS_MAX, Recording, RunLog, SimulatedCluster};
+use shardscope_engine::difference::RunSummary;
+use shardscope_engine::statements::add_own_captions;
+
+/// Maximum number of timers that one [`Simulation::step`] fires while none records an event. An idle cluster
+/// has far fewer timers between two events.
+const SILENT_TIMERS_MAX: u64 = 100_000;
+
+/// One run of the cluster.
+pub struct Simulation {
+    cluster: Cluster,
+    observer: Observer,
+    phases: Phases,
+    log: RunLog,
+}
+
+/// What [`Simulation::run_until`] has seen of its condition.
+struct Wait {
+    /// The last event.
+    seen: u64,
+    /// A shard that was not settled. It is looked at first, because looking at all shards takes longer than a step.
+    unsettled: Option<ShardId>,
+}
+
+/// The result of [`Simulation::advance`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Progress {
+    /// Virtual time now.
+    pub time: Time,
+    /// Steps taken so far.
+    pub steps: u64,
+    /// Whether the whole duration has passed. Otherwise the budget ran out.
+    pub done: bool,
+    /// How many violations the checkers have found so far.
+    pub violations: usize,
+}
+
+/// Limits of one call of [`Simulation::advance`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Budget {
+    /// Maximum number of timers to fire.
+    pub timers: u64,
+    /// Whether to stop at the step that completes a phase or violates a property.
+    pub stops_early: bool,
+}
+
+impl Budget {
+    /// Only the duration limits the call.
+    pub const UNBOUNDED: Self = Self { timers: u64::MAX, stops_early: false };
+}
+
+/// A condition for [`Simulation::run_until`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Condition {
+    /// This phase is complete.
+    Phase(u8),
+    /// An event with this name happens after the call.
+    Event(&'static str),
+    /// A client operation completes after the call.
+    NextCommit,
+    /// Placement has no work left, and no client has a queued operation.
+    Settled,
+}
+
+impl Simulation {
+    /// Starts a run: the nodes are up, the clients are idle.
+    ///
+    /// # Errors
+    /// [`Error::Options`] names the option that is out of range.
+    pub fn new(options: &Options) -> Result<Self, Error> {
+        Self::start(options, true)
+    }
+
+    /// Starts a run without checkers, to measure their cost. It finds no violations.
+    ///
+    /// # Errors
+    /// See [`new`](Self::new).
+    pub fn without_checkers(options: &Options) -> Result<Self, Error> {
+        Self::start(options, false)
+    }
+
+    fn start(options: &Options, checked: bool) -> Result<Self, Error> {
+        let cluster = Cluster::new(options, checked)?;
+        let phases = Phases::new(options).map_err(Error::Options)?;
+        let observer = Observer::new(&cluster, checked);
+        let log = RunLog::start(cluster.runtime.clone(), cluster.trace.clone());
+        let mut simulation = Self { cluster, observer, phases, log };
+        simulation.observe();
+        Ok(simulation)
+    }
+
+    /// Carries out a command and records it.
+    ///
+    /// # Errors
+    /// [`CommandError`] says why the command is refused. Nothing has changed then, and the command
+    /// is not recorded.
+    pub fn submit(&mut self, command: Command) -> Result<(), CommandError> {
+        let Self { cluster, phases, observer, log } = self;
+        log.submit(command, |command| {
+            match command {
+                Command::NextPhase => phases.start(phases.next_phase(), cluster, observer),
+                Command::Phase { phase } => phases.start(*phase, cluster, observer),
+                command => cluster.apply(command),
+            }?;
+            phases.moved_by_command |= matches!(command, Command::Move { .. });
+            Ok(())
+        })?;
+        self.observe();
+        Ok(())
+    }
+
+    /// Takes one step: fires timers until one records an event, and runs everything that follows at
+    /// that instant. A message delivery is a timer as well. Returns the new time; `None` if no
+    /// timer is left.
+    pub fn step(&mut self) -> Option<Time> {
+        let before = self.steps();
+        for _ in 0..SILENT_TIMERS_MAX {
+            let due = self.cluster.runtime.next_due()?;
+            self.fire(due)?;
+            if self.steps() > before {
+                return Some(due);
+            }
+        }
+        Some(self.time())
+    }
+
+    /// Advances virtual time by `duration`, or less if `budget` runs out.
+    pub fn advance(&mut self, duration: Duration, budget: Budget) -> Progress {
+        let limit = self.time() + duration;
+        let (phase, violations) = (self.phase(), self.violation_count());
+        let mut done = false;
+        for _ in 0..budget.timers {
+            if self.fire(limit).is_none() {
+                done = true;
+                break;
+            }
+            let has_reason = || self.phase() > phase || self.violation_count() > violations;
+            if budget.stops_early && has_reason() {
+                break;
+            }
+        }
+        let violations = self.violation_count();
+        Progress { time: self.time(), steps: self.steps(), done, violations }
+    }
+
+    /// Advances until `condition` holds, by at most `limit`.
+    ///
+    /// # Errors
+    /// [`Error::TimedOut`] describes the cluster at the limit.
+    pub fn run_until(&mut self, condition: Condition, limit: Duration) -> Result<Time, Error> {
+        let end = self.time() + limit;
+        let mut wait = Wait { seen: self.cluster.trace.seq(), unsettled: None };
+        while !self.holds(condition, &mut wait) {
+            if self.fire(end).is_none() {
+                let what = format!("{condition:?}");
+                let limit_ms = u64::try_from(limit.as_millis()).unwrap_or(u64::MAX);
+                return Err(Error::TimedOut { what, limit_ms, state: self.state_line() });
+            }
+        }
+        Ok(self.time())
+    }
+
+    fn holds(&self, condition: Condition, wait: &mut Wait) -> bool {
+        let mut happened = |matches: &dyn Fn(&EventKind) -> bool| {
+            let mut found = false;
+            self.cluster.trace.for_each_since(wait.seen, |event| found |= matches(&event.kind));
+            wait.seen = self.cluster.trace.seq();
+            found
+        };
+        match condition {
+            Condition::Phase(phase) => self.phases.completed() >= phase,
+            Condition::Event(name) => happened(&|kind| kind.name() == name),
+            Condition::NextCommit => happened(&|kind| matches!(kind, EventKind::Completed { .. })),
+            Condition::Settled => {
+                if self.cluster.clients.iter().any(|c| c.queued() > 0) {
+                    return false;
+                }
+                let is_unsettled = |shard: &ShardId| !self.cluster.placement.is_settled(*shard);
+                if !wait.unsettled.as_ref().is_some_and(is_unsettled) {
+                    let mut shards = self.cluster.shards().into_iter().map(|d| d.shard);
+                    wait.unsettled = shards.find(is_unsettled);
+                }
+                wait.unsettled.is_none()
+            }
+        }
+    }
+
+    /// The shards and what placement does, on one line.
+    fn state_line(&self) -> String {
+        let shards: Vec<String> = self.cluster.shards().iter().map(ToString::to_string).collect();
+        let placement = &self.cluster.placement;
+        let (waiting_for, note) = (self.phases.waiting_for(placement), placement.note());
+        format!("at {}: {}; {waiting_for} {note}", self.time(), shards.join("; "))
+    }
+
+    fn observe(&mut self) {
+        observe(&self.cluster, &mut self.observer, &mut self.phases);
+    }
+
+    /// Virtual time now.
+    #[must_use]
+    pub fn time(&self) -> Time {
+        self.cluster.runtime.now()
+    }
+
+    /// Steps taken so far.
+    #[must_use]
+    pub fn steps(&self) -> u64 {
+        self.log.steps()
+    }
+
+    /// The current moment.
+    #[must_use]
+    pub fn moment(&self) -> Moment {
+        self.log.moment()
+    }
+
+    /// The outcome so far.
+    #[must_use]
+    pub fn outcome(&self) -> RunOutcome {
+        SimulatedCluster::outcome(self)
+    }
+
+    /// How many operations of all clients have ended, successfully or not. A view has only the first clients.
+    #[must_use]
+    pub fn operations_ended(&self) -> u64 {
+        let clients = self.cluster.clients.iter().map(Client::activity);
+        clients.map(|client| client.ok + client.failed + client.unknown).sum()
+    }
+
+    /// The outcome so far, as users felt it.
+    #[must_use]
+    pub fn outcome_view(&self) -> OutcomeView {
+        let clients = self.cluster.clients.iter().map(Client::activity);
+        OutcomeView {
+            failed_operations: clients.map(|client| client.failed + client.unknown).sum(),
+            violations: self.violation_count(),
+            ..self.observer.history.outcome(self.time())
+        }
+    }
+
+    /// The times in which some keys could not be written: first those that have ended, in the order of their ends, then
+    /// those that continue.
+    #[must_use]
+    pub fn outages(&self) -> Vec<Outage> {
+        self.observer.history.outages()
+    }
+
+    /// The options of this run.
+    #[must_use]
+    pub fn options(&self) -> &Options {
+        &self.cluster.options
+    }
+
+    /// The view that the page draws.
+    #[must_use]
+    pub fn view(&self) -> View {
+        self.view_with(true)
+    }
+
+    /// The view, with or without the replicas' logs. With many shards, logs are most of the data.
+    #[must_use]
+    pub fn view_with(&self, logs: bool) -> View {
+        let mut narration = self.phases.view(&self.cluster, &self.observer);
+        let Narration { phase, scenario, captions } = &mut narration;
+        add_own_captions(phase, scenario, captions, self.log.commands());
+        self.observer.view(&self.cluster, narration, self.steps(), logs)
+    }
+
+    /// The events after number `seq` that the trace still keeps, oldest first. Returns at most
+    /// [`EVENTS_MAX`]: call again with the last number for more.
+    #[must_use]
+    pub fn events_since(&self, seq: u64) -> Vec<Event> {
+        self.cluster.trace.since(seq, EVENTS_MAX)
+    }
+
+    /// The latest major events after number `seq`, oldest first, at most [`EVENTS_MAX`]. The trace
+    /// keeps major events longer than others; see [`EventKind::is_major`].
+    #[must_use]
+    pub fn major_events_since(&self, seq: u64) -> Vec<Event> {
+        self.cluster.trace.major_since(seq, EVENTS_MAX)
+    }
+
+    /// The events of [`major_events_since`](Self::major_events_since) as the page lists them.
+    #[must_use]
+    pub fn event_views_since(&self, seq: u64) -> Vec<EventView> {
+        self.major_events_since(seq).iter().map(EventView::from).collect()
+    }
+
+    /// A summary for comparisons with other runs.
+    #[must_use]
+    pub fn summary(&self) -> RunSummary {
+        RunSummary::of(self)
+    }
+
+    /// When the availability of which keys changed, from change number `from` on.
+    #[must_use]
+    pub fn availability_since(&self, from: u64) -> Vec<AvailabilityChange> {
+        self.observer.history.availability_since(from)
+    }
+
+    /// The digest of all events so far.
+    #[must_use]
+    pub fn digest(&self) -> Digest {
+        self.cluster.trace.digest()
+    }
+
+    /// The violations that the checkers have found so far.
+    #[must_use]
+    pub fn violations(&self) -> Vec<Violation> {
+        self.observer.violations()
+    }
+
+    pub(crate) fn violation_count(&self) -> usize {
+        self.observer.violation_count()
+    }
+
+    /// The id and name of each property, and how many comparisons its checker made. A property
+    /// without comparisons has not been tested.
+    #[must_use]
+    pub fn property_counts(&self) -> Vec<(&'static str, &'static str, u64)> {
+        self.observer.property_counts()
+    }
+
+    /// The newest applied descriptor of each shard, by range.
+    #[must_use]
+    pub fn descriptors(&self) -> Vec<Descriptor> {
+        self.cluster.shards()
+    }
+
+    /// A shard that would have no quorum if only the nodes `up` ran. During a membership change,
+    /// the old and the new members count. `None` if every shard would have a quorum.
+    #[must_use]
+    pub fn shard_without_quorum(&self, up: &[NodeId]) -> Option<ShardId> {
+        shard_without_quorum(&self.cluster, up)
+    }
+
+    /// Whether the shard has the layout that placement wants, as far as placement knows.
+    #[must_use]
+    pub fn has_wanted_layout(&self, shard: ShardId) -> bool {
+        self.cluster.placement.is_reconciled(shard)
+    }
+
+    /// The last complete phase; 0 before the first one.
+    #[must_use]
+    pub fn phase(&self) -> u8 {
+        self.phases.completed()
+    }
+
+    /// The recording of this run.
+    #[must_use]
+    pub fn recording(&self) -> Recording<Options> {
+        self.log.recording(self.options())
+    }
+
+    /// Extends an earlier recording of this run up to now.
+    pub fn extend_recording(&self, recording: &mut Recording<Options>) {
+        self.log.extend_recording(recording);
+    }
+
+    /// The causes of an event, the nearest first: see [`RunLog::causes_of`].
+    #[must_use]
+    pub fn causes_of(&self, event: u64) -> Vec<CauseView> {
+        self.log.causes_of(event)
+    }
+
+    /// The messages that were in flight between nodes during the last `span_ns` nanoseconds, as far
+    /// as the trace keeps their events.
+    #[must_use]
+    pub fn message_history(&self, span_ns: u64) -> MessageHistoryView {
+        self.log.message_history(span_ns)
+    }
+
+    /// The messages between nodes in a period of any length, in nanoseconds, with its elections, splits and snapshots.
+    #[must_use]
+    pub fn message_diagram(&self, period: std::ops::RangeInclusive<u64>) -> MessageDiagram {
+        self.log.message_diagram(&period, &self.observer.history.outages.activities)
+    }
+}
+
+fn observe(cluster: &Cluster, observer: &mut Observer, phases: &mut Phases) {
+    cluster.runtime.enter(Owner::WORLD, || {
+        observer.observe(cluster, |event| phases.note(event));
+        let seen = cluster.trace.seq();
+        phases.progress(cluster, observer);
+        if cluster.trace.seq() > seen {
+            observer.observe(cluster, |event| phases.note(event));
+        }
+    });
+}

@@ -1,0 +1,90 @@
+//! Events are traced back to the command or timeout that started them.
+
+use std::time::Duration;
+
+use shardscope_engine::cluster::CAUSES_MAX;
+
+use super::kept_events;
+use crate::{Budget, Event, Options, Script, Simulation};
+
+fn run(seed: u64, text: &str) -> Simulation {
+    let mut run = Simulation::new(&Options::seeded(seed)).expect("the defaults are valid");
+    let script = Script::parse(&text.replace("; ", "\n")).expect("the script is valid");
+    script.run(&mut run, Duration::from_secs(20)).expect("no command is refused");
+    run.advance(Duration::from_millis(100), Budget::UNBOUNDED);
+    run
+}
+
+fn causes(run: &Simulation, event: &Event) -> Vec<String> {
+    run.causes_of(event.seq).into_iter().map(|cause| cause.text).collect()
+}
+
+/// Given a leader that steps down because another node has campaigned, then the chain names the campaign and
+/// the command that caused it.
+#[test]
+fn a_step_down_leads_to_the_higher_term() {
+    let script = "phase 1; wait 1 s; cut n1 n3; cut n3 n1; after 2 s elect n3 shard_a; after 2 s elect n3 \
+                  shard_a; after 1 s heal; wait 1 s";
+    for seed in [7, 8, 9] {
+        let run = run(seed, script);
+        let is_step_down = |event: &&Event| {
+            event.time.as_nanos() > 1_000_000_000
+                && event.kind.to_string().starts_with("n1 is a follower of shard_a")
+        };
+        let events = kept_events(&run);
+        let event = events.iter().find(is_step_down).expect("n1 steps down");
+        let causes = causes(&run, event);
+        assert!(
+            causes.iter().any(|text| text.starts_with("n3 campaigns for shard_a in term")),
+            "{causes:#?}"
+        );
+        assert_eq!(
+            causes.last().map(String::as_str),
+            Some("a command was given: elect n3"),
+            "{causes:#?}"
+        );
+    }
+}
+
+/// Given a crashed or cut off leader, then the next one leads because of that fault.
+#[test]
+fn an_election_leads_to_the_fault_that_silenced_the_leader() {
+    for (seed, fault) in [(7, "crash n1"), (8, "isolate n1"), (9, "pause n1")] {
+        let run = run(seed, &format!("phase 1; after 500 ms {fault}; wait 5 s"));
+        let events = kept_events(&run);
+        let leads = |event: &&Event| format!("{:#}", event.kind).ends_with(" leads shard_a");
+        let causes = causes(&run, events.iter().rfind(leads).expect("another node leads"));
+        let given = format!("a command was given: {fault}");
+        assert_eq!(causes.last(), Some(&given), "{causes:#?}");
+    }
+}
+
+#[test]
+fn every_chain_reaches_what_started_it() {
+    const STARTS: [&str; 7] = [
+        "a command was given",
+        "the run began",
+        "the next heartbeat of",
+        "the next report of",
+        " starts: ",
+        " had waited for ",
+        " had heard nothing from ",
+    ];
+    let scripts = [
+        "phase 1; phase 2; phase 3; phase 4; write 17 4; wait 100 ms",
+        "phase 1; after 300 ms crash n3; split shard_a 101; after 300 ms restart n3; wait 1 s",
+        "phase 1; after 500 ms slow_disk n2 60 ms; lose_disk n3; after 500 ms restart n3; wait 2 s",
+        "phase 1; fill_disk n2; fill_disk n3; wait 5 s; free_disk n2; wait 2 s",
+        "phase 1; after 500 ms isolate n1 for 3 s; wait 2 s",
+    ];
+    for (seed, script) in (7..).zip(scripts) {
+        let run = run(seed, script);
+        let kept = kept_events(&run);
+        for event in kept.iter().rev().filter(|event| event.kind.is_major()).take(60) {
+            let causes = causes(&run, event);
+            let last = causes.last().map_or("", String::as_str);
+            let is_start = STARTS.iter().any(|start| last.contains(start));
+            assert!(is_start && causes.len() < CAUSES_MAX, "{script}: {}: {causes:#?}", event.kind);
+        }
+    }
+}

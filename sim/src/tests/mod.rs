@@ -1,0 +1,20 @@
+//! Tests of the engine in `base` with the sharded cluster.
+
+mod causes;
+mod command_reference;
+mod explanations;
+mod exports;
+mod message_history;
+mod own_captions;
+mod replays;
+mod script_files;
+mod scripts;
+
+use shardscope_engine::cluster::SimulatedCluster as _;
+
+use crate::{Event, Simulation};
+
+/// All events that the run still keeps.
+fn kept_events(run: &Simulation) -> Vec<Event> {
+    run.log().trace().since(0, usize::MAX)
+}
