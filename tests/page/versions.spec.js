@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { digest, expect, open, test } from './scope.js';
 
-/** The engine of commit `9a94c08`, and a link that its page made after the four phases and a crash. */
+/** The engine of the first published page, and a link that it made after the four phases and a crash. */
 const ENGINE = 'e870c11a';
 const LINK = readFileSync(new URL('link-of-e870c11a.txt', import.meta.url), 'utf8').trim();
 const DIGEST = '4789f05ec3724507';

@@ -112,7 +112,7 @@ fn frames_change_only_with_a_new_number() {
     compare("wire", &VERSION.to_string(), "`VERSION` in crates/server/src/frame/mod.rs", &frames);
 }
 
-/// Given frames that the program of commit `9a94c08` has encoded: this version reads them, and encodes the same bytes.
+/// Given frames that a program with format 2 has encoded: this version reads them, and encodes the same bytes.
 #[test]
 fn frames_of_version_2_are_understood() {
     for Line { what, bytes } in read("wire", "2") {

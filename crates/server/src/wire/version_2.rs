@@ -1,4 +1,4 @@
-//! Version 2 of the protocol, which commit `9a94c08` speaks. It lets a cluster of that version be upgraded process by
+//! Version 2 of the protocol. It lets a cluster of that version be upgraded process by
 //! process.
 //!
 //! The types here are those whose bytes differ. All others have the same bytes in both versions, because postcard

@@ -1,4 +1,4 @@
-//! Upgrades a cluster of the version before, commit `9a94c08`, process by process while clients write.
+//! Upgrades a cluster that sends frames of format 2, process by process while clients write.
 //!
 //! These tests need the old program in `SHARDSCOPE_OLD_SERVER`. `cargo xtask test --all` builds it and runs them.
 
