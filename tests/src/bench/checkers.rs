@@ -35,10 +35,9 @@ fn measure_load(load: Load, runs: u32) -> [Figure; 2] {
         ratios.push(with / without);
         shares.push((with - without) / with * 100.0);
     }
-    let name = format!("checkers, {load}");
     [
-        Figure::new(format!("{name}, with : without"), "x", ratios),
-        Figure::new(format!("{name}, share of run time"), "%", shares)
+        Figure::new(format!("{load}, run time relative to no checkers"), "x", ratios),
+        Figure::new(format!("{load}, checkers' share of the run time"), "%", shares)
             .with_target(Target::AtMost(TARGET)),
     ]
 }

@@ -33,7 +33,10 @@ fn measure_load(load: Load, runs: u32) -> [Figure; 2] {
         speeds.push(load.length().as_secs_f64() / took);
     }
     let name = format!("whole cluster, {load}");
-    [Figure::new(&name, "writes/s", writes), Figure::new(&name, "virtual s/s", speeds)]
+    [
+        Figure::new(format!("{name}, throughput"), "writes/s", writes),
+        Figure::new(format!("{name}, speed"), "virtual s/s", speeds),
+    ]
 }
 
 /// The number of applied log entries. Nearly all of them are writes, and a few are retries.

@@ -65,7 +65,7 @@ fn measure_both(
         wasm.push(virtual_s / replayed.took_s);
     }
     let figure = |side: &str, speeds, minimum| {
-        let name = format!("5 shards under all faults, {side}");
+        let name = format!("5 shards, every kind of fault, {side}");
         Figure::new(name, "virtual s/s", speeds).with_target(Target::AtLeast(minimum))
     };
     Ok(vec![figure("native", native, NATIVE_MIN), figure("wasm", wasm, WASM_MIN)])

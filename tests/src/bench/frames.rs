@@ -30,9 +30,9 @@ pub(crate) fn measure(folder: &Path) -> Result<Vec<Figure>, String> {
     let figure =
         |name, times, maximum| Figure::new(name, "ms", times).with_target(Target::AtMost(maximum));
     Ok(vec![
-        figure("hot shard visible, nothing cached", durations.ready, READY_MAX_MS),
-        figure("script time per frame, 2 shards, p95", vec![durations.two], FRAME_MAX_MS),
+        figure("time until ready, empty cache", durations.ready, READY_MAX_MS),
+        figure("script time per frame, default run, p95", vec![durations.two], FRAME_MAX_MS),
         figure("script time per frame, 64 shards, p95", vec![durations.many], FRAME_MAX_MS),
-        figure("effect of a click, 64 shards at full speed", durations.clicks, CLICK_MAX_MS),
+        figure("latency of a click, 64 shards at full speed", durations.clicks, CLICK_MAX_MS),
     ])
 }

@@ -35,6 +35,6 @@ pub(crate) fn measure(folder: &Path) -> Result<Vec<Figure>, String> {
             durations.decided_ms / 1_000.0,
             DECIDED_MAX_S,
         ),
-        figure("longest frame meanwhile", "ms", durations.frame_ms, FRAME_MAX_MS),
+        figure("longest time between two frames", "ms", durations.frame_ms, FRAME_MAX_MS),
     ])
 }

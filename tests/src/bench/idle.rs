@@ -21,7 +21,7 @@ const ASLEEP: [Sleepers; 2] = [
 const SLEEP_AFTER_MS: u64 = 2_000;
 /// By this virtual time, all shards sleep.
 const ASLEEP_AFTER: Duration = Duration::from_secs(20);
-/// The maximum memory of a sleeping replica, in KB.
+/// The maximum memory of a sleeping replica, in kB.
 const REPLICA_KB_MAX: f64 = 8.0;
 
 /// By this virtual time, every shard has a leader.
@@ -59,7 +59,7 @@ impl Sleepers {
             rates.push(rate);
         }
         let name = format!("{shards} shards, asleep");
-        let ratio = Figure::new(format!("{name} : awake"), "x", ratios);
+        let ratio = Figure::new(format!("{name}, speed relative to awake"), "x", ratios);
         [Figure::new(name, "virtual s/s", rates), ratio.with_target(Target::AtLeast(target))]
     }
 }
@@ -77,7 +77,7 @@ fn measure_replica() -> Figure {
     };
     let replicas = f64::from((many - few) * Options::default().voters);
     let each = (bytes(many) - bytes(few)) / replicas / 1e3;
-    Figure::new("memory of a sleeping replica", "KB", vec![each])
+    Figure::new("memory of a sleeping replica", "kB", vec![each])
         .with_target(Target::AtMost(REPLICA_KB_MAX))
 }
 
@@ -119,6 +119,6 @@ fn measure_size(shards: u16, seconds: u64, runs: u32) -> Figure {
 
     measure_rate(&mut simulation, seconds);
     let rates = (0..runs).map(|_| measure_rate(&mut simulation, seconds)).collect();
-    let figure = Figure::new(format!("{shards} shards, idle"), "virtual s/s", rates);
+    let figure = Figure::new(format!("{shards} shards, awake"), "virtual s/s", rates);
     if shards == SIZES[0].0 { figure.with_target(Target::AtLeast(TARGET)) } else { figure }
 }

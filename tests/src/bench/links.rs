@@ -44,8 +44,8 @@ pub(crate) fn measure(folder: &Path) -> Result<Vec<Figure>, String> {
     fs::write(&file, text).map_err(|e| format!("{}: {e}", file.display()))?;
     let Identical { chromium, firefox } = page::run_script("links.mjs", folder, &[&file])?;
     let figure = |browser: &str, same: u32| {
-        let name = format!("of {RECORDINGS} links, identical runs in {browser}");
-        Figure::new(name, "", vec![same.into()]).with_target(Target::AtLeast(RECORDINGS.into()))
+        let name = format!("identical runs in {browser}, of {RECORDINGS} links");
+        Figure::count(name, same.into()).with_target(Target::AtLeast(RECORDINGS.into()))
     };
     Ok(vec![figure("Chromium", chromium), figure("Firefox", firefox)])
 }

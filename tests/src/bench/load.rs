@@ -39,8 +39,8 @@ impl fmt::Display for Load {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let clients = self.options().clients;
         match self {
-            Load::AsOnThePage => write!(f, "{clients} clients as on the page"),
-            Load::WithoutPause { .. } => write!(f, "{clients} clients without pause"),
+            Load::AsOnThePage => write!(f, "{clients} clients with pauses"),
+            Load::WithoutPause { .. } => write!(f, "{clients} clients without pauses"),
         }
     }
 }

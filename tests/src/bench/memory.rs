@@ -48,11 +48,14 @@ pub(crate) fn measure_native() -> Vec<Figure> {
     let mut figures = Vec::new();
     for (minutes, live) in MINUTES.into_iter().zip(&samples) {
         let name = |what: &str| format!("native, {what} after {minutes} min");
-        figures.push(Figure::new(name("live blocks"), "blocks", vec![live.blocks as f64]));
-        figures.push(Figure::new(name("live bytes"), "MB", vec![live.bytes as f64 / MB]));
+        figures.push(Figure::count(name("live allocations"), live.blocks as f64));
+        figures.push(Figure::new(name("heap"), "MB", vec![live.bytes as f64 / MB]));
     }
-    let name =
-        format!("native, live bytes, {} min : {} min", MINUTES[MINUTES.len() - 1], MINUTES[0]);
+    let name = format!(
+        "native, heap after {} min relative to {} min",
+        MINUTES[MINUTES.len() - 1],
+        MINUTES[0]
+    );
     figures.push(growth(name, samples.iter().map(|live| live.bytes as f64)));
     drop(simulation);
     figures.extend(measure_busy());
@@ -78,11 +81,11 @@ fn measure_busy() -> Vec<Figure> {
         passed = seconds;
         Live::now().since(before).bytes as f64
     });
-    let what = format!("native, {BUSY_CLIENTS} clients without pause, live bytes");
+    let what = format!("native, {BUSY_CLIENTS} clients without pauses, heap");
     let [from, to] = BUSY_SECONDS;
     vec![
         Figure::new(format!("{what} after {to} s"), "MB", vec![samples[1] / MB]),
-        growth(format!("{what}, {to} s : {from} s"), samples.into_iter()),
+        growth(format!("{what} after {to} s relative to {from} s"), samples.into_iter()),
     ]
 }
 
@@ -102,11 +105,11 @@ fn measure_moves() -> Vec<Figure> {
         done = rounds;
         Live::now().since(before).bytes as f64
     });
-    let what = format!("native, {MOVED_SHARDS} shards moved to other nodes and back, live bytes");
+    let what = format!("native, {MOVED_SHARDS} moving shards, heap");
     let [from, to] = MOVE_ROUNDS;
     vec![
         Figure::new(format!("{what} after {to} rounds"), "MB", vec![samples[1] / MB]),
-        growth(format!("{what}, {to} : {from} rounds"), samples.into_iter()),
+        growth(format!("{what} after {to} rounds relative to {from}"), samples.into_iter()),
     ]
 }
 
@@ -134,7 +137,11 @@ pub(crate) fn measure_wasm(page: &Path) -> Result<Vec<Figure>, String> {
             Figure::new(name, "MB", vec![bytes / MB]).with_target(Target::AtMost(WASM_MB_MAX))
         })
         .collect();
-    let name = format!("wasm, memory, {} min : {} min", MINUTES[MINUTES.len() - 1], MINUTES[0]);
+    let name = format!(
+        "wasm, memory after {} min relative to {} min",
+        MINUTES[MINUTES.len() - 1],
+        MINUTES[0]
+    );
     figures.push(growth(name, bytes.into_iter()));
     Ok(figures)
 }

@@ -5,11 +5,13 @@
 mod allocations;
 mod checkers;
 mod cluster;
+mod document;
 mod etcd;
 mod faults;
 mod frames;
 mod futures;
 mod group;
+mod headlines;
 mod idle;
 mod links;
 mod load;
@@ -117,6 +119,11 @@ impl Section {
         Section::Links,
     ];
 
+    /// The name in `--only`, in the JSON and in the markers of the document.
+    fn name(self) -> String {
+        format!("{self:?}").to_lowercase()
+    }
+
     /// Measures this section. If the page cannot be built, its figures are missing.
     fn measure(self, runs: u32, page: &mut page::Page) -> Measured {
         match self {
@@ -178,7 +185,7 @@ pub(crate) fn main() -> ExitCode {
         }
         eprintln!("measuring {section:?} ...");
         let Measured { figures, missing } = section.measure(cli.runs, &mut page);
-        report.add(&format!("{section:?}").to_lowercase(), figures, missing);
+        report.add(&section.name(), figures, missing);
     }
     // If nobody reads the output, the program continues, because it also writes the figures to files.
     print_if_read(format_args!("{report}"));

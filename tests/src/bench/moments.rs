@@ -30,7 +30,7 @@ pub(crate) fn measure(folder: &Path) -> Result<Vec<Figure>, String> {
         Figure::new(name, "ms", vec![percentile(times, 95)]).with_target(Target::AtMost(maximum))
     };
     let kept = Figure::new(
-        "share of speed 10 kept while keyframes are taken",
+        "playback at 10 x, share of that speed reached",
         "%",
         vec![measured.kept * 100.0],
     );

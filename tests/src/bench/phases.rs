@@ -23,23 +23,24 @@ const BOUNDS: [(usize, &str, f64); 3] =
 /// Runs each seed once, because the result never varies.
 pub(crate) fn measure() -> Vec<Figure> {
     let costs: Vec<Cost> = (1..=SEEDS).map(|seed| Cost::of(&run(seed, false))).collect();
-    let with_maximum = |name: String, unit, value, maximum| {
-        Figure::new(name, unit, vec![value]).with_target(Target::AtMost(maximum))
+    let total = |what: &str, count: fn(&Cost) -> f64| {
+        Figure::count(format!("{what}, all {SEEDS} seeds"), costs.iter().map(count).sum())
+            .with_target(Target::AtMost(0.0))
     };
-    let sum = |count: fn(&Cost) -> f64| costs.iter().map(count).sum();
     let mut figures = vec![
-        with_maximum(format!("failed operations, {SEEDS} seeds"), "", sum(|cost| cost.failed), 0.0),
-        with_maximum(format!("violations, {SEEDS} seeds"), "", sum(|cost| cost.violations), 0.0),
+        total("failed operations", |cost| cost.failed),
+        total("property violations", |cost| cost.violations),
     ];
     for (phase, when, maximum) in BOUNDS {
         let gaps: Vec<f64> = costs.iter().map(|cost| cost.unwritable[phase - 1]).collect();
         let worst = gaps.iter().copied().fold(0.0, f64::max);
-        let name = format!("unwritable {when}");
+        let name = format!("write outage {when}");
         figures.push(Figure::new(name.clone(), "round trips", gaps));
-        figures.push(with_maximum(format!("{name}, worst"), "round trips", worst, maximum));
+        let worst = Figure::new(format!("{name}, worst seed"), "round trips", vec![worst]);
+        figures.push(worst.with_target(Target::AtMost(maximum)));
     }
     let crashed = (1..=CRASHES).map(|seed| Cost::of(&run(seed, true)).unwritable[3]).collect();
-    let name = "unwritable in the migration, if the leader crashes";
+    let name = "write outage in the migration, if the leader crashes";
     figures.push(Figure::new(name, "round trips", crashed));
     figures
 }

@@ -32,7 +32,7 @@ const PERCENT_MAX: f64 = 2.0;
 pub(crate) fn measure(runs: u32) -> Result<Vec<Figure>, String> {
     let server = server()?;
     let percents = block_on(measure_cpu(server, runs));
-    let name = format!("{SHARDS} sleeping shards, share of one core");
+    let name = format!("{SHARDS} sleeping shards, CPU use as a share of one core");
     let percents = percents.map_err(|error| error.to_string())?;
     Ok(vec![Figure::new(name, "%", percents).with_target(Target::AtMost(PERCENT_MAX))])
 }

@@ -38,7 +38,7 @@ pub(crate) fn measure(runs: u32) -> Result<Vec<Figure>, String> {
     let gaps = block_on(real(server()?, runs)).map_err(|error| error.to_string())?;
     let ms = gaps.iter().map(|(gap, _)| gap.as_secs_f64() * 1_000.0).collect();
     let writes = gaps.iter().map(|(gap, write)| gap.div_duration_f64(*write)).collect();
-    let name = "new shard not writable after a split, under load";
+    let name = "write outage of the new shard";
     Ok(vec![
         Figure::new(format!("{name}, real processes"), "ms", ms),
         Figure::new(format!("{name}, real processes"), "write latencies", writes),

@@ -11,7 +11,7 @@ use std::{fs, io};
 use tempfile::TempDir;
 
 use super::processes::cpu_time;
-use super::report::{Figure, Target};
+use super::report::{Figure, Target, clients_label};
 
 /// The numbers of clients, which write without pauses, and how many turns a measurement has. The speed of a machine changes within a second,
 /// so turns are short, unless many clients have to connect first.
@@ -75,18 +75,19 @@ fn measure_groups(
 }
 
 fn figures(clients: u32, pairs: &[Pair]) -> [Figure; 3] {
+    let clients = clients_label(clients);
     let figure = |what, unit, value: fn(&Pair) -> f64| {
-        Figure::new(format!("{clients} clients, {what}"), unit, pairs.iter().map(value).collect())
+        Figure::new(format!("{clients}, {what}"), unit, pairs.iter().map(value).collect())
     };
-    let ratio = figure("with : without a recorder", "x", |[with, without]| {
+    let ratio = figure("throughput relative to no recorder", "x", |[with, without]| {
         f64::from(with.writes) / f64::from(without.writes)
     });
     [
         ratio.with_target(Target::AtLeast(RATIO_MIN)),
-        figure("with a recorder", "writes/s", |[with, _]| {
+        figure("throughput with a recorder", "writes/s", |[with, _]| {
             f64::from(with.writes) / TIME.as_secs_f64()
         }),
-        figure("CPU time of a write, with : without", "x", |[with, without]| {
+        figure("CPU time per write relative to no recorder", "x", |[with, without]| {
             (with.cpu_time / with.writes).div_duration_f64(without.cpu_time / without.writes)
         }),
     ]

@@ -8,6 +8,9 @@ use std::path::Path;
 use serde::Serialize;
 use shardscope_tests::date::today;
 
+use super::document::Document;
+use super::headlines;
+
 /// A measured value.
 #[derive(Serialize)]
 pub(crate) struct Figure {
@@ -22,6 +25,9 @@ pub(crate) struct Figure {
     target: Option<Target>,
     /// Whether the median meets the target; `None` without a target.
     ok: Option<bool>,
+    /// Whether tables show the value as a whole number.
+    #[serde(skip)]
+    is_count: bool,
 }
 
 /// The target of a figure.
@@ -49,7 +55,13 @@ impl Figure {
             runs,
             target: None,
             ok: None,
+            is_count: false,
         }
+    }
+
+    /// A count without a target. It has no unit, so its name says what is counted.
+    pub(crate) fn count(name: impl Into<String>, count: f64) -> Self {
+        Self { is_count: true, ..Self::new(name, "", vec![count]) }
     }
 
     /// Adds a target.
@@ -63,6 +75,7 @@ impl Figure {
     }
 
     fn cells(&self) -> [String; 7] {
+        let number = |value: f64| if self.is_count { format!("{value:.0}") } else { number(value) };
         let target = match self.target {
             Some(Target::AtLeast(bound)) => format!("at least {}", number(bound)),
             Some(Target::AtMost(bound)) => format!("at most {}", number(bound)),
@@ -101,26 +114,19 @@ struct Section {
     missing: Vec<String>,
 }
 
-const INTRODUCTION: &str = "# Figures
-
-`cargo xtask bench` measures these figures and writes this page. Each section has the date of its measurement. A figure is the
-median of several runs. Comparisons alternate between both sides, so that other load on the machine affects both.
-";
-
 impl Section {
-    /// Formats the section, with its name and today's date as the heading.
+    /// Formats the section for the document: its table, today's date and the command.
     fn text(&self) -> String {
         let Self { name, figures, missing } = self;
-        let mut text = format!(
-            "{name}, {}\n\n| figure | median | min, max | target |\n|---|---:|---|---|",
-            today()
-        );
+        let mut text = String::from("| figure | median | min, max | target |\n|---|---:|---|---|");
         for figure in figures {
             let [name, median, unit, min, max, target, verdict] = figure.cells();
             let spread = if min.is_empty() { min } else { format!("{min}, {max}") };
             let target = if verdict == "MISSED" { format!("{target}: missed") } else { target };
-            text += &format!("\n| {name} | {median} {unit} | {spread} | {target} |");
+            let median = if unit.is_empty() { median } else { format!("{median} {unit}") };
+            text += &format!("\n| {name} | {median} | {spread} | {target} |");
         }
+        text += &format!("\n\nMeasured on {} with `cargo xtask bench --only {name}`.", today());
         for why in missing {
             text += &format!("\n\nNot measured: {why}");
         }
@@ -139,26 +145,21 @@ impl Report {
         self.sections.iter().any(|section| !section.missing.is_empty())
     }
 
-    /// Updates the document. Sections without new figures stay as they are.
+    /// Updates the tables and the headline figures of the document. Sections without new figures stay as they are.
     pub(crate) fn write_document(&self, path: &Path) -> io::Result<()> {
         let before = if path.exists() { fs::read_to_string(path)? } else { String::new() };
-        fs::write(path, self.merged_into(&before))
+        let mut document = Document::new(before)?;
+        self.update(&mut document);
+        fs::write(path, document.text)
     }
 
-    fn merged_into(&self, before: &str) -> String {
-        let known = before.split("\n## ").skip(1).map(|text| text.trim_end().to_owned());
-        let mut parts: Vec<String> = known.collect();
+    fn update(&self, document: &mut Document) {
         for section in &self.sections {
-            let new = section.text();
-            let is_same = |part: &&mut String| part.split(',').next() == Some(&section.name);
-            match parts.iter_mut().find(is_same) {
-                Some(_) if section.figures.is_empty() => {}
-                Some(part) => *part = new,
-                None => parts.push(new),
+            if !section.figures.is_empty() || document.block(&section.name).is_none() {
+                document.set_block(&section.name, &section.text());
             }
         }
-        let parts: String = parts.iter().map(|part| format!("\n## {part}\n")).collect();
-        format!("{INTRODUCTION}{parts}")
+        headlines::update(document);
     }
 
     pub(crate) fn write_json(&self, path: &Path) -> io::Result<()> {
@@ -191,6 +192,11 @@ impl fmt::Display for Report {
     }
 }
 
+/// Formats a number of clients for the name of a figure: `1 client`, `64 clients`.
+pub(super) fn clients_label(clients: u32) -> String {
+    if clients == 1 { "1 client".to_owned() } else { format!("{clients} clients") }
+}
+
 /// Formats a row: names to the left, numbers to the right.
 fn row(f: &mut fmt::Formatter<'_>, widths: [usize; 7], cells: &[String; 7]) -> fmt::Result {
     let mut line = String::new();
@@ -219,32 +225,56 @@ fn number(value: f64) -> String {
 mod tests {
     use super::*;
 
-    fn report(name: &str, value: f64) -> Report {
+    fn report(name: &str, figure: Figure) -> Report {
         let mut report = Report::default();
-        report.add(name, vec![Figure::new("speed", "x", vec![value])], Vec::new());
+        report.add(name, vec![figure], Vec::new());
         report
+    }
+
+    fn speed(value: f64) -> Figure {
+        Figure::new("speed", "x", vec![value])
+    }
+
+    fn updated(before: &str, report: &Report) -> String {
+        let mut document = Document::new(before.to_owned()).expect("every block has an end");
+        report.update(&mut document);
+        document.text
     }
 
     #[test]
     fn a_new_measurement_replaces_only_its_own_section() {
-        let first = report("writes", 1.0).merged_into("");
-        let both = report("idle", 2.0).merged_into(&first);
-        let again = report("writes", 3.0).merged_into(&both);
+        let first = updated("# Figures\n", &report("writes", speed(1.0)));
+        let both = updated(&first, &report("idle", speed(2.0)));
+        let again = updated(&both, &report("writes", speed(3.0)));
         let medians = |text: &str| {
             let rows = text.lines().filter_map(|line| line.strip_prefix("| speed | "));
             rows.map(|row| row[..4].to_owned()).collect::<Vec<_>>()
         };
         assert_eq!(medians(&both), ["1.00", "2.00"]);
         assert_eq!(medians(&again), ["3.00", "2.00"]);
-        assert!(again.starts_with(INTRODUCTION));
+        assert!(again.starts_with("# Figures\n"));
     }
 
     #[test]
     fn figures_stay_if_they_cannot_be_measured_again() {
-        let first = report("etcd", 1.0).merged_into("");
+        let first = updated("", &report("etcd", speed(1.0)));
         let mut without = Report::default();
         without.add("etcd", Vec::new(), vec!["etcd is not installed".into()]);
         assert!(without.is_incomplete());
-        assert_eq!(without.merged_into(&first), first);
+        assert_eq!(updated(&first, &without), first);
+    }
+
+    #[test]
+    fn a_new_measurement_updates_its_headline() {
+        let step_back = |ms| report("moments", Figure::new("step back, p95", "ms", vec![ms]));
+        let text = updated(&updated("", &step_back(50.0)), &step_back(70.0));
+        assert!(text.contains("(#moments) | 70.0 ms |"));
+        assert!(!text.contains("50.0 ms"));
+    }
+
+    #[test]
+    fn a_count_is_a_whole_number() {
+        let failed = Figure::count("failed", 0.0).with_target(Target::AtMost(0.0));
+        assert!(updated("", &report("phases", failed)).contains("| failed | 0 |  | at most 0 |"));
     }
 }

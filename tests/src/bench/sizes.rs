@@ -46,13 +46,9 @@ pub(crate) fn measure(page: &Path) -> Result<Vec<Figure>, String> {
         Figure::new(name, "kB", vec![bytes as f64 / KB]).with_target(Target::AtMost(maximum))
     };
     Ok(vec![
-        figure("wasm, gzipped", wasm, WASM_KB_MAX),
-        figure("page without wasm as it opens, gzipped", opening, OPENING_KB_MAX),
-        figure(
-            "page without wasm, with all that loads later, gzipped",
-            opening + later,
-            PAGE_KB_MAX,
-        ),
+        figure("wasm module", wasm, WASM_KB_MAX),
+        figure("other files, loaded at the start", opening, OPENING_KB_MAX),
+        figure("other files, including scripts loaded on demand", opening + later, PAGE_KB_MAX),
     ])
 }
 

@@ -33,11 +33,11 @@ pub(crate) fn measure(runs: u32) -> Vec<Figure> {
         simulation.run_until(Condition::Settled, LIMIT).expect("both halves have leaders");
         total_times.push(started.elapsed().as_secs_f64());
     }
-    let name = format!("split of {KEYS} keys");
+    let name = format!("simulated split of {KEYS} keys");
     vec![
-        Figure::new(format!("{name}, applied on a node"), "s", apply_times)
+        Figure::new(format!("{name}, time to apply it on a node"), "s", apply_times)
             .with_target(Target::AtMost(TARGET)),
-        Figure::new(format!("{name}, from the command to its end"), "s", total_times),
+        Figure::new(format!("{name}, total time"), "s", total_times),
     ]
 }
 

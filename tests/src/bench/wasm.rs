@@ -61,7 +61,7 @@ pub(crate) fn measure(page: &Path, runs: u32) -> Result<Vec<Figure>, String> {
         idle.add(story::idle_virtual_s(), native.idle_s, wasm.idle_s);
         first_figure = vec![native.virtual_s / first.story_s];
     }
-    let first = Figure::new("four phases and load, wasm, first time", "virtual s/s", first_figure);
+    let first = Figure::new("four phases and load, wasm, first run", "virtual s/s", first_figure);
     let figures = [story.figures("four phases and load"), idle.figures("2 shards, idle")];
     Ok(figures.into_iter().flatten().chain([first]).collect())
 }
@@ -86,7 +86,7 @@ impl Comparison {
         [
             Figure::new(name("native"), "virtual s/s", self.native),
             Figure::new(name("wasm"), "virtual s/s", self.wasm),
-            Figure::new(name("native : wasm"), "x", self.ratio)
+            Figure::new(name("run time in wasm relative to native"), "x", self.ratio)
                 .with_target(Target::AtMost(SLOWER_MAX)),
         ]
     }

@@ -11,7 +11,7 @@ use tokio::runtime::Builder;
 use tokio::task::LocalSet;
 
 use super::group::write_all;
-use super::report::{Figure, Target};
+use super::report::{Figure, Target, clients_label};
 
 /// The number of clients, and of writes per client: some tenths of a second in total. Each client waits for its last
 /// write.
@@ -33,11 +33,12 @@ fn measure_load(clients: u16, writes: u64, runs: u32) -> [Figure; 3] {
         theirs.push(tokio);
         ratios.push(sim / tokio);
     }
-    let name = |what: &str| format!("{clients} clients, {what}");
+    let name = |what: &str| format!("one shard, {}, {what}", clients_label(clients.into()));
     [
-        Figure::new(name("this runtime"), "writes/s", ours),
+        Figure::new(name("simulator's runtime"), "writes/s", ours),
         Figure::new(name("tokio"), "writes/s", theirs),
-        Figure::new(name("this runtime : tokio"), "x", ratios).with_target(Target::AtLeast(1.0)),
+        Figure::new(name("throughput relative to tokio"), "x", ratios)
+            .with_target(Target::AtLeast(1.0)),
     ]
 }
 

@@ -15,7 +15,7 @@ use std::fmt;
 use shardscope_tests::disk;
 use shardscope_tests::real::block_on;
 
-use super::report::{Figure, Target};
+use super::report::{Figure, Target, clients_label};
 use closed_loop::LoadResult;
 
 const NODES: u16 = 3;
@@ -49,7 +49,7 @@ async fn compare(runs: u32) -> Result<Vec<Figure>, Box<dyn Error>> {
     let theirs = theirs::Cluster::start().await?;
     let ours = ours::Cluster::start().await?;
     let mut figures = Vec::new();
-    for workload in [Workload::Writes, Workload::Reads] {
+    for (workload, unit) in [(Workload::Writes, "writes/s"), (Workload::Reads, "reads/s")] {
         for (clients, minimum) in LOADS {
             let (mut own, mut other, mut ratios) = (Vec::new(), Vec::new(), Vec::new());
             for _ in 0..runs {
@@ -59,17 +59,17 @@ async fn compare(runs: u32) -> Result<Vec<Figure>, Box<dyn Error>> {
                 own.push(a);
                 other.push(b);
             }
-            let what = format!("{workload}, clients: {clients}");
-            let ratio = Figure::new(format!("{what}, ratio to etcd"), "x", ratios);
+            let what = format!("{workload}, {}", clients_label(clients.into()));
+            let ratio = Figure::new(format!("{what}, throughput relative to etcd"), "x", ratios);
             figures.push(ratio.with_target(Target::AtLeast(minimum)));
-            for (who, results) in [("", own), ("etcd: ", other)] {
+            for (who, results) in [("ShardScope", own), ("etcd", other)] {
                 let of = |read: fn(&LoadResult) -> f64| results.iter().map(read).collect();
                 figures.push(Figure::new(
-                    format!("{who}{what}"),
-                    "per second",
+                    format!("{what}, {who}"),
+                    unit,
                     of(LoadResult::per_second),
                 ));
-                let p99 = format!("{who}{what}, p99");
+                let p99 = format!("{what}, {who}, p99 latency");
                 figures.push(Figure::new(p99, "ms", of(LoadResult::p99_ms)));
             }
         }
