@@ -292,13 +292,13 @@ test('with and without the dock, the page fits 1440 × 900 down to 1280 × 600',
         const { scrollHeight, scrollWidth } = document.documentElement;
         return [scrollWidth, scrollHeight];
       });
-    expect(await size()).toEqual([width, height]);
+    await expect.poll(size).toEqual([width, height]);
     const inSight = (/** @type {string} */ what) =>
       expect(page.locator(what).first()).toBeInViewport({ ratio: 0.95 });
     for (const what of ['#headline', '#next', '[data-pick="node:5"]', '#time', '.client'])
       await inSight(what);
     await showEverything(page);
-    expect(await size()).toEqual([width, height]);
+    await expect.poll(size).toEqual([width, height]);
     for (const what of ['#headline', '#next', '#placement', '[data-pick="node:5"]', '#digest'])
       await inSight(what);
     await button(page, 'Show less').click();

@@ -74,7 +74,7 @@ test('crash and restart show in the table header', async ({ page }) => {
   await expect(button(page, 'Crash')).toBeHidden();
   // Its replica is still on disk, and follows again after the restart.
   await expect(page.locator('.chip.asleep')).toContainText('on disk');
-  expect(await placement(page)).toEqual(PLACEMENT[1]);
+  await expect.poll(() => placement(page)).toEqual(PLACEMENT[1]);
   await button(page, 'Restart').click();
   await expect(columnOf(page, 3)).toHaveText('n3');
 });
@@ -133,7 +133,7 @@ test('a refused command gives its reason and changes nothing', async ({ page }) 
   await button(page, 'Dismiss').click();
   await expect(page.getByRole('alert')).toBeHidden();
   await button(page, 'Step back').click();
-  expect(await digest(page)).not.toBe(before);
+  await expect.poll(() => digest(page)).not.toBe(before);
 });
 
 test('playback stops at a violation, and shows the property and the event', async ({ page }) => {

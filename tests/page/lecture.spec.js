@@ -31,7 +31,7 @@ test('in lecture view, all text has at least 20 px, and a clicker goes through t
   await page.setViewportSize({ width: 1280, height: 720 });
   await open(page, '');
   await button(page, 'Lecture view').click();
-  expect(await smallTexts(page)).toEqual([]);
+  await expect.poll(() => smallTexts(page)).toEqual([]);
   await expect(page.locator('.client:not(.idle)').first()).toBeInViewport();
   const headline = page.locator('#headline');
   await page.keyboard.press('PageDown');
@@ -39,7 +39,7 @@ test('in lecture view, all text has at least 20 px, and a clicker goes through t
   await expect(button(page, 'Play')).toBeVisible();
   await page.keyboard.press('ArrowRight');
   await expect(headline).toContainText('Each machine splits its copy');
-  expect(await smallTexts(page)).toEqual([]);
+  await expect.poll(() => smallTexts(page)).toEqual([]);
   await page.keyboard.press('PageUp');
   await expect(headline).toContainText('The split is one entry in the log');
   await button(page, 'Next phase').click();

@@ -20,12 +20,12 @@ test('the page opens on the hot shard, and Next phase runs each phase to its end
 }) => {
   await open(page);
   await expect(page.locator('body')).toHaveAttribute('data-phase', '1');
-  expect(await placement(page)).toEqual(PLACEMENT[1]);
+  await expect.poll(() => placement(page)).toEqual(PLACEMENT[1]);
   await expect(page.getByTestId('safety')).toHaveText(/^Safety holds/);
   for (let phase = 2; phase <= 4; phase += 1) {
     await button(page, 'Next phase').click();
     await reachPhase(page, phase);
-    expect(await placement(page)).toEqual(PLACEMENT[phase]);
+    await expect.poll(() => placement(page)).toEqual(PLACEMENT[phase]);
     await expect(page.getByTestId('safety')).toHaveText(/^Safety holds/);
     await expect(button(page, 'Play')).toBeVisible();
   }
@@ -148,8 +148,8 @@ test('another seed gives another digest and the same placement', async ({ page }
   const seven = await digest(page);
   await open(page, '?seed=8&speed=100');
   await runPhases(page, 1);
-  expect(await digest(page)).not.toBe(seven);
-  expect(await placement(page)).toEqual(PLACEMENT[1]);
+  await expect.poll(() => digest(page)).not.toBe(seven);
+  await expect.poll(() => placement(page)).toEqual(PLACEMENT[1]);
 });
 
 test('a phase button runs up to its phase, and goes back to its end', async ({ page }) => {
@@ -159,7 +159,7 @@ test('a phase button runs up to its phase, and goes back to its end', async ({ p
   await reachPhase(page, 2);
   await stepper.nth(0).click();
   await reachPhase(page, 1);
-  expect(await placement(page)).toEqual(PLACEMENT[1]);
+  await expect.poll(() => placement(page)).toEqual(PLACEMENT[1]);
 });
 
 test('a phase button goes back for good while the next phase runs', async ({ page }) => {

@@ -12,7 +12,7 @@ test('the single file runs all phases from disk, without any request', async ({ 
   await page.goto(`${pathToFileURL(file)}?speed=100`);
   await expect(page.locator('body')).toHaveAttribute('data-ready', 'true');
   await runPhases(page, 4);
-  expect(await placement(page)).toEqual(PLACEMENT[4]);
+  await expect.poll(() => placement(page)).toEqual(PLACEMENT[4]);
   await expect(button(page, 'Share')).toBeEnabled();
   const others = requests.filter((url) => !/^(file|blob|data):/.test(url));
   expect(others).toEqual([]);

@@ -21,7 +21,7 @@ test('the sentences of a phase stay, and each one leads to its moment', async ({
   await expect(page.locator('#headline')).toHaveText(
     'The split is one entry in the log, like any write.',
   );
-  expect(await timeNs(page)).toBeLessThan(endNs);
+  await expect.poll(() => timeNs(page)).toBeLessThan(endNs);
   // The scene is at that moment, too, and nothing of the story is lost.
   await expect(page.locator('.range')).toHaveCount(1);
   await expect(sentences(page)).toHaveCount(5);

@@ -47,7 +47,7 @@ test('a step back restores time and digest', async ({ page }) => {
   expect(second.step).not.toBe(first.step);
   await button(page, 'Step back').click();
   await expect(page.getByTestId('digest')).toHaveText(first.digest);
-  expect(await position(page)).toEqual(first);
+  await expect.poll(() => position(page)).toEqual(first);
   await button(page, 'Step forward').click();
   await expect(page.getByTestId('digest')).toHaveText(second.digest);
 });
@@ -76,7 +76,7 @@ test('the timeline goes back to the start and to the end again', async ({ page }
   await expect(page.locator('#time')).toHaveText('0.000 s');
   await page.keyboard.press('End');
   await expect(page.getByTestId('digest')).toHaveText(after);
-  expect(await placement(page)).toEqual(PLACEMENT[2]);
+  await expect.poll(() => placement(page)).toEqual(PLACEMENT[2]);
 });
 
 test('the run plays on from the end of an earlier phase', async ({ page }) => {
@@ -163,10 +163,10 @@ test('a link opens at the shared moment, and later events follow', async ({ page
   await page.goto('about:blank');
   await page.goto(link);
   await expect(page.getByTestId('digest')).toHaveText(here.digest);
-  expect(await position(page)).toEqual(here);
+  await expect.poll(() => position(page)).toEqual(here);
   await expect(page.locator('#inspector-title')).toContainText('n3');
   for (const _ of [1, 2]) await clickAndMove(page, 'Step forward');
-  expect(await digest(page)).toBe(last);
+  await expect.poll(() => digest(page)).toBe(last);
 });
 
 test('the Compare panel shows how two branches differ', async ({ page }) => {
@@ -352,7 +352,7 @@ test('stepping back works after a minute of a run', async ({ page }) => {
   const { step, digest } = await position(page);
   for (const _ of [1, 2, 3, 4]) await clickAndMove(page, 'Step back');
   for (const _ of [1, 2, 3, 4]) await clickAndMove(page, 'Step forward');
-  expect(await position(page)).toMatchObject({ step, digest });
+  await expect.poll(() => position(page)).toMatchObject({ step, digest });
 });
 
 test('a link replaces a running run, more than once', async ({ page }) => {
@@ -407,7 +407,7 @@ test('pressing an event goes to its moment and lists its causes', async ({ page 
   await line.getByRole('button').click();
   const causes = line.getByRole('list', { name: 'What it came from' }).getByRole('listitem');
   await expect(causes.last()).toContainText(/a command was given|had waited|a timer/);
-  expect(await causes.count()).toBeGreaterThan(1);
+  await expect.poll(() => causes.count()).toBeGreaterThan(1);
   const at = Number((await line.locator('b').first().textContent()) ?? '') * 1e9;
   const now = Number(await page.getByTestId('time').getAttribute('data-ns'));
   expect(Math.abs(now - at)).toBeLessThan(1e5);
@@ -439,8 +439,8 @@ test('the Messages panel draws messages over time, and lists the causes of each'
   const causes = messages.getByRole('listitem');
   await expect(causes.last()).toContainText("n2 got n1's");
   // The causes are marked in the diagram, too.
-  expect(await messages.locator('.steps g').count()).toBeGreaterThan(1);
-  expect(await messages.locator('.sent-message.traced').count()).toBeGreaterThan(0);
+  await expect.poll(() => messages.locator('.steps g').count()).toBeGreaterThan(1);
+  await expect.poll(() => messages.locator('.sent-message.traced').count()).toBeGreaterThan(0);
 });
 
 test('the Messages panel zooms from the whole run to an election, and moves in time', async ({
