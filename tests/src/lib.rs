@@ -10,6 +10,7 @@ extern crate shardscope_io;
 
 pub mod date;
 pub mod disk;
+pub mod figures;
 pub mod link;
 pub mod native_runs;
 pub mod real;

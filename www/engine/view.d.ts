@@ -17,22 +17,48 @@ export declare class Engine {
   reopen(saved: string): SeekTarget;
   /** Replaces the run by a replay with another seed, at its beginning. */
   startReplay(plan: string, seed: string): null;
-  /** Whether the run has the four phases: scenarios and runs with many shards have none. */
-  hasPhases(): boolean;
   /** Carries out a command. In the past, it opens a new branch. */
   submit(command: Command): null;
   /** Runs a script from now on. */
   runScript(text: string): null;
   /** Advances to a target ahead on this branch. Stops early after `sliceMs` of wall time or at one of the `stops`. */
-  advance(target: SeekTarget, stops: StopConditions, sliceMs: number): Position;
+  advance(target: SeekTarget, stops: StopConditions, sliceMs: number | null): Position;
   /** Where the run is. */
   position(): Position;
-  /** The moment before the last command that was not a script's; `null` if there was none. */
-  beforeLastCommand(): SeekTarget | null;
   /** Opens a new branch here, without the commands that the current branch has after this moment. */
   branchWithoutRest(): null;
   /** The end of a branch; `null` stands for the current one. */
   head(branch: number | null): SeekTarget;
+  /** Renames a branch. */
+  renameBranch(branch: number, name: string): null;
+  /** Removes a branch. It must not be the current one, nor have branches of its own. */
+  removeBranch(branch: number): null;
+  /** All branches, in the order in which they began. */
+  branches(): Array<Branch>;
+  /** Compares the current branch with any other run, of which this is the summary. */
+  compareWithSummary(summary: string): Comparison;
+  /** The run as text, for `compareWithSummary` in another engine. */
+  summary(): string;
+  /** What led to an event of the last seconds, the nearest cause first. */
+  causesOf(event: number): Array<Cause>;
+  /** The run as text: up to here, or the `whole` branch. */
+  recording(whole: boolean): string;
+  /** The run so far as a script. */
+  script(): string;
+  /** A script with lines for the options of this run that it depends on, so that others can run it. */
+  completeScript(text: string): string;
+  /** The commands of the run so far as a plan that can be replayed with other seeds. */
+  replayPlan(): string;
+  /** Changes the seed from this moment on, and runs the rest of a plan next. */
+  continueWithSeed(plan: string, seedOffset: number): null;
+  /** A report of the run so far, with what replays have shown. */
+  incidentReport(findings: ReplayFindings, page: string | null): IncidentReport;
+  /** The settings of this run that people can change by hand. */
+  settings(): Array<Setting>;
+  /** Whether the run has the four phases: scenarios and runs with many shards have none. */
+  hasPhases(): boolean;
+  /** The moment before the last command that was not a script's; `null` if there was none. */
+  beforeLastCommand(): SeekTarget | null;
   /** How to get to a moment of a branch: the keyframe to restore first, if any, and the text for `resume`. */
   planSeek(branch: number | null, target: SeekTarget): SeekPlan;
   /** Brings the list of branches up to date after a keyframe was restored. */
@@ -41,64 +67,38 @@ export declare class Engine {
   addKeyframe(): number;
   /** Chooses the keyframe that is missed least, to make room; `null` if there is only one. */
   evictKeyframe(): number | null;
-  /** Renames a branch. */
-  renameBranch(branch: number, name: string): null;
-  /** Removes a branch. It must not be the current one, nor have branches of its own. */
-  removeBranch(branch: number): null;
-  /** All branches, in the order in which they began. */
-  branches(): Array<Branch>;
   /** Compares the current branch with another one. */
   compareWithBranch(branch: number): Comparison;
-  /** Compares the current branch with any other run, of which this is the summary. */
-  compareWithSummary(summary: string): Comparison;
-  /** The run as text, for `compareWithSummary` in another engine. */
-  summary(): string;
   /** The marks and the availability of the whole current branch, also after this moment. */
   timeline(): Timeline;
   /** What the page draws, with the `logs` of all replicas or without. */
   view(logs: boolean): View;
   /** The listed events after number `seq`: at most a thousand, and then the newest. */
   eventsSince(seq: number): Array<EventView>;
-  /** What led to an event of the last seconds, the nearest cause first. */
-  causesOf(event: number): Array<Cause>;
   /** The messages between nodes from one time to another. */
   messageDiagram(fromNs: number, toNs: number): MessageDiagram;
   /** The clients' operations in the last `spanNs` nanoseconds. */
   operations(spanNs: number): Operations;
   /** The changes of availability from number `first` on. */
   availabilitySince(first: number): Array<AvailabilityChange>;
-  /** The run as text: up to here, or the `whole` branch. */
-  recording(whole: boolean): string;
   /** The run up to here with one more command, which may be about to panic. */
   recordingWith(command: Command): string;
   /** What a test of the whole branch should assert: what held in it. */
   testAssertions(): TestAssertions;
   /** The whole branch as a test in Rust. */
   rustTest(assertions: TestAssertions): string;
-  /** The last `spanNs` nanoseconds of a recording in the format of another tool. This runs the recording again, so the page calls it in a worker without a run. */
-  exportRecording(recording: string, format: Export, spanNs: number): string;
-  /** The run so far as a script. */
-  script(): string;
-  /** A script with lines for the options of this run that it depends on, so that others can run it. */
-  completeScript(text: string): string;
-  /** The commands of the run so far as a plan that can be replayed with other seeds. */
-  replayPlan(): string;
   /** Replays the rest of a plan from this moment on with another seed, and returns the outcome. An offset of 0 keeps the seed. The caller restores the memory afterwards. */
   outcomeFromHere(plan: string, seedOffset: number): ReplayOutcome;
-  /** Changes the seed from this moment on, and runs the rest of a plan next. */
-  continueWithSeed(plan: string, seedOffset: number): null;
   /** Starts the search for the moment from which on this outcome of the run was fixed; `null` if the run does not have that outcome. */
   startDecisionSearch(question: Question): DecisionSearch | null;
+  /** The last `spanNs` nanoseconds of a recording in the format of another tool. This runs the recording again, so the page calls it in a worker without a run. */
+  exportRecording(recording: string, format: Export, spanNs: number): string;
   /** Continues the search with the outcomes of the replays that it needed. */
   continueDecisionSearch(state: string, replays: Array<ReplayFrom>): DecisionSearch;
   /** Starts the search for the commands that caused the outcome of a plan; `null` if nothing went wrong. */
   startCauseSearch(plan: string, outcome: MeasuredReplay): CauseSearch | null;
   /** Continues the search with the outcomes of the replays that it needed. */
   continueCauseSearch(state: string, replays: Array<ChangedReplay>): CauseSearch;
-  /** A report of the run so far, with what replays have shown. */
-  incidentReport(findings: ReplayFindings, page: string | null): IncidentReport;
-  /** The settings of this run that people can change by hand. */
-  settings(): Array<Setting>;
   /** Replays a plan with another seed, and measures what its clients felt. */
   measureWithSeed(plan: string, seed: string): MeasuredReplay;
   /** Replays a plan with another seed, and returns the outcome. */
@@ -761,7 +761,7 @@ export type Node = {
   queued: number,
   /** How often it was started. */
   starts: number,
-  /** How many replicas it has of the shards that [`View::sleepers`] summarizes. */
+  /** How many replicas it has of the shards that [`View::sleepers`](super::View::sleepers) summarizes. */
   sleepingReplicas: number, };
 
 export type NodeId = number;

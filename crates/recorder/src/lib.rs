@@ -8,7 +8,7 @@
 //! ```
 //!
 //! It works with every runtime. It changes nothing about the network and the stores, and writes to memory that is mapped to the file: no
-//! record needs a system call or an allocation, and all of them survive the process. They contain ids of nodes, terms, positions of
+//! record needs a system call, and all of them survive the process. They contain ids of nodes, terms, positions of
 //! entries and times, but no contents.
 
 // Times and sizes fit: 64 bits of nanoseconds last until the year 2554.

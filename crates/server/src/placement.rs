@@ -35,7 +35,7 @@ pub(crate) const SESSIONS: &str = "sessions";
 /// How many session numbers one write reserves. A restart skips those that are left.
 const SESSIONS_RESERVED: u64 = 1_024;
 
-/// What placement does by itself. The simulator has the same options.
+/// What placement does by itself.
 #[derive(Clone, Copy, Debug, clap::Args)]
 pub struct PlacementConfig {
     /// What to do with a shard that stays hot: nothing, show a split key in `status`, or split it

@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use shardscope_runtime::runtime::Rng;
 
-/// A fault, or its end. Nodes are numbered from 1, in the order in which they were given.
+/// A fault, or its end. Nodes are numbered from 1 in the order of their ids, the initial members first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Fault {

@@ -134,7 +134,7 @@ where
         Self { power_loss: true, ..self }
     }
 
-    /// Compares the states of all nodes after each entry. `state` reads what must be the same.
+    /// Compares the states of all nodes after each call of `apply`. `state` reads what must be the same.
     #[must_use]
     pub fn same_state<T: Hash>(
         mut self,
@@ -144,7 +144,7 @@ where
         self
     }
 
-    /// Checks after each entry that this holds for the node's state machine. `name` says what must hold.
+    /// Checks after each call of `apply` that this holds for the node's state machine. `name` says what must hold.
     #[must_use]
     pub fn invariant(
         mut self,

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use shardscope_sim::{Budget, Command, Condition, Error, Options, Simulation};
 
 use super::load::Load;
-use super::report::{Figure, Target};
+use shardscope_tests::figures::{Figure, Target};
 
 /// Creates a simulation with or without checkers.
 type CreateSimulation = fn(&Options) -> Result<Simulation, Error>;

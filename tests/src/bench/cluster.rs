@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use shardscope_sim::{Budget, Command, Options, Simulation};
 
 use super::load::Load;
-use super::report::Figure;
+use shardscope_tests::figures::Figure;
 
 const LOADS: [Load; 3] =
     [Load::AsOnThePage, Load::WithoutPause { clients: 64 }, Load::WithoutPause { clients: 1_024 }];

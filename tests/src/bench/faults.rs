@@ -9,8 +9,8 @@ use serde::Deserialize;
 use shardscope_sim::{Recording, Run};
 use shardscope_tests::swarm::{RunSettings, Verdict, run};
 
-use super::report::{Figure, Target};
 use super::wasm::Node;
+use shardscope_tests::figures::{Figure, Target};
 
 /// The number of runs. Each has other options and another load.
 const SEEDS: u64 = 20;

@@ -5,7 +5,7 @@ use std::path::Path;
 use serde::Deserialize;
 
 use super::page;
-use super::report::{Figure, Target};
+use shardscope_tests::figures::{Figure, Target};
 
 /// The maximum time from opening the address until the hot shard is visible, with nothing cached.
 const READY_MAX_MS: f64 = 2000.0;

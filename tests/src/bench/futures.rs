@@ -5,7 +5,7 @@ use std::path::Path;
 use serde::Deserialize;
 
 use super::page;
-use super::report::{Figure, Target};
+use shardscope_tests::figures::{Figure, Target};
 
 /// The targets, on two cores.
 const REPLAYS_MAX_S: f64 = 8.0;

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use shardscope_sim::{Budget, Options, Simulation};
 
 use super::allocations::Live;
-use super::report::{Figure, Target};
+use shardscope_tests::figures::{Figure, Target};
 
 /// The number of shards and the virtual seconds of each run, which take some tenths of a second.
 const SIZES: [(u16, u64); 3] = [(2, 1_000), (16, 120), (128, 12)];

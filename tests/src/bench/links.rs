@@ -9,7 +9,7 @@ use shardscope_tests::link::link;
 use shardscope_tests::swarm::run_seed;
 
 use super::page;
-use super::report::{Figure, Target};
+use shardscope_tests::figures::{Figure, Target};
 
 /// The number of recordings.
 const RECORDINGS: u32 = 200;

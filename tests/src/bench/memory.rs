@@ -9,9 +9,9 @@ use std::time::Duration;
 use shardscope_sim::{Budget, Command, Condition, NodeId, Options, ShardId, Simulation};
 
 use super::allocations::Live;
-use super::report::{Figure, Target};
 use super::story::{MINUTES, after_four_phases};
 use super::wasm::{Memory, Node};
+use shardscope_tests::figures::{Figure, Target};
 
 /// The maximum size of the wasm memory.
 const WASM_MB_MAX: f64 = 100.0;

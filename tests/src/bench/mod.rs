@@ -5,13 +5,11 @@
 mod allocations;
 mod checkers;
 mod cluster;
-mod document;
 mod etcd;
 mod faults;
 mod frames;
 mod futures;
 mod group;
-mod headlines;
 mod idle;
 mod links;
 mod load;
@@ -22,7 +20,6 @@ mod phases;
 mod processes;
 mod real_split;
 mod recorder;
-mod report;
 mod sizes;
 mod split;
 mod story;
@@ -33,11 +30,11 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use clap::{Parser, ValueEnum};
+use clap::Parser;
 use shardscope_io::print_if_read;
 
 pub(crate) use allocations::CountingAllocator;
-use report::{Figure, Report};
+use shardscope_tests::figures::{Figure, Report, Section};
 
 const EXAMPLES: &str = "Examples:
   cargo xtask bench                        measure everything, and update docs/figures.md
@@ -62,93 +59,28 @@ struct Cli {
     page: Option<PathBuf>,
 }
 
-/// The sections of the figures.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
-enum Section {
-    /// Committed writes per second, compared with the same group on tokio
-    Writes,
-    /// Speed of an idle cluster, awake and asleep
-    Idle,
-    /// CPU time of a thousand sleeping shards on real processes
-    Processes,
-    /// Operations per second on real processes, compared with etcd
-    Etcd,
-    /// Writes per second with a flight recorder, compared with those without one
-    Recorder,
-    /// Share of the checkers in the run time
-    Checkers,
-    /// Memory after ten virtual minutes of load
-    Memory,
-    /// Effect of the four phases on clients, with a thousand seeds
-    Phases,
-    /// Duration of a split, and its effect on writers
-    Split,
-    /// Gzipped sizes of the page
-    Sizes,
-    /// Speed of wasm compared with native code
-    Wasm,
-    /// Speed under every kind of fault
-    Faults,
-    /// Time until the page is ready, and script time per frame
-    Frames,
-    /// Time to step back and to seek
-    Moments,
-    /// Time for 200 replays, and to find out when an outcome was decided
-    Futures,
-    /// Whether 200 links open identical runs in two browsers
-    Links,
-}
-
-impl Section {
-    const ALL: [Section; 16] = [
-        Section::Writes,
-        Section::Idle,
-        Section::Processes,
-        Section::Etcd,
-        Section::Recorder,
-        Section::Checkers,
-        Section::Memory,
-        Section::Phases,
-        Section::Split,
-        Section::Sizes,
-        Section::Wasm,
-        Section::Faults,
-        Section::Frames,
-        Section::Moments,
-        Section::Futures,
-        Section::Links,
-    ];
-
-    /// The name in `--only`, in the JSON and in the markers of the document.
-    fn name(self) -> String {
-        format!("{self:?}").to_lowercase()
-    }
-
-    /// Measures this section. If the page cannot be built, its figures are missing.
-    fn measure(self, runs: u32, page: &mut page::Page) -> Measured {
-        match self {
-            Section::Writes => Measured::all([writes::measure(runs), cluster::measure(runs)]),
-            Section::Idle => Measured::all([idle::measure(runs)]),
-            Section::Processes => Measured::default().and(processes::measure(runs)),
-            Section::Etcd => Measured::default().and(etcd::measure(runs)),
-            Section::Recorder => Measured::default().and(recorder::measure(runs)),
-            Section::Checkers => Measured::all([checkers::measure(runs)]),
-            Section::Memory => {
-                let native = memory::measure_native();
-                Measured::all([native]).and(page.with(memory::measure_wasm))
-            }
-            Section::Phases => Measured::all([phases::measure()]),
-            Section::Split => Measured::all([split::measure(runs)]).and(real_split::measure(runs)),
-            Section::Sizes => Measured::default().and(page.with(sizes::measure)),
-            Section::Wasm => Measured::default().and(page.with(|page| wasm::measure(page, runs))),
-            Section::Faults => {
-                Measured::default().and(page.with(|page| faults::measure(page, runs)))
-            }
-            Section::Frames => Measured::default().and(page.with(frames::measure)),
-            Section::Moments => Measured::default().and(page.with(moments::measure)),
-            Section::Futures => Measured::default().and(page.with(futures::measure)),
-            Section::Links => Measured::default().and(page.with(links::measure)),
+/// Measures a section. If the page cannot be built, its figures are missing.
+fn measure(section: Section, runs: u32, page: &mut page::Page) -> Measured {
+    match section {
+        Section::Writes => Measured::all([writes::measure(runs), cluster::measure(runs)]),
+        Section::Idle => Measured::all([idle::measure(runs)]),
+        Section::Processes => Measured::default().and(processes::measure(runs)),
+        Section::Etcd => Measured::default().and(etcd::measure(runs)),
+        Section::Recorder => Measured::default().and(recorder::measure(runs)),
+        Section::Checkers => Measured::all([checkers::measure(runs)]),
+        Section::Memory => {
+            let native = memory::measure_native();
+            Measured::all([native]).and(page.with(memory::measure_wasm))
         }
+        Section::Phases => Measured::all([phases::measure()]),
+        Section::Split => Measured::all([split::measure(runs)]).and(real_split::measure(runs)),
+        Section::Sizes => Measured::default().and(page.with(sizes::measure)),
+        Section::Wasm => Measured::default().and(page.with(|page| wasm::measure(page, runs))),
+        Section::Faults => Measured::default().and(page.with(|page| faults::measure(page, runs))),
+        Section::Frames => Measured::default().and(page.with(frames::measure)),
+        Section::Moments => Measured::default().and(page.with(moments::measure)),
+        Section::Futures => Measured::default().and(page.with(futures::measure)),
+        Section::Links => Measured::default().and(page.with(links::measure)),
     }
 }
 
@@ -184,7 +116,7 @@ pub(crate) fn main() -> ExitCode {
             continue;
         }
         eprintln!("measuring {section:?} ...");
-        let Measured { figures, missing } = section.measure(cli.runs, &mut page);
+        let Measured { figures, missing } = measure(section, cli.runs, &mut page);
         report.add(&section.name(), figures, missing);
     }
     // If nobody reads the output, the program continues, because it also writes the figures to files.

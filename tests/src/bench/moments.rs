@@ -5,7 +5,7 @@ use std::path::Path;
 use serde::Deserialize;
 
 use super::page;
-use super::report::{Figure, Target};
+use shardscope_tests::figures::{Figure, Target};
 
 /// The maximum for a step back and for a near seek. Users notice longer delays.
 const STEP_MAX_MS: f64 = 100.0;

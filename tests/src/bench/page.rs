@@ -7,7 +7,7 @@ use std::process::Command;
 
 use serde::de::DeserializeOwned;
 
-use super::report::Figure;
+use shardscope_tests::figures::Figure;
 
 /// The path of the wasm module within the page's folder.
 pub(crate) const WASM: &str = "pkg/shardscope_web_bg.wasm";

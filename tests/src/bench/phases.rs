@@ -7,7 +7,7 @@ use shardscope_sim::{
     Budget, Command, Condition, EventKind, NodeId, Options, PlacementStep, Simulation,
 };
 
-use super::report::{Figure, Target};
+use shardscope_tests::figures::{Figure, Target};
 
 /// The time limit of a phase, also while a leader is down.
 const LIMIT: Duration = Duration::from_secs(10);

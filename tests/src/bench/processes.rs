@@ -13,7 +13,7 @@ use shardscope_tests::real::{Cluster, ClusterConfig, VOTERS, block_on};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::report::{Figure, Target};
+use shardscope_tests::figures::{Figure, Target};
 
 const SHARDS: u16 = 1_000;
 const NODES: u16 = 5;

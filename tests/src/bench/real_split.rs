@@ -18,7 +18,7 @@ use tokio::task::spawn_local;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::processes::server;
-use super::report::Figure;
+use shardscope_tests::figures::Figure;
 
 const NODES: u16 = 3;
 /// The first port to use on this machine.

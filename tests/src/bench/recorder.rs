@@ -11,7 +11,7 @@ use std::{fs, io};
 use tempfile::TempDir;
 
 use super::processes::cpu_time;
-use super::report::{Figure, Target, clients_label};
+use shardscope_tests::figures::{Figure, Target, clients_label};
 
 /// The numbers of clients, which write without pauses, and how many turns a measurement has. The speed of a machine changes within a second,
 /// so turns are short, unless many clients have to connect first.

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
-use super::report::{Figure, Target};
+use shardscope_tests::figures::{Figure, Target};
 
 /// The maximum size of the wasm module.
 const WASM_KB_MAX: f64 = 1_000.0;

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use shardscope_sim::{Budget, Command, Condition, Key, Options, ShardId, Simulation};
 
-use super::report::{Figure, Target};
+use shardscope_tests::figures::{Figure, Target};
 
 /// The number of keys in the shard.
 const KEYS: u64 = 100_000;

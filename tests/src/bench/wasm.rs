@@ -7,8 +7,8 @@ use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
-use super::report::{Figure, Target};
 use super::story::{self, RunConfig};
+use shardscope_tests::figures::{Figure, Target};
 
 /// How often both sides alternate in each run. Each turn is short, because a machine's speed changes within a second.
 const TURNS: u32 = 10;

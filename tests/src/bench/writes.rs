@@ -11,7 +11,7 @@ use tokio::runtime::Builder;
 use tokio::task::LocalSet;
 
 use super::group::write_all;
-use super::report::{Figure, Target, clients_label};
+use shardscope_tests::figures::{Figure, Target, clients_label};
 
 /// The number of clients, and of writes per client: some tenths of a second in total. Each client waits for its last
 /// write.

@@ -15,8 +15,8 @@ use std::fmt;
 use shardscope_tests::disk;
 use shardscope_tests::real::block_on;
 
-use super::report::{Figure, Target, clients_label};
 use closed_loop::LoadResult;
+use shardscope_tests::figures::{Figure, Target, clients_label};
 
 const NODES: u16 = 3;
 /// The number of keys. The first one is 1.

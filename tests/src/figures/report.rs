@@ -5,15 +5,15 @@ use std::fs::{self, File};
 use std::io;
 use std::path::Path;
 
+use crate::date::today;
 use serde::Serialize;
-use shardscope_tests::date::today;
 
 use super::document::Document;
 use super::headlines;
 
 /// A measured value.
 #[derive(Serialize)]
-pub(crate) struct Figure {
+pub struct Figure {
     /// What was measured, in a few words.
     name: String,
     unit: &'static str,
@@ -33,7 +33,7 @@ pub(crate) struct Figure {
 /// The target of a figure.
 #[derive(Clone, Copy, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Target {
+pub enum Target {
     /// The value must not be smaller.
     AtLeast(f64),
     /// The value must not be larger.
@@ -42,7 +42,7 @@ pub(crate) enum Target {
 
 impl Figure {
     /// A figure without a target. `runs` must not be empty.
-    pub(crate) fn new(name: impl Into<String>, unit: &'static str, runs: Vec<f64>) -> Self {
+    pub fn new(name: impl Into<String>, unit: &'static str, runs: Vec<f64>) -> Self {
         let mut sorted = runs.clone();
         sorted.sort_unstable_by(f64::total_cmp);
         let (low, high) = (sorted[(sorted.len() - 1) / 2], sorted[sorted.len() / 2]);
@@ -60,12 +60,12 @@ impl Figure {
     }
 
     /// A count without a target. It has no unit, so its name says what is counted.
-    pub(crate) fn count(name: impl Into<String>, count: f64) -> Self {
+    pub fn count(name: impl Into<String>, count: f64) -> Self {
         Self { is_count: true, ..Self::new(name, "", vec![count]) }
     }
 
     /// Adds a target.
-    pub(crate) fn with_target(mut self, target: Target) -> Self {
+    pub fn with_target(mut self, target: Target) -> Self {
         self.ok = Some(match target {
             Target::AtLeast(bound) => self.median >= bound,
             Target::AtMost(bound) => self.median <= bound,
@@ -102,7 +102,7 @@ impl Figure {
 
 /// All measured figures.
 #[derive(Default, Serialize)]
-pub(crate) struct Report {
+pub struct Report {
     sections: Vec<Section>,
 }
 
@@ -135,18 +135,19 @@ impl Section {
 }
 
 impl Report {
-    pub(crate) fn add(&mut self, name: &str, figures: Vec<Figure>, missing: Vec<String>) {
+    /// Adds the figures of a section, and the reasons why others are missing.
+    pub fn add(&mut self, name: &str, figures: Vec<Figure>, missing: Vec<String>) {
         let name = name.to_owned();
         self.sections.push(Section { name, figures, missing });
     }
 
     /// Whether something could not be measured.
-    pub(crate) fn is_incomplete(&self) -> bool {
+    pub fn is_incomplete(&self) -> bool {
         self.sections.iter().any(|section| !section.missing.is_empty())
     }
 
     /// Updates the tables and the headline figures of the document. Sections without new figures stay as they are.
-    pub(crate) fn write_document(&self, path: &Path) -> io::Result<()> {
+    pub fn write_document(&self, path: &Path) -> io::Result<()> {
         let before = if path.exists() { fs::read_to_string(path)? } else { String::new() };
         let mut document = Document::new(before)?;
         self.update(&mut document);
@@ -162,7 +163,8 @@ impl Report {
         headlines::update(document);
     }
 
-    pub(crate) fn write_json(&self, path: &Path) -> io::Result<()> {
+    /// Writes all figures as JSON, with the value of each run.
+    pub fn write_json(&self, path: &Path) -> io::Result<()> {
         serde_json::to_writer_pretty(File::create(path)?, self)?;
         Ok(())
     }
@@ -193,7 +195,8 @@ impl fmt::Display for Report {
 }
 
 /// Formats a number of clients for the name of a figure: `1 client`, `64 clients`.
-pub(super) fn clients_label(clients: u32) -> String {
+#[must_use]
+pub fn clients_label(clients: u32) -> String {
     if clients == 1 { "1 client".to_owned() } else { format!("{clients} clients") }
 }
 
