@@ -12,6 +12,9 @@ use crate::raft::transport::Carrier;
 use crate::raft::{RaftMessage, RaftReply};
 use crate::traffic::MessageKind;
 
+#[doc(hidden)]
+pub use crate::deprecated::message::*;
+
 /// The payload of a network message.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Message {

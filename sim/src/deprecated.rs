@@ -118,6 +118,7 @@ impl Simulation {
 
 #[deprecated(note = "replaced by `DistinguishingEvent`, whose fields have other names")]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
 pub struct Separating {
     pub text: String,
     pub times: u32,
@@ -139,6 +140,7 @@ impl Separating {
 
 #[deprecated(note = "replaced by `DecisionPoint`, whose fields have other names")]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
 pub struct Point {
     pub at_ns: Option<u64>,
@@ -157,6 +159,7 @@ impl From<&DecisionPoint> for Point {
 
 #[deprecated(note = "replaced by `ReplayRequest`, whose fields have other names")]
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
 pub struct Ask {
     pub at_ns: Option<u64>,

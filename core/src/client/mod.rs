@@ -36,6 +36,9 @@ use crate::router::{Repair, Route, Router};
 use crate::runtime::{Owner, Runtime, Time};
 use crate::trace::Trace;
 
+#[doc(hidden)]
+pub use crate::deprecated::client::*;
+
 /// Maximum duration of an operation; for a scan, of each page.
 const OPERATION_BUDGET: Duration = Duration::from_secs(30);
 /// First and longest pause before a retry, in nanoseconds. The pause doubles each time.

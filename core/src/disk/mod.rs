@@ -16,6 +16,9 @@ use derive_where::derive_where;
 use futures::channel::oneshot;
 use serde::{Deserialize, Serialize};
 
+#[doc(hidden)]
+pub use crate::deprecated::disk::*;
+
 /// Rows to write and to delete, all or nothing.
 #[derive_where(Default)]
 pub struct Batch<K, V>(Vec<RowChange<K, V>>);

@@ -12,6 +12,9 @@ use serde::{Deserialize, Serialize};
 use crate::key::{Key, KeyRange};
 use crate::message::ShardLoad;
 
+#[doc(hidden)]
+pub use crate::deprecated::hot::*;
+
 /// Load from which on a shard is hot by default (TiKV: `split.qps-threshold`, scaled down to a few clients).
 pub const HOT_OPERATIONS_PER_SECOND: u32 = 120;
 /// Number of consecutive hot reports, one every half a second, before a shard counts as hot (TiKV:

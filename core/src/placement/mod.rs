@@ -57,6 +57,9 @@ use heartbeats::HeartbeatState;
 use store::Store;
 pub use store::{PlacementDisk, first_rows};
 
+#[doc(hidden)]
+pub use crate::deprecated::placement::*;
+
 /// The owner of placement's tasks and timers. A crash drops them.
 pub const OWNER: Owner = Owner { scope: u64::MAX, ..Owner::WORLD };
 

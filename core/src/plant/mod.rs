@@ -18,6 +18,10 @@ mod planted;
 #[cfg(feature = "plants")]
 pub use planted::{Planted, is};
 
+#[cfg(not(feature = "plants"))]
+#[doc(hidden)]
+pub use crate::deprecated::plant::*;
+
 /// A planted bug: does something wrong if the current run has that bug, else nothing.
 ///
 /// ```text

@@ -35,8 +35,8 @@ use crate::id::ReplicaId;
 /// * A crash loses only the last writes, never one before a write that it keeps.
 #[derive(Clone)]
 pub struct LogStore {
-    pub(super) disk: NodeDisk,
-    pub(super) replica: ReplicaId,
+    pub(crate) disk: NodeDisk,
+    pub(crate) replica: ReplicaId,
 }
 
 impl LogStore {

@@ -31,3 +31,6 @@ pub use error::{ReadError, WriteError};
 pub use handle::{RaftHandle, RaftStatus};
 pub use message::{RaftMessage, RaftReply};
 pub use to_node::{NotifyNode, ToNode};
+
+#[doc(hidden)]
+pub use crate::deprecated::raft::*;

@@ -17,6 +17,9 @@ use super::chunked_map::ChunkedMap;
 use super::entry::{Applied, Split, Write};
 use super::types::{Membership, ReplicaNode};
 
+#[doc(hidden)]
+pub use crate::deprecated::state::*;
+
 /// Maximum number of clients that a shard remembers. If there are more, it forgets the one with the smallest
 /// id. It then refuses the writes of all clients with smaller ids than it remembers: one of them may be a
 /// retry.

@@ -30,6 +30,9 @@ use crate::id::{NodeId, ReplicaId, ShardId};
 use crate::network::{Network, Payload};
 use crate::traffic::Endpoint;
 
+#[doc(hidden)]
+pub use crate::deprecated::transport::*;
+
 /// A message type that can carry raft requests and replies. This module must not know `message`, which contains its
 /// own types.
 pub trait Carrier: Payload + From<RaftMessage> {

@@ -260,6 +260,10 @@ impl<O: RunOptions> ReplayPlan<O> {
 }
 
 impl Question {
+    #[deprecated(note = "renamed to `FaultError`")]
+    #[allow(non_upper_case_globals, reason = "it was a variant")]
+    pub const NotDone: Self = Self::FaultError;
+
     #[deprecated(note = "renamed to `became_true_ns`")]
     #[must_use]
     pub fn came_about(&self, run: &impl SimulatedCluster) -> Option<u64> {

@@ -15,8 +15,12 @@
 
 mod clients;
 pub mod cluster;
+mod deprecated;
 mod history_checker;
 pub mod page;
 mod phases;
 mod startup;
 mod state;
+
+#[doc(hidden)]
+pub use deprecated::*;

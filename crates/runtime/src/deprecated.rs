@@ -1,12 +1,22 @@
 //! The names of earlier versions. They keep existing code working.
 //!
-//! Two methods take types of the crates above this one. These crates implement the traits here.
+//! Each module here holds the old names of one public module, which re-exports them. Some methods take types of the
+//! crates above this one. These crates implement the traits here.
 #![allow(missing_docs, reason = "the notes name the documented items")]
+#![allow(deprecated, reason = "deprecated items use each other")]
 
-use crate::id::ReplicaAddress;
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use crate::event::{DropReason, Event};
+use crate::id::{ReplicaAddress, ReplicaId};
 use crate::key::KeyRange;
-use crate::network::Payload;
+use crate::network::{CallId, Dispatcher, Envelope, Network, Payload, Recipient, ReplyTo};
+use crate::probe::{Fact, Probe, ProofKind};
+use crate::runtime::{Clock, Owner, Rng, Runtime, Time};
 use crate::status::ReplicaStatus;
+use crate::trace::Trace;
+use crate::traffic::{Endpoint, Traffic};
 use crate::wire::SimulatedWire;
 
 impl KeyRange {
@@ -47,5 +57,229 @@ impl ReplicaStatus {
     #[deprecated(note = "moved to `shardscope_core::replica::stored_status`")]
     pub fn from_disk(address: ReplicaAddress, disk: &impl StoresReplicas) -> Self {
         disk.stored_status(address)
+    }
+}
+
+/// Has one implementation, so callers need not name `Part` and `RowKey`.
+pub trait HasRows<Part, RowKey> {
+    fn row_key(self, part: Part) -> RowKey;
+    fn row_keys(self) -> RangeInclusive<RowKey>;
+}
+
+// These take `&self`, so that the methods of `ReplicaRows`, which take `self`, come first where that trait is in scope.
+impl ReplicaId {
+    #[deprecated(note = "moved to the trait `shardscope_core::raft::types::ReplicaRows`")]
+    pub fn row<Part, RowKey>(&self, part: Part) -> RowKey
+    where
+        Self: HasRows<Part, RowKey>,
+    {
+        self.row_key(part)
+    }
+    #[deprecated(note = "moved to the trait `shardscope_core::raft::types::ReplicaRows`")]
+    pub fn rows<Part, RowKey>(&self) -> RangeInclusive<RowKey>
+    where
+        Self: HasRows<Part, RowKey>,
+    {
+        self.row_keys()
+    }
+}
+
+impl<P> Dispatcher<P> {
+    #[deprecated(note = "renamed to `deliver_remote`")]
+    pub fn bring(&self, now: Time, envelope: Envelope<P>) -> Result<(), DropReason> {
+        self.deliver_remote(now, envelope)
+    }
+}
+
+impl<P> Envelope<P> {
+    #[deprecated(note = "renamed to `matches`")]
+    pub fn is_of(&self, traffic: &Traffic) -> bool
+    where
+        P: Payload,
+    {
+        self.matches(traffic)
+    }
+}
+
+impl<P: Payload> Network<P> {
+    #[deprecated(note = "renamed to `set_first_call_id`")]
+    pub fn number_calls_from(&self, first: CallId) {
+        self.set_first_call_id(first);
+    }
+}
+
+impl<P> Recipient<P> {
+    #[deprecated(note = "renamed to `deliver`")]
+    pub fn hand(self, envelope: Envelope<P>) {
+        self.deliver(envelope);
+    }
+}
+
+impl ReplyTo {
+    #[deprecated(note = "renamed to `requester`")]
+    pub fn asker(&self) -> Endpoint {
+        self.requester()
+    }
+}
+
+impl Probe {
+    #[deprecated(note = "renamed to `attached_to`")]
+    pub fn beside(trace: &Trace) -> Self {
+        Self::attached_to(trace)
+    }
+    #[deprecated(note = "renamed to `record`")]
+    pub fn tell(&self, fact: impl FnOnce() -> Fact) {
+        self.record(fact);
+    }
+}
+
+#[allow(non_upper_case_globals, reason = "they stand for variants")]
+impl ProofKind {
+    #[deprecated(note = "renamed to `AppliedEntry`")]
+    pub const Entry: Self = Self::AppliedEntry;
+    #[deprecated(note = "renamed to `RetriedWrite`")]
+    pub const Outcome: Self = Self::RetriedWrite;
+}
+
+impl Owner {
+    #[deprecated(note = "renamed to `current`")]
+    pub fn running() -> Self {
+        Self::current()
+    }
+}
+
+impl Runtime {
+    #[deprecated(note = "renamed to `with_clock`")]
+    pub fn by(clock: Box<dyn Clock>, seed: u64) -> Self {
+        Self::with_clock(clock, seed)
+    }
+    #[deprecated(note = "renamed to `run_due`")]
+    pub fn turn(&self) -> Option<Duration> {
+        self.run_due()
+    }
+    #[deprecated(note = "renamed to `rng`")]
+    pub fn luck(&self, kind: &str, which: &[u64]) -> Rng {
+        self.rng(kind, which)
+    }
+    #[deprecated(note = "renamed to `reseed`")]
+    pub fn turn_luck(&self, salt: u64) {
+        self.reseed(salt);
+    }
+    #[deprecated(note = "replaced by `next_timer` and `registered_timers`")]
+    pub fn timer_numbers(&self) -> (Option<u64>, u64) {
+        (self.next_timer().map(|(serial, _)| serial), self.registered_timers())
+    }
+}
+
+impl Trace {
+    #[deprecated(note = "renamed to `for_each_since`")]
+    pub fn each_since(&self, seq: u64, read: impl FnMut(&Event)) {
+        self.for_each_since(seq, read);
+    }
+}
+
+pub(crate) mod event {
+    #[deprecated(note = "renamed to `OperationOutcome`")]
+    pub type Outcome = crate::event::OperationOutcome;
+    #[deprecated(note = "renamed to `PlacementStep`")]
+    pub type Step = crate::event::PlacementStep;
+}
+
+pub(crate) mod id {
+    #[deprecated(note = "renamed to `ReplicaAddress`")]
+    pub type Address = crate::id::ReplicaAddress;
+}
+
+pub(crate) mod network {
+    #[deprecated(note = "renamed to `Dispatcher`")]
+    pub type Arrivals<P> = crate::network::Dispatcher<P>;
+    #[deprecated(note = "renamed to `RequestHandler`")]
+    pub type Port<P> = crate::network::RequestHandler<P>;
+    #[deprecated(note = "renamed to `ReplyTo`")]
+    pub type Route = crate::network::ReplyTo;
+}
+
+pub(crate) mod probe {
+    use crate::id::{ReplicaId, ShardId};
+    use crate::probe::{RowFact, created_replicas};
+
+    #[deprecated(note = "renamed to `ProofKind`")]
+    pub type Basis = crate::probe::ProofKind;
+    #[deprecated(note = "renamed to `ReplyProof`")]
+    pub type Grounds = crate::probe::ReplyProof;
+    #[deprecated(note = "renamed to `StateContents`")]
+    pub type Holds = crate::probe::StateContents;
+    #[deprecated(note = "renamed to `created_replicas`")]
+    pub fn births(rows: &[RowFact]) -> Vec<(ReplicaId, ShardId)> {
+        created_replicas(rows)
+    }
+}
+
+pub(crate) mod trace {
+    #[deprecated(note = "renamed to `EVENTS_KEPT`")]
+    pub const KEPT: usize = crate::trace::EVENTS_KEPT;
+    #[deprecated(note = "renamed to `MAJOR_EVENTS_KEPT`")]
+    pub const KEPT_MAJOR: usize = crate::trace::MAJOR_EVENTS_KEPT;
+}
+
+pub(crate) mod traffic {
+    #[deprecated(note = "renamed to `LinkFaults`")]
+    pub type Lossy = crate::traffic::LinkFaults;
+    #[deprecated(note = "renamed to `ExternalPeer`")]
+    pub type Outside = crate::traffic::ExternalPeer;
+}
+
+pub(crate) mod channel {
+    #[deprecated(note = "replaced by `futures::channel::oneshot`")]
+    pub mod oneshot {
+        use std::fmt;
+        use std::pin::Pin;
+        use std::task::{Context, Poll};
+
+        use futures::channel::oneshot;
+
+        use crate::runtime::channel::Closed;
+
+        pub struct Sender<T>(oneshot::Sender<T>);
+
+        pub struct Receiver<T>(oneshot::Receiver<T>);
+
+        pub fn channel<T>() -> (Sender<T>, Receiver<T>) {
+            let (sender, receiver) = oneshot::channel();
+            (Sender(sender), Receiver(receiver))
+        }
+
+        impl<T> Sender<T> {
+            pub fn send(self, value: T) -> Result<(), T> {
+                self.0.send(value)
+            }
+        }
+
+        #[cfg(feature = "openraft")]
+        impl<T: openraft::OptionalSend> openraft::rt::OneshotSender<T> for Sender<T> {
+            fn send(self, value: T) -> Result<(), T> {
+                self.0.send(value)
+            }
+        }
+
+        impl<T> fmt::Debug for Sender<T> {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.debug_struct("oneshot::Sender").finish_non_exhaustive()
+            }
+        }
+
+        impl<T> Future for Receiver<T> {
+            type Output = Result<T, Closed>;
+
+            fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
+                Pin::new(&mut self.0).poll(cx).map_err(|_| Closed)
+            }
+        }
+
+        impl<T> fmt::Debug for Receiver<T> {
+            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+                f.debug_struct("oneshot::Receiver").finish_non_exhaustive()
+            }
+        }
     }
 }

@@ -14,6 +14,9 @@ use crate::key::{Key, KeyRange, Member};
 use crate::runtime::{Owner, Time};
 use crate::trace::Trace;
 
+#[doc(hidden)]
+pub use crate::deprecated::probe::*;
+
 /// Collects the facts of one run: a handle, cheap to clone. The default is off.
 #[derive(Clone, Default)]
 pub struct Probe(Option<Rc<Listener>>);

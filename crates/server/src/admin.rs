@@ -10,6 +10,9 @@ use crate::frame::Frame;
 pub use crate::frame::admin::{AdminError, AdminRequest, AdminResponse, ClusterStatus};
 use crate::wire::{CloseReason, Connection};
 
+#[doc(hidden)]
+pub use crate::deprecated::admin::*;
+
 /// Why a request to placement failed.
 #[derive(Debug, Error)]
 pub enum RequestError {

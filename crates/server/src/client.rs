@@ -17,6 +17,9 @@ use crate::admin::{self, AdminRequest, AdminResponse, RequestError};
 use crate::host::Host;
 use crate::node::MESSAGE_DELAY_MAX;
 
+#[doc(hidden)]
+pub use crate::deprecated::client::*;
+
 /// The first session with a client id of its own.
 ///
 /// A cluster that is being upgraded from version 2 of the protocol allocates smaller numbers, because its old nodes
@@ -25,7 +28,7 @@ use crate::node::MESSAGE_DELAY_MAX;
 pub(crate) const FIRST_OWN_ID: u64 = 1 << 32;
 
 /// How many operations a session with a shared id can number.
-const SERIALS_PER_SESSION: u64 = 1 << 20;
+pub(crate) const SERIALS_PER_SESSION: u64 = 1 << 20;
 
 /// Sessions of clients that only read begin here. Placement allocates no such number.
 const FIRST_READER: u64 = 1 << 40;

@@ -20,6 +20,9 @@ pub use crate::host::stop_signal;
 use crate::placement::PlacementConfig;
 use crate::processes::Processes;
 
+#[doc(hidden)]
+pub use crate::deprecated::cluster::*;
+
 /// The number of replicas of the first shard.
 const VOTERS: u16 = 3;
 

@@ -30,6 +30,7 @@ pub mod client;
 pub mod cluster;
 pub mod command_line;
 pub mod create;
+mod deprecated;
 mod flight;
 #[cfg(test)]
 mod formats;
@@ -46,3 +47,6 @@ pub mod slow_link;
 pub mod store;
 pub mod watch;
 pub mod wire;
+
+#[doc(hidden)]
+pub use deprecated::root::*;

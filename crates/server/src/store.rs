@@ -32,6 +32,9 @@ use crate::blocking::run_blocking;
 use crate::host::RuntimeHandle;
 use rows::LargeKeys;
 
+#[doc(hidden)]
+pub use crate::deprecated::store::*;
+
 /// The owner and the format of the file.
 const METADATA: TableDefinition<'_, &str, &str> = TableDefinition::new("about");
 /// For each sequence, the first number that is not reserved.

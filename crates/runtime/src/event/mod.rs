@@ -14,6 +14,9 @@ use crate::operation::{Answer, Change, Operation, WriteAnswer};
 use crate::runtime::Time;
 use crate::traffic::{Endpoint, ExternalPeer, LinkFaults, MessageKind, Traffic};
 
+#[doc(hidden)]
+pub use crate::deprecated::event::*;
+
 /// Something that happened during a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Event {

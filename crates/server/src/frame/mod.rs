@@ -22,6 +22,9 @@ use self::watch::{WatchCursor, WatchUpdate};
 use crate::pieces;
 use crate::secret::Challenge;
 
+#[doc(hidden)]
+pub use crate::deprecated::frame::*;
+
 /// The protocol version. Processes of version 2 are understood, too (`wire/version_2.rs`), and no others.
 pub const VERSION: u8 = 4;
 

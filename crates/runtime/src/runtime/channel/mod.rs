@@ -11,6 +11,9 @@ mod testing;
 mod waker_slot;
 pub mod watch;
 
+#[doc(hidden)]
+pub use crate::deprecated::channel::*;
+
 /// The other side of the channel is gone.
 #[derive(Copy, Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("the sending side of the channel is gone")]
