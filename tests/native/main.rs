@@ -30,6 +30,7 @@ mod hostile;
 mod hot_shards;
 mod leaks;
 mod lease_reads;
+mod old_paths;
 mod outcomes;
 mod phases;
 mod reports;

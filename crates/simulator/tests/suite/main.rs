@@ -2,6 +2,7 @@
 
 mod counters;
 mod counters_in_files;
+mod old_paths;
 mod own_network;
 mod reports;
 mod stores;
