@@ -4,6 +4,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::num::NonZeroU64;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
 use std::time::Duration;
 
@@ -50,6 +51,7 @@ pub struct SlowLink {
     address: SocketAddr,
     to_target: watch::Sender<Option<NonZeroU64>>,
     from_target: watch::Sender<Option<NonZeroU64>>,
+    carried: Arc<AtomicU64>,
 }
 
 /// One direction of a link.
@@ -57,6 +59,8 @@ struct Lane {
     bytes_per_second: watch::Receiver<Option<NonZeroU64>>,
     /// When the link has carried everything so far.
     free_at: Instant,
+    /// Counts the bytes of both lanes.
+    carried: Arc<AtomicU64>,
 }
 
 impl SlowLink {
@@ -77,9 +81,10 @@ impl SlowLink {
         let (to_target, forth) = watch::channel(None);
         let (from_target, back) = watch::channel(None);
         let mut link = forth.clone();
+        let carried = Arc::new(AtomicU64::new(0));
+        let lanes = Arc::new([forth, back].map(|speed| Lane::new(speed, Arc::clone(&carried))));
         thread::Builder::new().name("slow link".into()).spawn(move || {
             runtime.block_on(async {
-                let lanes = Arc::new([Lane::new(forth), Lane::new(back)]);
                 let dropped = async { while link.changed().await.is_ok() {} };
                 tokio::select! {
                     () = accept_all(listener, target, lanes) => {}
@@ -87,13 +92,19 @@ impl SlowLink {
                 }
             });
         })?;
-        Ok(Self { address, to_target, from_target })
+        Ok(Self { address, to_target, from_target, carried })
     }
 
     /// The address at which the link listens.
     #[must_use]
     pub fn address(&self) -> SocketAddr {
         self.address
+    }
+
+    /// How many bytes the link has carried, in both directions together.
+    #[must_use]
+    pub fn bytes_carried(&self) -> u64 {
+        self.carried.load(Ordering::Relaxed)
     }
 
     /// Limits the bytes per second in each direction from now on. `None` means no limit.
@@ -104,8 +115,11 @@ impl SlowLink {
 }
 
 impl Lane {
-    fn new(bytes_per_second: watch::Receiver<Option<NonZeroU64>>) -> Mutex<Self> {
-        Mutex::new(Self { bytes_per_second, free_at: Instant::now() })
+    fn new(
+        bytes_per_second: watch::Receiver<Option<NonZeroU64>>,
+        carried: Arc<AtomicU64>,
+    ) -> Mutex<Self> {
+        Mutex::new(Self { bytes_per_second, free_at: Instant::now(), carried })
     }
 
     /// Waits until the link has carried this many bytes. If its speed changes meanwhile, they start again.
@@ -162,7 +176,10 @@ async fn forward(from: OwnedReadHalf, to: OwnedWriteHalf, lane: &Mutex<Lane>) ->
     let mut chunks = FramedRead::with_capacity(from, BytesCodec::new(), CHUNK_BYTES);
     let mut sink = FramedWrite::new(to, BytesCodec::new());
     while let Some(chunk) = chunks.try_next().await? {
-        lane.lock().await.carry(chunk.len()).await;
+        let mut lane = lane.lock().await;
+        lane.carry(chunk.len()).await;
+        lane.carried.fetch_add(chunk.len() as u64, Ordering::Relaxed);
+        drop(lane);
         sink.send(chunk.freeze()).await?;
     }
     Ok(())

@@ -215,6 +215,12 @@ fn move_over_slow_link(keys: u64, bytes_per_second: u64) -> BTreeMap<u16, u64> {
     let counters = counters::Counters::start(cluster.processes.addresses(), &[1, 5_000_001]);
 
     cluster.run(&["move", "a", "2,3,4"]);
+    // On a busy machine, the whole snapshot can take longer than one wait. It has more than 12 bytes for each key.
+    for bytes in [3, 6, 9, 12].map(|per_key| per_key * keys) {
+        cluster.wait_until(&format!("the link has carried {bytes} bytes"), |_| {
+            link.bytes_carried() >= bytes
+        });
+    }
     let after = cluster.wait_until("shard_a has moved", |status| {
         let shard = status.shard("shard_a");
         shard.is_some_and(|a| a.is_on("n4") && !a.is_on("n1")) && status.is_idle()
