@@ -199,7 +199,7 @@ fn print_study(args: &ReplayArgs, recording: &Recording) -> Result<bool, String>
 }
 
 /// The number of seeds with which a report tries each change.
-const REPORT_SEEDS: u32 = 20;
+pub const REPORT_SEEDS: u32 = 20;
 
 /// Writes a report as a page if the name of the file ends with `.html`, otherwise as Markdown.
 pub(crate) fn write_report(report: &Report, path: &Path) -> Result<(), String> {
