@@ -258,7 +258,7 @@ mod tests {
         let runtime = runtime.enable_time().start_paused(true).build();
         let elapsed = runtime.expect("a tokio runtime").block_on(async {
             let (_limit, speed) = watch::channel(NonZeroU64::new(1_000_000));
-            let (lane, started) = (Lane::new(speed), Instant::now());
+            let (lane, started) = (Lane::new(speed, Arc::default()), Instant::now());
             let connection = async || {
                 for _ in 0..50 {
                     lane.lock().await.carry(4_000).await;
