@@ -11,10 +11,7 @@ use openraft_recorder::{Content, Outcome, Record, Request};
 use shardscope_runtime::id::NodeId;
 use shardscope_runtime::time_text::milliseconds;
 
-use crate::sources::{Source, Sources};
-
-/// A process of a node, from start to end: its clock does not jump.
-pub(crate) type Process = (NodeId, u16);
+use crate::sources::{Process, Source, Sources};
 
 /// The period in which the narrowest limits count.
 const PERIOD_NS: u64 = 10_000_000_000;

@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use openraft_recorder::Recording;
 use shardscope_runtime::id::NodeId;
 
-use crate::clocks::Process;
+/// A process of a node, from start to end: its clock does not jump.
+pub(crate) type Process = (NodeId, u16);
 
 /// The recording of one node.
 pub(crate) struct Source {

@@ -9,6 +9,7 @@
 //! startup           prepares the cluster before clients may use it
 //! clients           connects the clients that run in the page
 //! state             what is known of all processes, and the view made from it
+//! page_clients      what is known of those clients
 //! phases            the progress of the four phases
 //! history_checker   checks that the clients' answers are linearizable
 //! ```
@@ -18,6 +19,7 @@ pub mod cluster;
 mod deprecated;
 mod history_checker;
 pub mod page;
+mod page_clients;
 mod phases;
 mod startup;
 mod state;

@@ -24,8 +24,8 @@ use shardscope_sim::{
     ClusterHistory, ClusterSnapshot, ObservedReplica, PhasePlan, PlacementMismatch,
 };
 
-use crate::clients::PageClients;
 use crate::history_checker::HistoryChecker;
+use crate::page_clients::PageClients;
 use crate::phases::PhaseTracker;
 
 /// How long a destroyed replica stays visible.
