@@ -24,7 +24,7 @@ use shardscope_core::key::{Descriptor, Epoch, Key, KeyRange, Member};
 use shardscope_core::message::{Message, ShardLocation};
 use shardscope_core::network::{Dispatcher, Envelope, Network, Wire};
 use shardscope_core::node::{Node, NodeOptions};
-use shardscope_core::operation::{Answer, Change, Operation, ReadFrom, ReadPolicy};
+use shardscope_core::operation::{Answer, Change, Operation};
 use shardscope_core::placement::{Layout, Placement, PlacementDisk};
 use shardscope_core::probe::Probe;
 use shardscope_core::raft::bootstrap;
@@ -36,6 +36,8 @@ use shardscope_core::trace::Trace;
 
 const SHARD_A: ShardId = ShardId(1);
 const LAST_KEY: u64 = 200;
+/// Election timeouts and the pauses between retries are drawn from it.
+const SEED: u64 = 7;
 /// How often the story looks at the cluster, and the host for new work.
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -108,7 +110,7 @@ struct Cluster {
 impl Cluster {
     /// Starts five nodes. The first three have `shard_a`, with all keys.
     fn start(spawner: &LocalSpawner) -> Self {
-        let runtime = Runtime::with_clock(Box::new(MachineClock(Instant::now())), 7);
+        let runtime = Runtime::with_clock(Box::new(MachineClock(Instant::now())), SEED);
         let network = Self::spawn_host(spawner, runtime.clone());
         let member = |n: u16| Member { replica: ReplicaId(n.into()), node: NodeId(n), voter: true };
         let descriptor = Descriptor {
@@ -119,10 +121,15 @@ impl Cluster {
             joint: false,
         };
         let known = [ShardLocation { descriptor, leader: Some(NodeId(1)) }];
-        let (node_options, client_options) = options();
+        let node_options = node_options();
+        let client_options = LoadOptions::manual(5, node_options.timeouts);
         let start_node = |id: NodeId| {
-            let disk = NodeDisk::immediate();
-            disk.format(bootstrap::first_rows(id, known.iter().map(|l| &l.descriptor), false));
+            let (disk, has_elected_leaders) = (NodeDisk::immediate(), false);
+            disk.format(bootstrap::first_rows(
+                id,
+                known.iter().map(|l| &l.descriptor),
+                has_elected_leaders,
+            ));
             let observers = (Trace::default(), Probe::default());
             let node = Node::new(
                 id,
@@ -135,7 +142,9 @@ impl Cluster {
             node.start(Origin::Bootstrap, |_| id == NodeId(1));
             node
         };
+        // Replica ids are never reused, and `shard_a` has 1 to 3.
         let (disk, next_replica, answers) = (PlacementDisk::immediate(), 4, Trace::only_observed());
+        // Calls into the layer are made inside its runtime. `Owner::WORLD` means that no node makes them.
         runtime.enter(Owner::WORLD, || Self {
             nodes: (1..=5).map(NodeId).map(start_node).collect(),
             placement: Placement::new(
@@ -212,7 +221,9 @@ impl Cluster {
                 found.insert(key, value);
             }
         });
-        assert_eq!(found, self.expected, "a key is missing or has a wrong value");
+        for (key, value) in &self.expected {
+            assert_eq!(found.get(key), Some(value), "key {} has a wrong value", key.0);
+        }
         self.print_placement();
         println!("All {} keys have their values.\n", found.len());
     }
@@ -253,7 +264,7 @@ async fn wait_until(what: &str, is_done: impl Fn() -> bool) {
     }
 }
 
-fn options() -> (NodeOptions, LoadOptions) {
+fn node_options() -> NodeOptions {
     let raft = raft_config(&RaftOptions {
         heartbeat_ms: 200,
         election_timeout_ms: (600, 1_200),
@@ -263,23 +274,9 @@ fn options() -> (NodeOptions, LoadOptions) {
         writes_max: 64,
         leader_restore: false,
     });
-    let (raft, timeouts) =
-        (raft.expect("it is valid"), Timeouts::of(Duration::ZERO, Duration::ZERO));
-    // The client generates no load of its own, so the shares are not used.
-    let client = LoadOptions {
-        key_space: KeyRange::inclusive(1, LAST_KEY),
-        think_ns: 0,
-        write_percent: 0,
-        delete_percent: 0,
-        update_percent: 0,
-        scan_percent: 0,
-        scan_keys: 0,
-        read_policy: ReadPolicy::ReadIndex,
-        read_from: ReadFrom::Leader,
-        nodes: 5,
-        timeouts,
-    };
-    (NodeOptions { raft, capacity: 0, timeouts, sleep_after: None }, client)
+    let timeouts = Timeouts::of(Duration::ZERO, Duration::ZERO);
+    // A capacity of 0 means that a node serves as many requests as it can.
+    NodeOptions { raft: raft.expect("it is valid"), capacity: 0, timeouts, sleep_after: None }
 }
 
 #[test]

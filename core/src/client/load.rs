@@ -72,6 +72,24 @@ impl ClientTask {
 }
 
 impl LoadOptions {
+    /// For a client that creates no load of its own, and only carries out the tasks that it is given.
+    #[must_use]
+    pub fn manual(nodes: u16, timeouts: Timeouts) -> Self {
+        Self {
+            key_space: KeyRange { start: Key(0), end: Key(u64::MAX) },
+            think_ns: 0,
+            write_percent: 0,
+            delete_percent: 0,
+            update_percent: 0,
+            scan_percent: 0,
+            scan_keys: 1,
+            read_policy: ReadPolicy::ReadIndex,
+            read_from: ReadFrom::Leader,
+            nodes,
+            timeouts,
+        }
+    }
+
     /// Draws a background task. One in four uses any key, the others use keys near the middle of
     /// the key space.
     pub(super) fn draw(&self, rng: &mut Rng) -> ClientTask {

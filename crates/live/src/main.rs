@@ -17,10 +17,12 @@ use tokio::task::LocalSet;
 
 /// The four phases need five nodes.
 const NODES: u16 = 5;
+/// Where the commands of `shardscope-server` look for placement by default. The nodes have the next ports.
+const FIRST_PORT: u16 = 7100;
 
 /// Run five nodes and placement as real processes on this machine, with the page attached to them
 #[derive(Parser)]
-#[command(name = "cargo xtask cluster")]
+#[command(name = "cargo xtask cluster", override_usage = "cargo xtask cluster [OPTIONS]")]
 struct Cli {
     /// The program `shardscope-server`
     #[arg(long, hide = true)]
@@ -35,7 +37,7 @@ struct Cli {
     #[arg(long, default_value_t = 8080)]
     port: u16,
     /// The first of six consecutive ports for placement and the nodes
-    #[arg(long, default_value_t = 7100)]
+    #[arg(long, default_value_t = FIRST_PORT)]
     first: u16,
 }
 
@@ -88,6 +90,15 @@ fn print_instructions(cluster: &LiveCluster, cli: &Cli, url: &str) {
     println!("Five nodes and placement are running. Open the page: {url}\n");
     println!("Their data and logs are in {}.", cli.data.display());
     println!("Try these commands in another terminal:\n");
+    if cli.first != FIRST_PORT {
+        let nodes: Vec<String> =
+            (1..=NODES).map(|n| format!("127.0.0.1:{}", cli.first + n)).collect();
+        println!(
+            "    export SHARDSCOPE_PLACEMENT=127.0.0.1:{} SHARDSCOPE_PEERS={}",
+            cli.first,
+            nodes.join(",")
+        );
+    }
     println!("    alias shard={}", cli.server.display());
     for (command, effect) in [
         ("shard status", "show where the shards are and who leads them"),

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Component, Path, PathBuf};
 
 use hyper::body::Bytes;
-use hyper::header::{ACCEPT_ENCODING, CONTENT_ENCODING, HeaderValue};
+use hyper::header::{ACCEPT_ENCODING, ALLOW, CONTENT_ENCODING, HeaderValue};
 use hyper::{Method, Request, StatusCode};
 use percent_encoding::percent_decode_str;
 
@@ -65,7 +65,9 @@ impl<F: Files> Site<F> {
     /// Answers a request for a file. Never serves one from outside the page's folder.
     pub fn answer<B>(&self, request: &Request<B>) -> Response {
         if !matches!(*request.method(), Method::GET | Method::HEAD) {
-            return status(StatusCode::METHOD_NOT_ALLOWED);
+            let mut response = status(StatusCode::METHOD_NOT_ALLOWED);
+            response.headers_mut().insert(ALLOW, HeaderValue::from_static("GET, HEAD"));
+            return response;
         }
         let encodings = request.headers().get(ACCEPT_ENCODING).and_then(|all| all.to_str().ok());
         let accepts_gzip = encodings.is_some_and(|encodings| encodings.contains("gzip"));

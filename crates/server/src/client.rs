@@ -6,8 +6,8 @@ use std::time::Duration;
 use shardscope_core::client::{Client, ClientTask, LoadOptions};
 use shardscope_core::event::{EventKind, OperationOutcome};
 use shardscope_core::id::ClientId;
-use shardscope_core::key::{Key, KeyRange};
-use shardscope_core::operation::{Answer, Operation, ReadFrom, ReadPolicy};
+use shardscope_core::key::Key;
+use shardscope_core::operation::{Answer, Operation};
 use shardscope_core::timeouts::Timeouts;
 use shardscope_core::traffic::Endpoint;
 use thiserror::Error;
@@ -149,19 +149,7 @@ pub async fn allocate_session(addresses: &Addresses) -> Result<u64, RequestError
 /// Options for a client that creates no load of its own and only carries out the tasks given to it.
 #[must_use]
 pub fn manual_load(nodes: u16) -> LoadOptions {
-    LoadOptions {
-        key_space: KeyRange { start: Key(0), end: Key(u64::MAX) },
-        think_ns: 0,
-        write_percent: 0,
-        delete_percent: 0,
-        update_percent: 0,
-        scan_percent: 0,
-        scan_keys: 1,
-        read_policy: ReadPolicy::ReadIndex,
-        read_from: ReadFrom::Leader,
-        nodes,
-        timeouts: Timeouts::of(MESSAGE_DELAY_MAX, Duration::ZERO),
-    }
+    LoadOptions::manual(nodes, Timeouts::of(MESSAGE_DELAY_MAX, Duration::ZERO))
 }
 
 #[cfg(test)]
