@@ -110,6 +110,9 @@ test('slides drive a page of another origin', async ({ page, baseURL }) => {
   await call(page, 'seek', '900ms');
   await expect(inside.getByTestId('time')).toHaveText(/^0\.(9|89)\d+\ss$/);
   await call(page, 'play');
+  // It plays past the ends of both phases.
+  const seconds = async () => JSON.parse((await element.getAttribute('data-time')) ?? '{}').seconds;
+  await expect.poll(seconds, { timeout: 60_000 }).toBeGreaterThan(3);
   await expect(inside.getByRole('button', { name: 'Pause' })).toBeVisible();
   await call(page, 'pause');
   await expect(inside.getByRole('button', { name: 'Play' })).toBeVisible();
@@ -139,6 +142,10 @@ test('slides go through a scenario caption by caption', async ({ page, baseURL }
   await call(page, 'seek', '3.5s');
   await showsNext('elect a new leader');
   await showsNext('find the new leader');
+  // It goes on from the caption that is shown, also if the run has been further.
+  await call(page, 'seek', '2s');
+  await expect(inside.getByTestId('time')).toHaveText(/^(2\.0|1\.9)\d+\ss$/);
+  await showsNext('elect a new leader');
 });
 
 test('the page ignores messages of others', async ({ page, baseURL }) => {

@@ -73,8 +73,8 @@ export class ParentPage {
     }
   }
 
-  /** Plays the next phase, or a scenario up to its next caption. */
+  /** Plays the next phase, or goes to the caption of a scenario after the one that is shown. */
   #next() {
-    return this.store.state.view?.scenario ? this.captions.playToNext() : this.session.nextPhase();
+    return this.store.state.view?.scenario ? this.captions.move(1) : this.session.nextPhase();
   }
 }

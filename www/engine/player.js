@@ -127,7 +127,9 @@ export class Player {
     const { stop, timeNs } = this.run.position;
     // The user went back to the end of a script, and plays on from there.
     const isOldScript = timeNs === this.playedFromNs && timeNs !== this.scriptFromNs;
-    if (stop === 'scriptEnd' && isOldScript) return;
+    // To the user, the first phase is no script: Play goes on after it, as after the others.
+    const isFirstPhase = timeNs === this.run.hotShardNs && !this.stopsAtPhaseEnd;
+    if (stop === 'scriptEnd' && (isOldScript || isFirstPhase)) return;
     if (['phaseEnd', 'violation', 'scriptEnd'].includes(stop)) this.isPlaying = false;
     if (stop === 'phaseEnd' && this.run.view().phase.completed === LAST_PHASE) {
       this.isPlaying = true;

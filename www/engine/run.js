@@ -52,6 +52,8 @@ export class Run {
     this.lastCommandMs = 0;
     /** Whether somebody has given a command or run a script since the start. */
     this.isChanged = false;
+    /** When the page's own script for the first phase ends; -1 if the run has none. */
+    this.hotShardNs = -1;
     this.isSeeking = false;
     this.isCancelled = false;
     /** The moment of the keyframe `REPLAY_ORIGIN`. */
@@ -127,6 +129,7 @@ export class Run {
     this.engine.runScript('phase 1');
     const forever = Number.POSITIVE_INFINITY;
     this.advance({ to: 'time', at: END_NS }, { ...NO_STOPS, atPhaseEnd: true }, forever);
+    this.hotShardNs = this.position.timeNs;
     this.advance({ to: 'time', at: this.position.timeNs + FIGURES_NS }, NO_STOPS, forever);
     this.cachedView = null;
     this.keyframing.take();
