@@ -55,8 +55,8 @@ async function compareWithNative(run) {
   }
 }
 
-// Hundreds of runs, each of which takes far less than a minute.
-test.slow();
+// A run takes about a second, natively and in the browser together, and several on a busy machine.
+test.setTimeout(180_000 + 10_000 * Number(process.env.SHARDSCOPE_RUN_COUNT ?? 0));
 
 test('Chrome repeats native runs with the same digests', async ({ page }) => {
   await page.route('**/favicon.ico', (route) => route.fulfill());
