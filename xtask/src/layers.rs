@@ -33,11 +33,7 @@ pub(crate) fn check(root: &Path) -> Result<()> {
         let options = ["--all-features", "--target=all", "--edges=normal,build", "--prefix=none"];
         let tree = cmd("cargo", ["tree", "--package", package].iter().chain(&options));
         let tree = tree.dir(root).read().context("cargo tree failed")?;
-        let mut needed = tree.lines().skip(1).filter_map(|line| line.split(' ').next());
-        let is_forbidden = |name: &&str| {
-            forbidden.iter().any(|start| name.starts_with(start)) && !allowed.contains(name)
-        };
-        if let Some(name) = needed.find(is_forbidden) {
+        if let Some(name) = first_forbidden(&tree, forbidden, allowed) {
             bail!(
                 "{package} must not need {name}: see `cargo tree --package {package} --invert {name}`"
             );
@@ -52,6 +48,14 @@ pub(crate) fn check(root: &Path) -> Result<()> {
         );
     }
     Ok(())
+}
+
+/// The first dependency in the output of `cargo tree` whose name begins with one of `forbidden`, and is not `allowed`.
+fn first_forbidden<'a>(tree: &'a str, forbidden: &[&str], allowed: &[&str]) -> Option<&'a str> {
+    let mut needed = tree.lines().skip(1).filter_map(|line| line.split(' ').next());
+    needed.find(|name| {
+        forbidden.iter().any(|start| name.starts_with(start)) && !allowed.contains(name)
+    })
 }
 
 /// The folders of all crates, relative to `root`.
@@ -178,6 +182,15 @@ mod tests {
     fn of(imports: &[(&str, &[&str])]) -> Imports {
         let set = |names: &[&str]| names.iter().map(ToString::to_string).collect();
         imports.iter().map(|(name, of)| ((*name).to_owned(), set(of))).collect()
+    }
+
+    #[test]
+    fn the_sharding_layer_may_need_the_runtime_and_not_the_engine() {
+        let (_, forbidden, allowed) = LIMITS[0];
+        let tree = "shardscope-core v0.1.0 (/core)\nopenraft v0.10.0\nshardscope-runtime v0.1.0 (/runtime)\n";
+        assert_eq!(first_forbidden(tree, forbidden, allowed), None);
+        let tree = format!("{tree}shardscope-engine v0.1.0 (/engine)\n");
+        assert_eq!(first_forbidden(&tree, forbidden, allowed), Some("shardscope-engine"));
     }
 
     #[test]
