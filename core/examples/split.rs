@@ -55,7 +55,7 @@ async fn four_phases(mut cluster: Cluster) {
     cluster.write(1..=LAST_KEY, 1_000);
     cluster.finish_phase(SHARD_A).await;
 
-    // In each phase, the client overwrites some keys meanwhile. It finds their new shard by itself.
+    // From now on, the client overwrites some keys during each phase. It finds their new shard by itself.
     println!("Phase 2: one log entry splits the shard");
     cluster.write((2..=LAST_KEY).step_by(10), 2_000);
     let shard_b = cluster.place(|placement| placement.request_split(SHARD_A, Key(101)));
