@@ -22,6 +22,11 @@ const BINDINGS: &str = "bindings";
 const ENGINE_PACKAGE: &str = "shardscope-web";
 const CLIENTS: &str = "shardscope-clients";
 
+/// Keeps the published module within its budget, at some cost in speed. These flags follow those of
+/// `.cargo/config.toml`, and so replace them.
+const LESS_INLINING: &str = "target.wasm32-unknown-unknown.rustflags=\
+    ['-Cllvm-args=--inline-threshold=20', '-Cllvm-args=--inlinehint-threshold=60', '-Cllvm-args=--unroll-threshold=0']";
+
 /// How the page's wasm is built.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Build {
@@ -74,7 +79,7 @@ fn engine(project: &Project, build: Build, to: &Path) -> Result<()> {
         let tool =
             cargo_build(project, &["--package", PACKAGE, "--bin", BINDINGS, "--target", &host]);
         let tool = tool.stdin_null().start().context("cannot start cargo")?;
-        let built = run(&["--lib"]);
+        let built = run(&["--lib", "--config", LESS_INLINING]);
         tool.wait().context("the program that makes the bindings does not build")?;
         built
     })?;

@@ -104,6 +104,14 @@ pub(super) fn page(&Context { project, selection }: &Context<'_>) -> Result<Tall
     playwright(project, &[], &variables)
 }
 
+/// Publishing fails if the page is over its budget.
+pub(super) fn size(&Context { project, .. }: &Context<'_>) -> Result<Tally> {
+    npm::set_up(project)?;
+    page::build(project, Build::Published)?;
+    page::publish(project, &project.target.join("published-page"))?;
+    Ok(Tally { passed: 1, failed: 0, completed: true })
+}
+
 fn playwright(
     project: &Project,
     arguments: &[&str],

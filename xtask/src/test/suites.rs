@@ -59,7 +59,7 @@ const fn suite(
 
 /// All suites, in the order in which they run.
 #[rustfmt::skip]
-pub(super) const SUITES: [Suite; 14] = {
+pub(super) const SUITES: [Suite; 15] = {
     use Level::{Ci, Nightly, Usual};
     use Part::{Native, Page, Wasm};
     [
@@ -76,6 +76,7 @@ pub(super) const SUITES: [Suite; 14] = {
         suite("the long swarm", (Nightly, Native), &[NATIVE], native::long_swarm),
         suite("the swarm finds planted bugs", (Nightly, Native), &[NATIVE], native::verify),
         suite("rustdoc", (Nightly, Native), &[], native::rustdoc),
+        suite("the size of the published page", (Nightly, Page), &[], browser::size),
         suite("the installed program", (Nightly, Page), &[], installation::test),
     ]
 };
