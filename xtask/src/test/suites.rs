@@ -76,7 +76,7 @@ pub(super) const SUITES: [Suite; 15] = {
         suite("the long swarm", (Nightly, Native), &[NATIVE], native::long_swarm),
         suite("the swarm finds planted bugs", (Nightly, Native), &[NATIVE], native::verify),
         suite("rustdoc", (Nightly, Native), &[], native::rustdoc),
-        suite("the size of the published page", (Nightly, Page), &[], browser::size),
+        suite("the size of the page", (Nightly, Page), &[], browser::size),
         suite("the installed program", (Nightly, Page), &[], installation::test),
     ]
 };
