@@ -265,15 +265,7 @@ async fn wait_until(what: &str, is_done: impl Fn() -> bool) {
 }
 
 fn node_options() -> NodeOptions {
-    let raft = raft_config(&RaftOptions {
-        heartbeat_ms: 200,
-        election_timeout_ms: (600, 1_200),
-        pre_vote: true,
-        snapshot_every: 64,
-        log_kept: 16,
-        writes_max: 64,
-        leader_restore: false,
-    });
+    let raft = raft_config(&RaftOptions::default());
     let timeouts = Timeouts::of(Duration::ZERO, Duration::ZERO);
     // A capacity of 0 means that a node serves as many requests as it can.
     NodeOptions { raft: raft.expect("it is valid"), capacity: 0, timeouts, sleep_after: None }

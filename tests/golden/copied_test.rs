@@ -1,6 +1,6 @@
-// Needs this in Cargo.toml, with the address of ShardScope's repository for REPOSITORY:
+// Needs this in Cargo.toml, with the git URL of ShardScope's repository as REPOSITORY_URL:
 // [dev-dependencies]
-// shardscope-sim = { git = "REPOSITORY" }
+// shardscope-sim = { git = "REPOSITORY_URL" }
 use shardscope_sim::{Recording, Run};
 
 /// ```text

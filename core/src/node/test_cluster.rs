@@ -67,15 +67,7 @@ impl TestCluster {
                 members: (1..=nodes).map(member).collect(),
                 joint: false,
             };
-            let raft = raft_config(&RaftOptions {
-                heartbeat_ms: 200,
-                election_timeout_ms: (600, 1_200),
-                pre_vote: true,
-                snapshot_every: 64,
-                log_kept: 16,
-                writes_max: 64,
-                leader_restore: false,
-            });
+            let raft = raft_config(&RaftOptions::default());
             let options = NodeOptions {
                 raft: raft.expect("the options are valid"),
                 capacity: 0,

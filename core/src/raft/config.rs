@@ -36,6 +36,21 @@ pub struct RaftOptions {
     pub leader_restore: bool,
 }
 
+impl Default for RaftOptions {
+    /// Suits a small cluster on one machine or in one data centre, with up to 64 concurrent writes.
+    fn default() -> Self {
+        Self {
+            heartbeat_ms: 200,
+            election_timeout_ms: (600, 1_200),
+            pre_vote: true,
+            snapshot_every: 64,
+            log_kept: 16,
+            writes_max: 64,
+            leader_restore: false,
+        }
+    }
+}
+
 /// OpenRaft's configuration with these options.
 ///
 /// # Errors

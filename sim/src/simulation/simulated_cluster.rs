@@ -24,7 +24,7 @@ impl RunOptions for Options {
     type Cluster = Simulation;
 
     const LIBRARY: (&'static str, &'static str) =
-        ("shardscope_sim", r#"shardscope-sim = { git = "REPOSITORY" }"#);
+        ("shardscope_sim", r#"shardscope-sim = { git = "REPOSITORY_URL" }"#);
 
     fn build() -> String {
         version::this_build()

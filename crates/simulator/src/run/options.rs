@@ -115,7 +115,7 @@ impl RunOptions for Options {
     type Cluster = Run;
 
     const LIBRARY: (&'static str, &'static str) =
-        ("openraft_simulator", r#"openraft-simulator = "0.1""#);
+        ("openraft_simulator", r#"openraft-simulator = { git = "REPOSITORY_URL" }"#);
 
     /// Each build of the test program can give another run.
     fn build() -> String {
