@@ -20,14 +20,13 @@ pub(crate) const LIVE: &str = "shardscope-live";
 
 /// Runs a cluster and the page that shows it until Ctrl-C. Returns the exit code of `shardscope-live`.
 pub(crate) fn run(project: &Project, arguments: &[String]) -> Result<ExitCode> {
-    let asks_for_help = arguments.iter().any(|argument| argument == "--help" || argument == "-h");
     // One build for both programs, so that they share the crates below them.
     let profile = swarm::profile(arguments, swarm::PROFILE);
     let build =
         cmd!("cargo", "build", "--profile", profile, "--package", SERVER, "--package", LIVE);
     process::run(&build.dir(&project.root), "cargo build")?;
     let [server, live] = [SERVER, LIVE].map(|name| project.program(profile, name));
-    if !asks_for_help {
+    if !swarm::asks_for_help(arguments) {
         page::build(project, Build::Development)?;
         page::build_clients(project)?;
     }

@@ -19,8 +19,11 @@ pub(crate) const PROFILE: &str = "swarm";
 
 /// The profile to build a program with: `usual`, or the one that builds fastest if `args` only ask for help.
 pub(crate) fn profile<'a>(args: &[String], usual: &'a str) -> &'a str {
-    let help = ["--help", "-h"];
-    if args.iter().any(|word| help.contains(&word.as_str())) { page::TOOLS_PROFILE } else { usual }
+    if asks_for_help(args) { page::TOOLS_PROFILE } else { usual }
+}
+
+pub(crate) fn asks_for_help(args: &[String]) -> bool {
+    args.iter().any(|word| word == "--help" || word == "-h")
 }
 
 /// The cargo command that builds and runs `program` with `args`.

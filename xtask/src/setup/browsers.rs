@@ -53,6 +53,13 @@ const CHROME: Program<'_> = Program {
         System::Debian | System::OtherLinux => "install Chromium with your package manager",
     },
 };
+const HEADLESS_SHELL: Program<'_> = Program {
+    name: "Chromium's headless shell",
+    names: &["chromium-headless-shell", "chrome-headless-shell"],
+    paths: &[],
+    package: "chromium-headless-shell",
+    ..CHROME
+};
 const CHROMEDRIVER: Program<'_> = Program {
     name: "chromedriver",
     variable: "CHROMEDRIVER",
@@ -88,6 +95,15 @@ const FIREFOX: Program<'_> = Program {
 /// Chrome or Chromium without its driver, which Playwright does not need.
 pub(crate) fn chromium(project: &Project) -> Result<PathBuf> {
     CHROME.find_or_install(project)
+}
+
+/// Chromium's headless shell, which has no windows and runs the page's tests in three quarters of the time. Where it is
+/// missing and cannot be installed, or where the user names a browser, this is [`chromium`].
+pub(crate) fn fastest_chromium(project: &Project) -> Result<PathBuf> {
+    if env::var_os(CHROME.variable).is_some() {
+        return chromium(project);
+    }
+    HEADLESS_SHELL.find_or_install(project).or_else(|_| chromium(project))
 }
 
 /// Chrome or Chromium, with chromedriver.

@@ -19,6 +19,7 @@ pub(crate) fn everything(project: &Project) -> Result<()> {
     rust::set_up_clippy()?;
     npm::set_up(project)?;
     println!("chrome: {}", browsers::chrome(project)?.browser.display());
+    println!("chrome for the page's tests: {}", browsers::fastest_chromium(project)?.display());
     println!("firefox: {}", browsers::firefox(project)?.browser.display());
     cargo_tools::test_runner(project)?;
     cargo_tools::wasm_pack(project)?;

@@ -79,7 +79,7 @@ pub(super) fn four_phases(&Context { project, .. }: &Context<'_>) -> Result<Tall
 
 /// Runs the four phases on the page with this address.
 pub(super) fn four_phases_at(project: &Project, url: String) -> Result<Tally> {
-    playwright(project, &FOUR_PHASES, &[("SHARDSCOPE_URL", url)])
+    playwright(project, &browsers::chromium(project)?, &FOUR_PHASES, &[("SHARDSCOPE_URL", url)])
 }
 
 pub(super) fn page(&Context { project, selection }: &Context<'_>) -> Result<Tally> {
@@ -96,12 +96,13 @@ pub(super) fn page(&Context { project, selection }: &Context<'_>) -> Result<Tall
         ("SHARDSCOPE_URL", server.url()),
     ];
     if !selection.is_thorough() {
-        return playwright(project, &["--grep-invert=@firefox"], &variables);
+        let browser = browsers::fastest_chromium(project)?;
+        return playwright(project, &browser, &["--grep-invert=@firefox"], &variables);
     }
     let firefox = browsers::firefox(project)?;
     variables.push(("SHARDSCOPE_FIREFOX", path(&firefox.browser)));
     variables.push(("SHARDSCOPE_GECKODRIVER", path(&firefox.driver)));
-    playwright(project, &[], &variables)
+    playwright(project, &browsers::chromium(project)?, &[], &variables)
 }
 
 /// Publishing fails if the page is over its budget.
@@ -114,6 +115,7 @@ pub(super) fn size(&Context { project, .. }: &Context<'_>) -> Result<Tally> {
 
 fn playwright(
     project: &Project,
+    browser: &Path,
     arguments: &[&str],
     variables: &[(&str, String)],
 ) -> Result<Tally> {
@@ -121,7 +123,7 @@ fn playwright(
     let fixed = ["test", "--reporter=list", "--config", "tests/page/playwright.config.js"];
     let command = cmd(project.npm_program("playwright"), [&fixed, arguments].concat())
         .dir(&project.root)
-        .env("SHARDSCOPE_CHROMIUM", browsers::chromium(project)?);
+        .env("SHARDSCOPE_CHROMIUM", browser);
     let with = |command: duct::Expression, (name, value): &(&str, String)| command.env(name, value);
     Tally::of(&variables.iter().fold(command, with), Runner::Playwright)
 }

@@ -74,7 +74,7 @@ impl Selection {
         }
     }
 
-    /// Whether the page's tests use the published engine, and Firefox too.
+    /// Whether the page's tests use the published engine and the whole browser, and Firefox too.
     fn is_thorough(&self) -> bool {
         matches!(self, Self::All | Self::Part(_))
     }
