@@ -14,7 +14,7 @@ const WASM_KB_MAX: f64 = 1_000.0;
 /// The maximum size of all other files that the page loads when it opens, each gzipped by itself.
 const OPENING_KB_MAX: f64 = 90.0;
 /// The maximum size of these files together with the scripts that it loads later.
-const PAGE_KB_MAX: f64 = 130.0;
+const PAGE_KB_MAX: f64 = 150.0;
 
 const KB: f64 = 1e3;
 

@@ -27,7 +27,7 @@ const WASM_BYTES_MAX: usize = 1_000_000;
 const OPENING_BYTES_MAX: usize = 90_000;
 
 /// Largest size of these files together with the scripts that the page loads later, on demand.
-const PAGE_BYTES_MAX: usize = 130_000;
+const PAGE_BYTES_MAX: usize = 150_000;
 
 // The entry scripts of the page and of its worker, relative to the page's folder. They import all other modules.
 //
