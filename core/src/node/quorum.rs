@@ -12,10 +12,18 @@ impl Node {
     pub(super) async fn check_quorums(self) {
         let context = &self.0.context;
         let interval = Duration::from_millis(context.raft.heartbeat_interval);
+        let mut was_spared = false;
         loop {
+            let before = context.runtime.now();
             context.runtime.sleep(interval).await;
             self.check_sleeping_shards();
-            self.depose_leaders_without_quorum();
+            // A node that was frozen has sent no heartbeats. Its followers may still wait for it, so its leaders get one more
+            // interval to reach them. The next check is made in any case.
+            let is_late = context.runtime.now().since(before) > interval * 2;
+            was_spared = is_late && !was_spared;
+            if !was_spared {
+                self.depose_leaders_without_quorum();
+            }
             self.hand_over_if_stalled();
             self.campaign_where_leaderless(interval);
         }
