@@ -9,8 +9,6 @@ import { captionsOf } from './view/headline.js';
 const EVENTS_MAX = 2000;
 /** Largest number of marks on the timeline. More would overlap on any screen. */
 const MARKS_MAX = 300;
-/** Largest number of availability changes. The engine keeps as many. */
-const CHANGES_MAX = 4096;
 
 /** The headline is the newest caption. */
 export const NEWEST_CAPTION = { id: '', newestId: '' };
@@ -54,12 +52,14 @@ function insert(list, item) {
 }
 
 /**
- * Adds captions to those seen so far, by time. A caption can change: the newest text counts.
+ * Adds captions to those seen so far, by time. A caption can change, and then its newest text counts. But what the engine says after
+ * a fault changes with every moment, and only its first text describes the moment that the caption leads to.
  * @param {Caption[]} seen
  * @param {Caption[]} captions
  */
 function withCaptions(seen, captions) {
-  const all = new Map([...seen, ...captions].map((caption) => [caption.id, caption]));
+  const first = seen.filter(({ statement }) => statement !== null);
+  const all = new Map([...seen, ...captions, ...first].map((caption) => [caption.id, caption]));
   return [...all.values()].sort((a, b) => (a.shownNs ?? 0) - (b.shownNs ?? 0));
 }
 
@@ -90,7 +90,7 @@ function emptyRun() {
     caption: NEWEST_CAPTION,
     seenCaptions: [],
     marks: [],
-    changes: [],
+    interruptions: [],
     branches: [],
     difference: null,
     explained: { seq: 0, causes: [] },
@@ -149,7 +149,7 @@ export class Store {
     // All panels are drawn at once when a phase begins or ends.
     const acted = this.acted || !polled || !isSamePhase(view, state.view);
     if (view && state.view) state.selection = updatedSelection(state.view, view, state.selection);
-    if (report.marks) this.#showBranch(report.marks, report.changes);
+    if (report.marks) this.#showBranch(report.marks);
     else if (view && state.view && view.timeNs < state.view.timeNs) this.#rewind(view.eventSeq);
     const last = state.events.at(-1)?.seq ?? 0;
     const fresh = report.events.filter((event) => event.seq > last);
@@ -158,9 +158,7 @@ export class Store {
       this.#mark(fresh);
     }
     if (view?.safety.violation) this.#markViolation(view.safety.violation);
-    const known = state.changes.at(-1)?.number ?? 0;
-    const changes = report.changes.filter((change) => change.number > known);
-    if (changes.length > 0) state.changes = [...state.changes, ...changes].slice(-CHANGES_MAX);
+    state.interruptions = report.interruptions ?? state.interruptions;
     if (report.branches) state.branches = report.branches;
     const { playing, isLagging, headNs, isRunningScript, scriptError, commandCount } = report;
     if (scriptError) state.problem = scriptError;
@@ -182,13 +180,11 @@ export class Store {
   /**
    * Shows another branch, including its part after this moment.
    * @param {EventView[]} marks
-   * @param {Report['changes']} changes
    */
-  #showBranch(marks, changes) {
+  #showBranch(marks) {
     Object.assign(this.state, {
       events: [],
       marks: [],
-      changes,
       phaseEndNs: [],
       seenCaptions: [],
     });

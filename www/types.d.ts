@@ -3,13 +3,13 @@
 
 import type { EngineHost, QUERIES } from './engine/host.js';
 import type {
-  AvailabilityChange,
   Branch,
   Caption,
   Cause,
   Comparison,
   Engine,
   EventView,
+  Interruption,
   ReplayOutcome,
   Versions,
   View,
@@ -87,8 +87,9 @@ export interface Report {
   /** `null` if it has not changed. */
   view: View | null;
   events: EventView[];
-  changes: AvailabilityChange[];
-  /** All marks of a branch that the page has not seen yet. `changes` are then all changes of that branch. */
+  /** Those of the whole branch; `null` if the view has not changed. */
+  interruptions: Interruption[] | null;
+  /** All marks of a branch that the page has not seen yet. */
   marks: EventView[] | null;
   /** `null` while the run plays. */
   branches: Branch[] | null;
@@ -176,8 +177,8 @@ export interface RunState {
   seenCaptions: Caption[];
   /** Events on the timeline, by time. */
   marks: Mark[];
-  /** The availability of the keys, as changes by time. */
-  changes: AvailabilityChange[];
+  /** The outages and the inferred interruptions of the whole branch. */
+  interruptions: Interruption[];
   branches: Branch[];
   /** Between the current branch and the run that it is compared with. */
   difference: Comparison | null;

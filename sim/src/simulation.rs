@@ -18,8 +18,8 @@ use crate::observer::{Narration, Observer, Violation, shard_without_quorum};
 use crate::options::Options;
 use crate::scenario::Phases;
 use crate::view::{
-    AvailabilityChange, CauseView, EventView, MessageDiagram, MessageHistoryView, Outage,
-    OutcomeView, View,
+    AvailabilityChange, CauseView, EventView, Interruption, MessageDiagram, MessageHistoryView,
+    Outage, OutcomeView, View,
 };
 use shardscope_core::client::Client;
 use shardscope_core::event::{Event, EventKind};
@@ -269,10 +269,16 @@ impl Simulation {
     }
 
     /// The times in which some keys could not be written: first those that have ended, in the order of their ends, then
-    /// those that continue.
+    /// those that continue. [`interruptions`](Self::interruptions) also tells which were measured.
     #[must_use]
     pub fn outages(&self) -> Vec<Outage> {
-        self.observer.history.outages()
+        self.observer.history.outages.outages(self.time())
+    }
+
+    /// The measured outages so far, and then the inferred interruptions that these do not cover.
+    #[must_use]
+    pub fn interruptions(&self) -> Vec<Interruption> {
+        SimulatedCluster::interruptions(self)
     }
 
     /// The options of this run.
@@ -322,7 +328,7 @@ impl Simulation {
         RunSummary::of(self)
     }
 
-    /// When the availability of which keys changed, from change number `from` on.
+    /// When which keys lost or got a working leader, from change number `from` on.
     #[must_use]
     pub fn availability_since(&self, from: u64) -> Vec<AvailabilityChange> {
         self.observer.history.availability_since(from)

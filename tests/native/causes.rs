@@ -89,7 +89,7 @@ fn a_run_without_a_failure_has_no_cause() {
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_slow_operation_has_a_cause_without_an_outage() {
-    let script = "phase 1\nisolate n5\ncut_off n1 from=clients\ncut_off n2 from=clients\ncut_off n3 from=clients\nafter 2 s heal\nwait 1 s";
+    let script = "isolate n5\ncut_off n1 from=clients\ncut_off n2 from=clients\ncut_off n3 from=clients\nread 1\nafter 2 s heal\nwait 2 s";
     let search = search(&record(7, script)).expect("the client has waited");
     assert!(matches!(search.symptom(), Symptom::SlowOperation { .. }));
     let enough: Vec<&str> = search.enough().iter().map(|removal| removal.text.as_str()).collect();

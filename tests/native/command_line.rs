@@ -67,3 +67,62 @@ fn a_closed_pipe_ends_the_program_quietly() {
     assert_eq!(output.status.code(), Some(shardscope_io::OUTPUT_CLOSED));
     assert_eq!(String::from_utf8_lossy(&output.stderr), "");
 }
+
+/// Under any of its names.
+#[test]
+fn no_output_replaces_an_input() {
+    let (folder, _) = replay(b"phase 1");
+    let path = |name: &str| folder.path().join(name);
+    std::fs::hard_link(path("run.txt"), path("link.txt")).expect("the folder allows links");
+    for options in [
+        &["--report", "run.txt"][..],
+        &["--keep", "./run.txt"],
+        &["--report", "link.txt"],
+        &["--keep", "new", "--report", "./new"],
+        &["--report", "missing/report.md"],
+    ] {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_replay"));
+        let output = command.current_dir(folder.path()).arg("run.txt").args(options).output();
+        let output = output.expect("the program starts");
+        assert_eq!((output.status.code(), &*output.stdout), (Some(2), &b""[..]), "{options:?}");
+        assert_eq!(std::fs::read(path("run.txt")).expect("it is there"), b"phase 1");
+    }
+}
+
+#[test]
+fn json_counts_all_clients_and_lists_the_outages() {
+    let json = |script: &[u8]| -> serde_json::Value {
+        serde_json::from_str(&run(script, &["--json"]).1).expect("it is JSON")
+    };
+    let busy = json(include_bytes!("outages/scripts/eighty-clients.txt"));
+    let printed = run(include_bytes!("outages/scripts/eighty-clients.txt"), &["--all"]).1;
+    assert_eq!(busy["operations"]["succeeded"], printed.matches(": Ok").count());
+    let crashed = json(b"option write_percent = 100\nload on\nafter 1 s crash n1\nwait 5 s");
+    let [outage] = &crashed["outages"].as_array().expect("a list")[..] else { panic!("{crashed}") };
+    assert_eq!((&outage["first"], &outage["last"]), (&1.into(), &200.into()));
+    assert!(outage["lengthNs"].as_u64() > Some(1_500_000_000), "{outage}");
+}
+
+#[test]
+fn a_report_heeds_the_other_options_and_a_violation_fails_it() {
+    let stale = include_bytes!("outages/scripts/clock-jump.txt");
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let path = folder.path().join("report.md").display().to_string();
+    let (code, output, _) =
+        run(stale, &["--report", &path, "--times", "3", "--what-if", "heartbeat_ms = 77"]);
+    assert_eq!(code, Some(1), "{output}");
+    let report = std::fs::read_to_string(&path).expect("it is written");
+    assert!(
+        report.contains("same 3 seeds") && report.contains("| heartbeat_ms = 77 |"),
+        "{report}"
+    );
+    let (code, output, _) = run(stale, &["--report", &path, "--times", "1", "--json"]);
+    assert!(
+        code == Some(1) && serde_json::from_str::<serde_json::Value>(&output).is_ok(),
+        "{output}"
+    );
+    assert_eq!(run(stale, &["--causes"]).0, Some(1));
+    let (code, output, errors) = run(stale, &["--what-if", "prevote = off"]);
+    assert_eq!((code, &*output), (Some(2), ""), "{errors}");
+    assert!(errors.contains("did you mean \"pre_vote\"?"), "{errors}");
+}

@@ -31,6 +31,7 @@ mod hot_shards;
 mod leaks;
 mod lease_reads;
 mod old_paths;
+mod outages;
 mod outcomes;
 mod phases;
 mod reports;

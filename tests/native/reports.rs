@@ -11,8 +11,7 @@ use shardscope_sim::{
 
 use crate::golden::{compare_with_golden, is_renewing};
 
-const INCIDENTS: [&str; 6] =
-    ["clients-only", "clock-jump", "disk-hangs", "learner", "one-link", "rolling-restart"];
+const INCIDENTS: [&str; 3] = ["clients-only", "disk-hangs", "one-link"];
 
 fn read(file: &str) -> String {
     let path = format!("{}/../docs/incidents/{file}", env!("CARGO_MANIFEST_DIR"));
@@ -28,7 +27,11 @@ fn run(script: &str) -> Simulation {
 }
 
 fn plan(incident: &str) -> ReplayPlan {
-    ReplayPlan::from_run(&run(&read(&format!("{incident}.txt"))))
+    let script = match INCIDENTS.contains(&incident) {
+        true => read(&format!("{incident}.txt")),
+        false => crate::outages::script(incident),
+    };
+    ReplayPlan::from_run(&run(&script))
 }
 
 /// Another seed of an incident, without a countermeasure and with it.

@@ -349,7 +349,7 @@ test('a saved run is compared with the current one', async ({ page }) => {
   const buffer = Buffer.from(`\ufeff${text}`, 'utf16le');
   const file = { name: 'before.json', mimeType: 'application/json', buffer };
   await compare.locator('input').setInputFiles(file);
-  await expect(compare).toContainText('There: always writable, answers in ');
+  await expect(compare).toContainText('There: no outage, answers in ');
   await expect(compare).toContainText('Identical to before.json, up to the last event.');
   // A browser reports no change if the same file is chosen again.
   await expect(compare.locator('input')).toHaveValue('');

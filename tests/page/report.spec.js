@@ -35,7 +35,7 @@ test('a run without a failure has nothing to explain', async ({ page }) => {
   await open(page);
   await openTab(page, 'Report');
   const report = page.locator('#panel-report');
-  await expect(report.getByRole('heading', { level: 2 })).toHaveText('Nothing went wrong');
+  await expect(report.getByRole('heading', { level: 2 })).toHaveText('No outage and no violation');
   await button(page, 'Find the cause').click();
   await expect(button(page, 'Cancel')).toBeHidden({ timeout: 60_000 });
   await expect(report.getByRole('status')).toContainText('Nothing failed for long in this run');

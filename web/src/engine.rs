@@ -7,7 +7,7 @@
 use serde::{Deserialize, Serialize};
 use shardscope_engine::calls::prelude::*;
 use shardscope_sim::view::{
-    AvailabilityChange, EventView, MessageDiagram, OperationsView, ScenarioView, View,
+    AvailabilityChange, EventView, Interruption, MessageDiagram, OperationsView, ScenarioView, View,
 };
 use shardscope_sim::{
     CommandReference, OPENRAFT_VERSION, Options, Question, Recording, ReplayPlan, SCENARIOS,
@@ -166,6 +166,11 @@ shardscope_engine::declare_calls! {
         /// The clients' operations in the last `spanNs` nanoseconds.
         fn operations(&mut self, spanNs: f64) -> OperationsView {
             self.simulation().operations(spanNs as u64)
+        }
+
+        /// The outages and the inferred interruptions of the whole current branch, also after this moment.
+        fn interruptions(&mut self) -> Vec<Interruption> {
+            self.0.interruptions()
         }
 
         /// The changes of availability from number `first` on.

@@ -212,17 +212,15 @@ export class FilmEngine {
     return this.place.film.events(seq, this.frame[4]);
   }
 
-  /** @param {number} first */
-  availabilitySince(first) {
-    const { film, timeNs } = this.place;
-    return film.changes.filter((change) => change.number >= first && change.timeNs <= timeNs);
+  interruptions() {
+    return this.place.film.interruptions;
   }
 
   timeline() {
     const { film } = this.place;
-    const { marks, changes, frames } = film;
+    const { marks, frames } = film;
     const violation = film.view(frames.length - 1)?.safety?.violation;
-    if (!violation) return { marks, changes };
+    if (!violation) return { marks };
     // The run is known up to its failure, so the timeline shows where that is.
     const { event } = violation;
     const failure = { ...event, name: 'violation', text: '✗ the test fails here', major: true };
@@ -230,7 +228,7 @@ export class FilmEngine {
       marks.filter(({ seq }) => seq < event.seq),
       marks.filter(({ seq }) => seq > event.seq),
     ];
-    return { marks: [...before, failure, ...after], changes };
+    return { marks: [...before, failure, ...after] };
   }
 
   /** @returns {ReturnType<Engine['branches']>} */

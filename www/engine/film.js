@@ -1,7 +1,7 @@
 // A film of a run: what the page draws at each moment. Rust writes it (crates/engine/src/cluster/film.rs). With it, the page goes back without
 // running anything again. Used by film-engine.js.
 
-/** @import { Activity, AvailabilityChange, Cause, EventView, Message, MessageDiagram, Operation, Operations, SentMessage, View } from '../types.d.ts' */
+/** @import { Activity, Cause, EventView, Interruption, Message, MessageDiagram, Operation, Operations, SentMessage, View } from '../types.d.ts' */
 
 /** Timers fired, time, commands, steps and the last event, and then the number of the view. */
 /** @typedef {[number, number, number, number, number, { $: number }]} Frame */
@@ -12,7 +12,7 @@
  *   frames: Frame[],
  *   marks: EventView[],
  *   causes: [number, Cause[]][],
- *   changes: AvailabilityChange[],
+ *   interruptions: Interruption[],
  *   messages: [number, SentMessage][],
  *   operations: Operations,
  *   activities: Activity[],
@@ -41,8 +41,8 @@ export class Film {
     this.marks = [];
     /** @type {Map<number, Cause[]>} */
     this.causes = new Map();
-    /** @type {AvailabilityChange[]} */
-    this.changes = [];
+    /** @type {Interruption[]} */
+    this.interruptions = [];
     /** @type {SentMessage[]} */
     this.messages = [];
     /** @type {Map<string, Operation>} */
@@ -53,13 +53,13 @@ export class Film {
   }
 
   /** @param {FilmPart} part */
-  add({ values, frames, marks, causes, changes, messages, operations, activities }) {
+  add({ values, frames, marks, causes, interruptions, messages, operations, activities }) {
     this.activities = activities;
     for (const value of values) this.values.push(value);
     for (const frame of frames) this.frames.push(frame);
     this.marks.push(...marks);
     for (const [seq, events] of causes) this.causes.set(seq, events);
-    this.changes.push(...changes);
+    this.interruptions = interruptions;
     for (const [at, message] of messages) this.messages[at] = message;
     this.clients = Math.max(this.clients, operations.clients);
     for (const operation of operations.operations)

@@ -1,7 +1,7 @@
 // Connects the page to real processes, if `cargo xtask cluster` serves it. It replaces client.js and uses HTTP. Calls that need a simulation
 // are refused.
 
-/** @import { AvailabilityChange, Calls, Command, EventView, Report, View } from '../types.d.ts' */
+/** @import { Calls, Command, EventView, Interruption, Report, View } from '../types.d.ts' */
 /** @import { Caller } from './client.js' */
 
 /** The time between two requests for the state. The processes report about as often. */
@@ -59,9 +59,8 @@ export class LiveClient {
     /** Script time spent on answers since loop.js last reset it, in milliseconds. */
     this.receiveMs = 0;
     this.requestedAtMs = 0;
-    /** The numbers of the last event and of the last availability change that the page has. */
+    /** The number of the last event that the page has. */
     this.lastEvent = 0;
-    this.lastChange = 0;
     /** The process id of the server; 0 before the first answer. */
     this.serverPid = 0;
     /** Settles with the last request. Each request waits for the previous one, so that answers arrive in order. */
@@ -115,8 +114,7 @@ export class LiveClient {
   /** @param {Command} [command] */
   async #fetch(command) {
     this.requestedAtMs = performance.now();
-    const { lastEvent, lastChange } = this;
-    const body = JSON.stringify({ lastEvent, lastChange, command });
+    const body = JSON.stringify({ lastEvent: this.lastEvent, command });
     const headers = { 'content-type': 'application/json' };
     const response = await fetch('live', { method: 'POST', headers, body }).catch(() => null);
     if (!response?.ok) {
@@ -132,20 +130,19 @@ export class LiveClient {
   }
 
   /**
-   * @param {{ serverPid: number, view: View, events: EventView[], changes: AvailabilityChange[] }} answer
+   * @param {{ serverPid: number, view: View, events: EventView[], interruptions: Interruption[] }} answer
    * @returns {Report}
    */
-  #report({ serverPid, view, events, changes }) {
+  #report({ serverPid, view, events, interruptions }) {
     // The server was restarted, so its events have new numbers.
     if (this.serverPid !== 0 && serverPid !== this.serverPid) location.reload();
     this.serverPid = serverPid;
     this.lastEvent = view.eventSeq;
-    this.lastChange = changes.at(-1)?.number ?? this.lastChange;
     return {
       runId: serverPid,
       view,
       events,
-      changes,
+      interruptions,
       marks: null,
       branches: null,
       playing: true,

@@ -15,8 +15,6 @@ export class Reporter {
     /** The last view that was sent. */
     /** @type {import('../types.d.ts').View | null} */
     this.sent = null;
-    /** The number of the last availability change that was sent. */
-    this.changesSent = 0;
   }
 
   /** @returns {Report} */
@@ -26,39 +24,35 @@ export class Reporter {
     const isNew = view !== this.sent;
     const since = this.sent?.eventSeq ?? 0;
     const events = view.eventSeq > since ? engine.eventsSince(since) : [];
-    const changes = isNew ? engine.availabilitySince(this.changesSent + 1) : [];
-    return this.#report(isNew ? view : null, events, changes, null);
+    return this.#report(isNew ? view : null, events, null);
   }
 
   /**
-   * A report after a change of the branch. It contains all events and availability changes of the new branch.
+   * A report after a change of the branch. It contains all events of the new branch.
    * @returns {Report}
    */
   reportBranch() {
     const view = this.run.view();
-    const { marks, changes } = this.run.engine.timeline();
-    this.changesSent = 0;
-    return this.#report(view, this.run.engine.eventsSince(0), changes, marks);
+    const { marks } = this.run.engine.timeline();
+    return this.#report(view, this.run.engine.eventsSince(0), marks);
   }
 
   /**
    * @param {Report['view']} view
    * @param {Report['events']} events
-   * @param {Report['changes']} changes
    * @param {Report['marks']} marks
    * @returns {Report}
    */
-  #report(view, events, changes, marks) {
+  #report(view, events, marks) {
     const { run, player } = this;
     this.sent = view ?? this.sent;
-    this.changesSent = Math.max(this.changesSent, changes.at(-1)?.number ?? 0);
     const { scriptError } = player;
     player.scriptError = '';
     return {
       runId: run.id,
       view,
       events,
-      changes,
+      interruptions: view && run.engine.interruptions(),
       marks,
       branches: player.isPlaying ? null : run.engine.branches(),
       playing: player.isPlaying,

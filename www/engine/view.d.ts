@@ -79,6 +79,8 @@ export declare class Engine {
   messageDiagram(fromNs: number, toNs: number): MessageDiagram;
   /** The clients' operations in the last `spanNs` nanoseconds. */
   operations(spanNs: number): Operations;
+  /** The outages and the inferred interruptions of the whole current branch, also after this moment. */
+  interruptions(): Array<Interruption>;
   /** The changes of availability from number `first` on. */
   availabilitySince(first: number): Array<AvailabilityChange>;
   /** The run up to here with one more command, which may be about to panic. */
@@ -577,10 +579,24 @@ export type IncidentReport = {
   markdown: string,
   /** [`Report::to_html`]. */
   html: string,
-  /** What users felt, in a few words. */
+  /** The impact, in a few words. */
   title: string,
   /** The parts, in the order in which people read them. */
   sections: Array<ReportSection>, };
+
+export type Interruption = {
+  /** How it is known. */
+  kind: InterruptionKind,
+  /** First key. */
+  first: number,
+  /** Last key, inclusive. */
+  last: number,
+  /** When it began. */
+  fromNs: number,
+  /** When it ended; `None` while it lasts. */
+  toNs: number | null, };
+
+export type InterruptionKind = "outage" | "noLeader" | "pause";
 
 export type Key = number;
 
@@ -653,7 +669,7 @@ export type MeasuredReplay = {
   hasStaleRead: boolean,
   /** Whether a node started an election, although its leader took writes. */
   hasFalseElection: boolean,
-  /** The median latency of the last second; `None` if no operation succeeded in it. */
+  /** The median latency of all operations that succeeded; `None` if none did. */
   latencyNs: number | null,
   /** The longest time that a client waited for an operation to end. */
   longestWaitNs: number, };
@@ -843,9 +859,9 @@ export type Origin = {
   first: number, };
 
 export type Outcome = {
-  /** The length of the longest outage that is over; `None` if every key was always writable. */
+  /** The length of the [worst](super::Interruption::worst) interruption that is over; `None` without one. */
   longestOutageNs: number | null,
-  /** When an outage began that still lasts. */
+  /** When the worst interruption began that still lasts. */
   unwritableSinceNs: number | null,
   /** Client operations that failed or whose outcome is unknown. */
   failedOperations: number,
@@ -980,8 +996,8 @@ export type ReplayFrom = {
   outcome: ReplayOutcome, };
 
 export type ReplayOutcome = {
-  /** The longest time in which some key could not be written. If `is_over` is false, it has no length yet: this is how
- * long it lasted until the replay ended. */
+  /** The length of the [worst](Interruption::worst) interruption. If `is_over` is false, this is how long the one that did not
+ * end had lasted when the replay stopped. */
   outageNs: number,
   /** Whether every key can be written again. */
   isRecovered: boolean,
@@ -1121,7 +1137,7 @@ export type RunOptions = {
   shards: number | null, };
 
 export type RunOutcome = {
-  /** The longest time in which some key could not be written. */
+  /** The longest outage; without one, the longest time in which some key had no working leader. */
   outageNs: number,
   /** Client operations that failed or whose outcome is unknown. */
   failedOperations: number,
@@ -1223,7 +1239,7 @@ export type Shard = {
   availability: Availability,
   /** How long it has been writable, or how long it has not. */
   sinceNs: number,
-  /** The longest time since the start in which it was not writable. */
+  /** Its longest outage since the start; without one, its longest inferred interruption. */
   longestGapNs: number,
   /** The split or the leader transfer during which it cannot be written. */
   handover: Handover | null,
@@ -1255,7 +1271,7 @@ export type Statement = { "kind": "allDown" } | { "kind": "notWritable",
   node: number, } | { "kind": "wasNotWritable",
   /** The keys: first and last of each range. */
   keys: Array<[number, number]>,
-  /** How often that happened since the last fault. */
+  /** How often that happened to one range since the last fault. */
   times: number,
   /** The longest time. */
   longestNs: number,
@@ -1371,7 +1387,7 @@ export type View = {
   placementDown: boolean,
   /** The splits of hot shards that placement proposes, in a sentence each. */
   proposals: Array<string>,
-  /** The latest faults and their effect, oldest first. */
+  /** The faults and their effect, oldest first. A long run keeps those that last, and the latest others. */
   incidents: Array<Incident>,
   /** What was sent since the start, by kind. */
   traffic: Array<Traffic>,

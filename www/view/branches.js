@@ -94,7 +94,7 @@ export function describeOutcome({
   const longest = longestOutageNs === null ? '' : `not writable for ${span(longestOutageNs)}`;
   const parts = [
     unwritableSinceNs === null
-      ? longest || 'always writable'
+      ? longest || 'no outage'
       : `not writable since ${clock(unwritableSinceNs)}`,
   ];
   if (failedOperations > 0)

@@ -79,7 +79,7 @@ function drawMarks(marks, x, bottom) {
  * @param {boolean} hasOutcome whether the run had such an outcome at all
  */
 export function describeDecision(decision, outcome, hasOutcome) {
-  if (!hasOutcome) return 'Nothing went wrong in this run: there is nothing to explain.';
+  if (!hasOutcome) return 'This run has no outage and no violation to explain.';
   const replays = decision?.points.reduce((sum, { counted }) => sum + counted, 0) ?? 0;
   const start = decision?.points.find(({ atNs }) => atNs === null);
   const chance = start?.counted

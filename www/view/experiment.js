@@ -3,10 +3,10 @@
 
 import { span } from '../format.js';
 import { repeat, svg } from '../vendor/lit-html.js';
-import { lengthOf } from './replays.js';
+import { lengthOf, waitedFor } from './replays.js';
 import { ticks } from './scale.js';
 
-/** @import { Replay, ReplayComparison, ReplaySummary } from '../types.d.ts' */
+/** @import { Replay, ReplayComparison } from '../types.d.ts' */
 
 /** Room on the right, for the names on the left, and for the times below. */
 const [RIGHT, LEFT, BELOW] = [72, 56, 24];
@@ -106,19 +106,23 @@ function stack(pairs, x, room) {
 /**
  * @param {string} question as it follows "What if"
  * @param {ReplayComparison | null} comparison
+ * @param {Pair[]} pairs
  */
-export function describeExperiment(question, comparison) {
+export function describeExperiment(question, comparison, pairs) {
   if (!comparison || comparison.before.counted === 0) return `What if ${question}`;
   const { before, after, slower, faster } = comparison;
-  const time = (/** @type {number | null} */ ns) => (ns === null ? 'never' : `within ${span(ns)}`);
-  const longest = (/** @type {ReplaySummary} */ { unrecovered, longestNs }) =>
-    unrecovered > 0 || longestNs === null ? 'has no end' : `is ${span(longestNs)}`;
+  const waited = (/** @type {keyof Pair} */ side) => waitedFor(pairs.map((pair) => pair[side]));
+  /** @type {(ns: number | null, side: keyof Pair) => string} */
+  const time = (ns, side) => (ns === null ? `over ${waited(side)}` : span(ns));
+  const median = (/** @type {keyof Pair} */ side) => time(comparison[side].medianNs, side);
+  const longest = (/** @type {keyof Pair} */ side) =>
+    time(comparison[side].unrecovered > 0 ? null : comparison[side].longestNs, side);
   return [
-    `What if ${question} Half recover ${time(after.medianNs)} instead of ${time(before.medianNs)}. The longest outage ${longest(after)}; without the change it ${longest(before)}.`,
+    `What if ${question} The median outage is ${median('after')} instead of ${median('before')}, and the longest ${longest('after')} instead of ${longest('before')}.`,
     `Of ${before.counted} seeds, ${slower} recover more slowly and ${faster} faster.`,
     (before.violated > 0 || after.violated > 0) &&
       `${after.violated} violate a property instead of ${before.violated}.`,
-    after.unrecovered > 0 && `${after.unrecovered} did not recover.`,
+    after.unrecovered > 0 && `${after.unrecovered} did not recover within ${waited('after')}.`,
     after.refused > 0 && `${after.refused} do not count: a command was refused with them.`,
   ]
     .filter(Boolean)

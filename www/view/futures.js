@@ -276,7 +276,7 @@ export class Futures {
     const hasReplays = study.replays.length > 0;
     const views = {
       replays: () => ({
-        text: describeReplays(study.tally, own, study.statistics),
+        text: describeReplays(study.tally, own, study.statistics, replays),
         picture: drawReplays(replays, own, size, (seed) => this.#open(seed)),
         done: study.replays.length,
       }),
@@ -292,7 +292,7 @@ export class Futures {
       experiment: () => {
         const pairs = pairsOf(study.replays, study.changed);
         return {
-          text: describeExperiment(study.experiment?.question ?? '', study.comparison),
+          text: describeExperiment(study.experiment?.question ?? '', study.comparison, pairs),
           picture: drawExperiment(pairs, this.#ownSeed(), size),
           done: study.changed.length,
         };
@@ -306,7 +306,7 @@ export class Futures {
           <h2>Was that bad luck?</h2>
           <p class="soft" ?hidden=${hasReplays}>
             Runs the same scenario ${REPLAYS} times with other seeds, from the start or from this moment on. Each line is one rerun,
-            red until everything can be written again.
+            red for its longest write outage. Where no write was waiting, the time without a working leader counts.
           </p>
           <p class="row">
             <button type="button" class="primary" @click=${() => this.#replay(false)}>From the start</button>

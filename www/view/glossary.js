@@ -30,10 +30,7 @@ const WORDS = [
   ['seed', 'the number from which all random choices follow: latencies, timeouts, client requests'],
   ['rerun', 'the same scenario again, with another seed'],
   ['tombstone', 'what remains of a destroyed replica, so that no late message recreates it'],
-  [
-    'outage',
-    'a time in which some keys cannot be written; it ends as soon as they can be written again',
-  ],
+  ['outage', '250 ms or more in which a write to a range is waiting, and none is acknowledged'],
   ['latency', 'from a request to its answer, with retries: the median of the last second'],
   ['violation', 'a state or reply that a safety property forbids'],
 ];
@@ -55,7 +52,7 @@ const OWN_WORDS = [
     'the number from which all random choices follow: latencies, timeouts, requests, faults',
   ],
   ['rerun', 'the same faults again, with another seed'],
-  ['outage', 'a time in which nobody can write; it ends as soon as somebody can'],
+  ['outage', '250 ms or more in which a write is waiting, and none is acknowledged'],
   ['latency', 'from a request to its answer, with retries: the median of the last second'],
 ];
 

@@ -271,12 +271,13 @@ function explanationsFor(view, selection) {
     view.shards.some((s) => s.id === id && s.leader === node);
   const isHeld = (/** @type {number} */ id) =>
     view.replicas.some((r) => r.id === id && r.node === node);
-  const rank = (/** @type {Explanation} */ { kind, id, question }) => {
+  const rank = (/** @type {Explanation} */ { kind, id }) => {
     if (kind === selection.kind && id === selection.id) return 3;
     if (kind === 'shard' && (id === shard || isLed(id))) return 2;
     if (kind === 'replica' && isHeld(id)) return 2;
     // A shard that cannot be written and a phase that waits matter whatever is selected.
-    return kind === 'phase' || question.startsWith('Why can ') ? 1 : 0;
+    const isStuck = view.shards.some((s) => s.id === id && s.availability !== 'writable');
+    return kind === 'phase' || (kind === 'shard' && isStuck) ? 1 : 0;
   };
   const related = view.explanations.filter((one) => rank(one) > 0);
   related.sort((a, b) => rank(b) - rank(a));

@@ -54,13 +54,13 @@ const TABLES = [
   ],
   [
     'Faults',
-    ['fault', 'election after', 'not writable for'],
+    ['fault', 'election after', 'suspected outage'],
     ({ incidents }) =>
       incidents.map(({ text, atNs, affectedKeys, noticedAfterNs, outageNs }) => ({
         cells: [
           `${clock(atNs)} ${text}`,
           noticedAfterNs === null ? '–' : span(noticedAfterNs),
-          !affectedKeys ? 'never' : outageNs === null ? 'not over yet' : span(outageNs),
+          !affectedKeys ? '–' : outageNs === null ? 'not over yet' : span(outageNs),
         ],
       })),
     'no fault yet',

@@ -10,7 +10,7 @@ export const REPLAYS = 200;
 /** Replays needed before anything is said about all of them. */
 export const REPLAYS_MIN = 10;
 /** Shorter outages are the gap of a split or of a leadership transfer. */
-const OUTAGE_NS = 500e6;
+const OUTAGE_NS = 250e6;
 /** The width stands for at least this time, with an outage and without, so that short gaps look short. */
 const [OUTAGE_SCALE_NS, GAP_SCALE_NS] = [4e9, 60e6];
 /** Room on the right for two durations; height of the user's own run, and the most that a bar beside it gets. */
@@ -53,7 +53,7 @@ export function drawReplays(replays, own, { width, height }, open) {
  * @param {Replay} replay
  */
 export function lengthOf({ isRecovered, outageNs }) {
-  if (!isRecovered) return 'no end';
+  if (!isRecovered) return `over ${span(outageNs)}`;
   return outageNs > 0 ? span(outageNs) : 'no outage';
 }
 
@@ -72,8 +72,9 @@ export function longestFirst(a, b) {
  * @param {Tally | null} tally
  * @param {Replay | undefined} own the user's own run
  * @param {ReplayStatistics | null} about
+ * @param {Replay[]} replays
  */
-export function describeReplays(tally, own, about) {
+export function describeReplays(tally, own, about, replays) {
   if (!tally) return '';
   if (tally.summary.counted === 0)
     return tally.summary.refused > 0
@@ -82,15 +83,14 @@ export function describeReplays(tally, own, about) {
   const { summary, slower } = tally;
   const { counted, refused, unrecovered, medianNs, longestNs, violated, failed } = summary;
   const all = counted >= REPLAYS_MIN;
-  const never = 'something could still not be written at the end';
   const half = medianNs === null ? '' : `within ${span(medianNs)}`;
   return [
-    describeOutages(summary),
+    describeOutages(summary, waitedFor(replays)),
     own?.isRecovered && counted > 1 && longestNs !== null && !summary.isEqual
       ? `${slower} of ${counted - 1} reruns took longer than yours.`
       : '',
     own && !own.isRecovered && unrecovered < counted
-      ? `In yours, ${never}; ${counted - unrecovered} others recovered${half && ', half of all '}${half}.`
+      ? `Yours did not recover within ${span(own.outageNs)}; ${counted - unrecovered} others recovered${half && ', half of all '}${half}.`
       : '',
     refused > 0 && `${refused} do not count: a command of your run was refused in them.`,
     violated > 0
@@ -104,22 +104,34 @@ export function describeReplays(tally, own, about) {
 }
 
 /**
+ * How long every outage that did not end had lasted, at least.
+ * @param {Replay[]} replays
+ */
+export function waitedFor(replays) {
+  const open = replays.filter(({ isRecovered, isRefused }) => !isRecovered && !isRefused);
+  return `${Math.floor(Math.min(...open.map(({ outageNs }) => outageNs)) / 1e9)} s`;
+}
+
+/**
  * How long keys could not be written.
  * @param {ReplaySummary} summary
+ * @param {string} waited
  */
-function describeOutages(summary) {
+function describeOutages(summary, waited) {
   const { counted, unrecovered, withOutage, isEqual, medianNs, longestNs } = summary;
-  if (withOutage === 0) return `Everything could always be written, in all ${counted} reruns.`;
-  if (unrecovered === counted)
-    return `No rerun recovered: in all ${counted}, something could still not be written at the end.`;
+  if (withOutage === 0) return `None of ${counted} reruns had an outage.`;
+  if (unrecovered === counted) return `None of ${counted} reruns recovered within ${waited}.`;
   if (counted >= REPLAYS_MIN && isEqual && longestNs !== null)
     return `Chance changes nothing: all ${counted} reruns took ${span(longestNs)}.`;
   const half =
     medianNs === null
       ? 'Fewer than half of the reruns could write everything again'
       : `Half of the reruns could write everything again within ${span(medianNs)}`;
-  const longest = longestNs === null ? '' : `, the longest took ${span(longestNs)}`;
-  const rest = unrecovered > 0 ? ` ${unrecovered} did not recover.` : '';
+  const longest =
+    longestNs === null
+      ? ''
+      : `, the longest ${unrecovered > 0 ? 'that ended ' : ''}took ${span(longestNs)}`;
+  const rest = unrecovered > 0 ? ` ${unrecovered} did not recover within ${waited}.` : '';
   return `${half}${longest}.${rest}`;
 }
 
@@ -140,7 +152,7 @@ function describeCommonEvent({ distinguishingEvent, question }) {
  */
 export function describeQuestion(question) {
   if (question?.kind === 'violation') return 'a violated property';
-  if (question?.kind === 'unrecovered') return 'keys that could not be written to the end';
+  if (question?.kind === 'unrecovered') return 'an outage that outlasted the rerun';
   if (question?.kind === 'outage') return `an outage of ${span(question.leastNs)} or longer`;
   return 'failed operations';
 }

@@ -1,4 +1,4 @@
-// The Report panel: what users felt, what happened, what caused it, and what would have helped. The engine writes it. Replays with other seeds
+// The Report panel: the impact, what happened, what caused it, and what would have helped. The engine writes it. Replays with other seeds
 // find the causes, so these come on request.
 
 import { copy } from '../clipboard.js';
@@ -15,7 +15,7 @@ import { drawSettings } from './settings.js';
 /** @import { Countermeasure, IncidentReport, ReplayFindings, ReportSection, Setting, State } from '../types.d.ts' */
 
 /** With how many seeds each change is tried. */
-const SEEDS = 20;
+const SEEDS = 10;
 /** While the run plays, wall time between two reports. */
 const EVERY_MS = 1_000;
 
@@ -23,7 +23,7 @@ const EVERY_MS = 1_000;
 const COLUMNS_MAX = 5;
 
 const NO_CAUSE =
-  'Nothing failed for long in this run, or nobody gave a command that could be the cause.';
+  'This run has no outage, long wait, failed operation or violation, or no command that could be its cause.';
 
 /** @type {ReplayFindings} */
 const NO_FINDINGS = { causes: '', preventions: [] };
@@ -125,7 +125,7 @@ export class ReportPanel {
       const causes =
         this.findings.causes ||
         (await this.workers.searchCauses(plan, seed, (replays) =>
-          this.#show(`Runs it again without each command: ${replays} runs so far`),
+          this.#show(`Runs it again without some commands: ${replays} runs so far`),
         ));
       this.findings = { ...this.findings, causes };
       await this.workers.waitFor(this.#write());

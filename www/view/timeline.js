@@ -7,7 +7,7 @@ import { partOf, ticks } from './scale.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
-/** @import { AvailabilityChange, Mark, Shard, State, View } from '../types.d.ts' */
+/** @import { Interruption, Mark, Shard, State, View } from '../types.d.ts' */
 
 /** @typedef {{ from: number, to: number, width: number, x(ns: number): number }} Scale */
 /** @typedef {Scale & { y(key: number): number }} Scales */
@@ -20,6 +20,7 @@ const [MARK_WIDTH, LEADER_WIDTH] = [15, 22];
 const FUTURE = 0.11;
 /** The least width of a gap with its duration in it, and with a whole sentence. */
 const [GAP_LABEL_WIDTH, GAP_SENTENCE_WIDTH] = [44, 160];
+const GAP_WORDS = { outage: 'write outage', noLeader: 'no working leader', pause: 'pause' };
 /** The least height of text. */
 const TEXT_HEIGHT = 12;
 /** While the run plays, the timeline waits this many times its last drawing time, so that it takes a fixed share of each second. */
@@ -78,7 +79,7 @@ export class Timeline {
 
   /** @param {State} state */
   update(state) {
-    const { view, changes, marks, headNs } = state;
+    const { view, interruptions, marks, headNs } = state;
     if (!view || this.width === 0) return;
     const isResting = state.playing && performance.now() < this.restsUntilMs;
     const scale = isResting && this.scale ? this.scale : scaleOf(state, view.timeNs, this.width);
@@ -93,7 +94,7 @@ export class Timeline {
       this.width,
       Math.round(Math.log(scale.to) * this.width),
       Math.round(scale.from / pixelNs),
-      changes.at(-1)?.number,
+      interruptions.map(({ fromNs, toNs }) => toNs ?? Math.round((headNs - fromNs) / pixelNs)),
       marks.at(-1)?.seq,
       marks.length,
       view.shards.length,
@@ -126,13 +127,12 @@ export class Timeline {
    * @param {View} view
    * @param {Scale} scale
    */
-  #draw({ changes, marks, headNs }, view, scale) {
+  #draw({ interruptions, marks, headNs }, view, scale) {
     const y = (/** @type {number} */ key) => TOP + partOf(view, key) * this.height;
     const scales = { ...scale, y };
     const endNs = Math.max(headNs, view.timeNs);
     const histories = historiesOf(view.shards, marks);
-    const { bands, shut, readable } = pathsOf(changes, histories, scales);
-    const gaps = gapsOf(changes, view);
+    const { bands, outage, noLeader, pause } = pathsOf(interruptions, histories, scales);
     const inside = marks.filter((m) => m.timeNs >= scale.from && m.timeNs <= scale.to);
     // Shards that sleep have no band.
     const isShown = (/** @type {Mark} */ { shard }) =>
@@ -143,11 +143,11 @@ export class Timeline {
     const seqOf = (/** @type {Mark} */ { seq }) => seq;
     return svg`
       <g class="bands">${[...bands].map(([shard, d]) => svg`<path class="band ${hue(shard)}" d=${d}></path>`)}</g>
-      <g class="shut"><path class="shut" d=${shut}></path><path class="readable hue-none" d=${readable}></path></g>
+      <g class="shut"><path class="readable hue-none" d=${pause}></path><path class="shut leaderless" d=${noLeader}></path><path class="shut" d=${outage}></path></g>
       <g class="ticks">${this.#drawTicks(scale, view.timeNs)}</g>
       <g class="marks">${repeat(withRoom(inside, scale), seqOf, (mark) => this.#drawMark(mark, scale))}</g>
       <g class="owners">${repeat(elections, seqOf, (mark) => this.#drawLeader(mark, elections, histories, scales, endNs))}</g>
-      <g class="lengths">${gaps.map((gap) => drawGapLabel(gap, scales))}</g>`;
+      <g class="lengths">${interruptions.map((one) => drawGapLabel(one, interruptions, scales, endNs))}</g>`;
   }
 
   /**
@@ -204,14 +204,28 @@ export class Timeline {
 }
 
 /**
- * @param {Gap} gap
+ * @param {Interruption} one
+ * @param {Interruption[]} all
  * @param {Scales} scales
+ * @param {number} endNs of the run so far
  */
-function drawGapLabel({ fromNs, toNs, first, last }, { x, y }) {
+function drawGapLabel({ kind, fromNs, toNs, first, last }, all, { x, y }, endNs) {
+  const untilNs = toNs ?? endNs;
+  const covers = (/** @type {Interruption} */ other) =>
+    other.kind === 'outage' &&
+    other.first <= last &&
+    first <= other.last &&
+    (other.toNs ?? endNs) > fromNs;
+  // An inferred interruption has only the room up to the next outage.
+  const roomNs = Math.min(
+    untilNs,
+    ...(kind === 'outage' ? [] : all.filter(covers)).map((other) => other.fromNs),
+  );
   const left = Math.max(0, x(fromNs));
-  const [width, height] = [x(toNs) - left, y(last + 1) - y(first)];
+  const [width, height] = [x(roomNs) - left, y(last + 1) - y(first)];
+  const hasWords = width > GAP_SENTENCE_WIDTH;
   if (width <= GAP_LABEL_WIDTH || height < TEXT_HEIGHT) return nothing;
-  const label = `${width > GAP_SENTENCE_WIDTH ? 'cannot be written: ' : ''}${span(toNs - fromNs)}`;
+  const label = `${hasWords ? `${GAP_WORDS[kind]}: ` : ''}${span(untilNs - fromNs)}`;
   return svg`<text x=${left + 8} y=${(y(first) + y(last + 1)) / 2 + 4}>${label}</text>`;
 }
 
@@ -269,12 +283,12 @@ function historiesOf(shards, marks) {
 }
 
 /**
- * The paths of the shards' bands, and of the times at which keys were only readable or neither.
- * @param {AvailabilityChange[]} changes
+ * The paths of the shards' bands, and of each kind of interruption.
+ * @param {Interruption[]} interruptions
  * @param {ShardHistory[]} histories
  * @param {Scales} scales
  */
-function pathsOf(changes, histories, { x, y, from: startNs, to: endNs }) {
+function pathsOf(interruptions, histories, { x, y, from: startNs, to: endNs }) {
   const box = (
     /** @type {number} */ a,
     /** @type {number} */ b,
@@ -295,40 +309,10 @@ function pathsOf(changes, histories, { x, y, from: startNs, to: endNs }) {
     );
     bands.set(shard.id, d.join(''));
   }
-  const gaps = { shut: '', readable: '' };
-  changes.forEach((change, i) => {
-    if (change.availability === 'writable') return;
-    const overlaps = (/** @type {AvailabilityChange} */ c) =>
-      c.first <= change.last && c.last >= change.first;
-    const end = changes.slice(i + 1).find(overlaps)?.timeNs ?? endNs;
-    const kind = change.availability === 'readable' ? 'readable' : 'shut';
-    gaps[kind] += box(change.timeNs, end, [change.first, change.last]);
-  });
+  const gaps = { outage: '', noLeader: '', pause: '' };
+  for (const { kind, fromNs, toNs, first, last } of interruptions)
+    gaps[kind] += box(fromNs, toNs ?? endNs, [first, last]);
   return { bands, ...gaps };
-}
-
-/** @typedef {{ fromNs: number, toNs: number, first: number, last: number }} Gap a time at which some keys could not be written */
-
-/**
- * The outages up to the end of the branch, and those that last now.
- * @param {AvailabilityChange[]} changes
- * @param {View} view
- * @returns {Gap[]}
- */
-function gapsOf(changes, { shards, timeNs }) {
-  const ended = changes.flatMap(({ timeNs: toNs, first, last, outageNs }) =>
-    outageNs === null ? [] : [{ fromNs: toNs - outageNs, toNs, first, last }],
-  );
-  const isKnown = (/** @type {Shard} */ { first }) =>
-    ended.some((gap) => gap.first <= first && first <= gap.last && gap.toNs > timeNs);
-  const open = shards.filter((shard) => shard.availability !== 'writable' && !isKnown(shard));
-  const lasting = open.map(({ first, last, sinceNs }) => ({
-    fromNs: timeNs - sinceNs,
-    toNs: timeNs,
-    first,
-    last,
-  }));
-  return [...ended, ...lasting];
 }
 
 /**

@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 use crate::cluster::SimulatedCluster;
 use crate::error::Error;
 use crate::moment::RunOutcome;
-use crate::view::{Availability, AvailabilityChange, EventView, OutcomeView};
+use crate::statements::joined;
+use crate::view::{EventView, Interruption, OutcomeView};
 
 /// What a comparison needs to know of a run.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -34,13 +35,13 @@ impl RunSummary {
     #[must_use]
     pub fn of(run: &impl SimulatedCluster) -> Self {
         let end_ns = run.log().time().as_nanos();
-        let changes = run.history().availability.changes_since(0);
+        let interruptions = run.interruptions();
         Self {
             events: run.log().event_views_since(0),
             outcome: run.outcome(),
             result: run.outcome_view(),
-            gaps: gaps(&changes, end_ns),
-            outages: outages(&changes, end_ns),
+            gaps: gaps(&interruptions, end_ns),
+            outages: outages(&interruptions, end_ns),
             end_ns,
         }
     }
@@ -112,33 +113,16 @@ pub struct RangeComparison {
     pub unwritable_ns: [u64; 2],
 }
 
-/// Shorter pauses are those of a split or a leader transfer, and nobody notices them.
-const PAUSE_MAX_NS: u64 = 100_000_000;
-
-/// First and last key of each outage up to `end_ns`, and how long it lasted.
-pub(crate) fn outages(changes: &[AvailabilityChange], end_ns: u64) -> Vec<(u64, u64, u64)> {
-    let mut ended: Vec<(u64, u64, u64)> = Vec::new();
-    // The keys that cannot be written, and since when.
-    let mut open: Vec<(u64, u64, u64)> = Vec::new();
-    for AvailabilityChange { time_ns, first, last, availability, .. } in changes {
-        for (from, to, since_ns) in std::mem::take(&mut open) {
-            let [start, end] = [from.max(*first), to.min(*last)];
-            if start > end {
-                open.push((from, to, since_ns));
-                continue;
-            }
-            ended.push((start, end, time_ns - since_ns));
-            let rest = [(from, start.saturating_sub(1)), (end + 1, to)];
-            let rest = rest.into_iter().filter(|(from, to)| from <= to && *to > 0);
-            open.extend(rest.map(|(from, to)| (from, to, since_ns)));
-        }
-        if *availability != Availability::Writable {
-            open.push((*first, *last, *time_ns));
-        }
-    }
-    ended.extend(open.into_iter().map(|(from, to, since)| (from, to, end_ns.max(since) - since)));
-    ended.retain(|(.., ns)| *ns > PAUSE_MAX_NS);
-    ended
+/// First and last key of each failure up to `end_ns`, and how long it lasted. An inferred one counts only if no outage overlaps it.
+pub(crate) fn outages(all: &[Interruption], end_ns: u64) -> Vec<(u64, u64, u64)> {
+    let is_hidden = |one: &Interruption| {
+        let during =
+            |other: &Interruption| other.overlap_ns(one.from_ns, one.to_ns.unwrap_or(end_ns));
+        let mut measured = all.iter().filter(|other| other.is_measured());
+        measured.any(|other| other.touches(one.first, one.last) && during(other) > 0)
+    };
+    let counted = all.iter().filter(|one| one.is_measured() || one.is_failure() && !is_hidden(one));
+    counted.map(|one| (one.first, one.last, one.lasted_ns(end_ns))).collect()
 }
 
 /// Adds up the outages of each key, and joins neighbours with the same sums.
@@ -208,28 +192,9 @@ impl Difference {
 }
 
 /// Start and end of each period up to `end_ns` in which some key could not be written.
-pub(crate) fn gaps(changes: &[AvailabilityChange], end_ns: u64) -> Vec<(u64, u64)> {
-    let mut gaps: Vec<(u64, u64)> = Vec::new();
-    // The key ranges that cannot be written now.
-    let mut unwritable: Vec<(u64, u64)> = Vec::new();
-    for change in changes {
-        let was_in_gap = !unwritable.is_empty();
-        unwritable.retain(|(first, last)| *last < change.first || change.last < *first);
-        if change.availability != Availability::Writable {
-            unwritable.push((change.first, change.last));
-        }
-        match (was_in_gap, unwritable.is_empty()) {
-            // A gap that starts when the last one ends continues it.
-            (false, false) if gaps.last().is_some_and(|(_, to)| *to == change.time_ns) => {}
-            (false, false) => gaps.push((change.time_ns, end_ns)),
-            (true, true) => gaps.last_mut().expect("a gap has started").1 = change.time_ns,
-            _ => {}
-        }
-    }
-    if let Some(last) = gaps.last_mut().filter(|_| !unwritable.is_empty()) {
-        last.1 = end_ns.max(last.0);
-    }
-    gaps
+pub(crate) fn gaps(all: &[Interruption], end_ns: u64) -> Vec<(u64, u64)> {
+    let period = |one: &Interruption| (one.from_ns, one.from_ns + one.lasted_ns(end_ns));
+    joined(all.iter().map(period).collect())
 }
 
 /// Pairs as many matching events as possible without changing the order of either run: the longest
@@ -287,29 +252,6 @@ mod tests {
     fn rows(a: &[&str], b: &[&str]) -> Vec<[Option<u64>; 2]> {
         let rows = Difference::between(&summary(a), &summary(b)).rows;
         rows.into_iter().map(|row| row.at_ns.map(|at| at.map(|ns| ns / 1_000_000))).collect()
-    }
-
-    /// Given keys of which a part recovers earlier, then each part has an outage of its own.
-    #[test]
-    fn an_outage_ends_for_the_keys_that_can_be_written() {
-        let change = |seconds: u64, first, last, availability| AvailabilityChange {
-            time_ns: seconds * 1_000_000_000,
-            first,
-            last,
-            availability,
-            number: 0,
-            outage_ns: None,
-        };
-        let changes = [
-            change(1, 1, 200, Availability::Unavailable),
-            change(3, 101, 200, Availability::Writable),
-            change(4, 1, 100, Availability::Writable),
-            change(5, 1, 50, Availability::Unavailable),
-        ];
-        let seconds = |ns: u64| ns / 1_000_000_000;
-        let found = outages(&changes, 7_000_000_000).into_iter();
-        let found: Vec<_> = found.map(|(first, last, ns)| (first, last, seconds(ns))).collect();
-        assert_eq!(found, [(101, 200, 2), (1, 100, 3), (1, 50, 2)]);
     }
 
     #[test]

@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use crate::cluster::RunLog;
 use crate::event::{EntryKind, Event, EventKind};
-use crate::history::{OutageHistory, Segment, TrafficCounts, VoteCounts};
+use crate::history::{OutageHistory, TrafficCounts, VoteCounts};
 use crate::id::{NodeId, ShardId};
 use crate::key::{Key, KeyRange};
 use crate::runtime::{Time, nanos};
-use crate::statements::{add_headline, add_own_captions, explanations};
+use crate::statements::{Story, add_own_captions, explanations, set_headline};
 use crate::traffic::{Endpoint, MessageKind};
 use crate::view::{
-    Availability, ClientView, KeySpaceView, LinkView, LogView, MessageView, NodeView, PlacementRow,
+    ClientView, Interruption, KeySpaceView, LinkView, LogView, MessageView, NodeView, PlacementRow,
     ReplicaView, RoleView, SafetyView, ShardView, View,
 };
 
@@ -130,7 +130,8 @@ impl GroupHistory {
     #[must_use]
     pub fn view(&self, log: &RunLog, seed: String, openraft: &str, state: GroupState) -> View {
         let (now, moment) = (log.time(), log.moment());
-        let shard = self.shard(&state, now);
+        let interruptions = self.outages.interruptions(now);
+        let shard = self.shard(&state, &interruptions, now);
         let GroupState { election_timeout, replicas, .. } = state;
         let replicas = self.replicas(replicas, election_timeout, now);
         let cell = |node: &NodeView| {
@@ -163,33 +164,25 @@ impl GroupHistory {
         };
         let View { phase, scenario, captions, .. } = &mut view;
         add_own_captions(phase, scenario, captions, log.commands());
-        add_headline(&mut view, &self.outages.availability.outages());
+        set_headline(&mut view, &self.outages, &interruptions, Story::default());
         view.whys = explanations(&view);
         view
     }
 
-    fn shard(&self, state: &GroupState, now: Time) -> ShardView {
-        let availability = &self.outages.availability;
-        let segment = availability.of(ALL);
-        let since_ns = segment.map_or(0, |segment| nanos(now.since(segment.since)));
+    fn shard(&self, state: &GroupState, interruptions: &[Interruption], now: Time) -> ShardView {
+        let known = self.outages.shard_view(interruptions, ALL, now);
         ShardView {
             id: ShardId::GROUP.0,
             name: ShardId::GROUP.to_string(),
-            first: ALL.start.0,
-            last: ALL.last().0,
             leader: state.leader,
             voters: state.voters.clone(),
             learners: state.learners.clone(),
             ops_per_second: state.load.per_second,
             latency_ns: state.load.median_ns,
             latency_p99_ns: state.load.p99_ns,
-            availability: segment.map_or(Availability::Unavailable, Segment::availability),
-            since_ns: since_ns / HEARD_NS * HEARD_NS,
-            longest_gap_ns: availability.longest_gap_of(ALL, now),
-            handover: segment.and_then(Segment::handover),
-            last_leader: segment.and_then(|segment| segment.leader).map(|node| node.0),
+            since_ns: known.since_ns / HEARD_NS * HEARD_NS,
             is_joint: state.is_joint,
-            ..ShardView::default()
+            ..known
         }
     }
 

@@ -74,7 +74,7 @@ impl SeekTarget {
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
 pub struct RunOutcome {
-    /// The longest time in which some key could not be written.
+    /// The longest outage; without one, the longest time in which some key had no working leader.
     pub outage_ns: u64,
     /// Client operations that failed or whose outcome is unknown.
     #[serde(rename = "failedOperations")]

@@ -18,7 +18,9 @@ use crate::run::{
 };
 use crate::script::{Script, ScriptFile, ScriptWriter};
 use crate::time_text::seconds;
-use crate::view::{AvailabilityChange, CaptionView, EventView, OutcomeView, View, set_title};
+use crate::view::{
+    AvailabilityChange, CaptionView, EventView, Interruption, OutcomeView, View, set_title,
+};
 
 /// How the ids of captions begin that come from commands.
 const OWN_CAPTION: &str = "own-";
@@ -106,17 +108,6 @@ pub struct Position {
 }
 
 const FIRST_BRANCH_NAME: &str = "Original run";
-
-fn summarize(branch: &Branch) -> RunSummary {
-    RunSummary {
-        events: branch.marks.clone(),
-        outcome: branch.outcome,
-        result: branch.result,
-        gaps: gaps(&branch.changes, branch.head.time_ns),
-        outages: outages(&branch.changes, branch.head.time_ns),
-        end_ns: branch.head.time_ns,
-    }
-}
 
 /// The name of a branch that begins with this command, such as `crash n1, 1.700 s`.
 fn branch_name(command: &Command, at_ns: u64) -> String {
@@ -474,8 +465,7 @@ impl<C: SimulatedCluster> Session<C> {
             let at_head = branch.id == current && !self.is_in_past();
             let outcome = at_head.then(|| self.run.simulation().outcome());
             let result = at_head.then(|| self.run.simulation().outcome_view());
-            let changes =
-                at_head.then(|| self.run.simulation().history().availability.changes_since(0));
+            let interruptions = self.interruptions_of(branch.id);
             BranchView {
                 id: branch.id,
                 parent: branch.parent,
@@ -485,7 +475,7 @@ impl<C: SimulatedCluster> Session<C> {
                 current: branch.id == current,
                 outcome: outcome.unwrap_or(branch.outcome),
                 result: result.unwrap_or(branch.result),
-                gaps: gaps(changes.as_ref().unwrap_or(&branch.changes), branch.head.time_ns),
+                gaps: gaps(&interruptions, branch.head.time_ns),
             }
         };
         self.tree.branches().iter().map(view).collect()
@@ -497,7 +487,7 @@ impl<C: SimulatedCluster> Session<C> {
     /// [`Error::NoSuchBranch`].
     pub fn compare(&self, with: u32) -> Result<Difference, Error> {
         let other = self.tree.branch(with).ok_or(Error::NoSuchBranch(with))?;
-        Ok(self.compare_with(&summarize(other)))
+        Ok(self.compare_with(&self.summarize(other)))
     }
 
     /// Compares the current branch with any other run.
@@ -512,7 +502,7 @@ impl<C: SimulatedCluster> Session<C> {
     /// [`Error::NoSuchBranch`].
     pub fn compare_results(&self, with: u32) -> Result<Comparison, Error> {
         let other = self.tree.branch(with).ok_or(Error::NoSuchBranch(with))?;
-        Ok(self.compare_results_with(&summarize(other)))
+        Ok(self.compare_results_with(&self.summarize(other)))
     }
 
     /// Compares two branches, as [`compare_results`](Self::compare_results) does.
@@ -526,8 +516,8 @@ impl<C: SimulatedCluster> Session<C> {
         let found = self.tree.branch(branch).ok_or(Error::NoSuchBranch(branch))?;
         let other = self.tree.branch(with).ok_or(Error::NoSuchBranch(with))?;
         let is_current = with == self.tree.current().id;
-        let other = if is_current { self.summary() } else { summarize(other) };
-        Ok(Comparison::between(&summarize(found), &other))
+        let other = if is_current { self.summary() } else { self.summarize(other) };
+        Ok(Comparison::between(&self.summarize(found), &other))
     }
 
     /// Compares the current branch with any other run, and what users felt.
@@ -539,9 +529,36 @@ impl<C: SimulatedCluster> Session<C> {
     /// The summary of the whole current branch.
     fn summary(&self) -> RunSummary {
         if self.is_in_past() {
-            summarize(self.tree.current())
+            self.summarize(self.tree.current())
         } else {
             RunSummary::of(self.run.simulation())
+        }
+    }
+
+    /// The interruptions of the whole current branch, also those after this moment.
+    #[must_use]
+    pub fn interruptions(&self) -> Vec<Interruption> {
+        self.interruptions_of(self.tree.current_id())
+    }
+
+    fn interruptions_of(&self, branch: u32) -> Vec<Interruption> {
+        let is_current = branch == self.tree.current_id();
+        match self.tree.interruptions(branch) {
+            Some(saved) if !is_current || self.is_in_past() => saved.to_vec(),
+            _ if is_current => self.run.simulation().interruptions(),
+            _ => Vec::new(),
+        }
+    }
+
+    fn summarize(&self, branch: &Branch) -> RunSummary {
+        let (interruptions, end_ns) = (self.interruptions_of(branch.id), branch.head.time_ns);
+        RunSummary {
+            events: branch.marks.clone(),
+            outcome: branch.outcome,
+            result: branch.result,
+            gaps: gaps(&interruptions, end_ns),
+            outages: outages(&interruptions, end_ns),
+            end_ns,
         }
     }
 

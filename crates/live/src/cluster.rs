@@ -25,7 +25,7 @@ use shardscope_server::node::NodeConfig;
 use shardscope_server::processes::Processes;
 use shardscope_server::watch::watch;
 use shardscope_server::wire::cut_links;
-use shardscope_sim::view::{AvailabilityChange, EventView, NodeStatus, View};
+use shardscope_sim::view::{AvailabilityChange, EventView, Interruption, NodeStatus, View};
 use shardscope_sim::{Command, Options, PhasePlan};
 use thiserror::Error;
 use tokio::task::spawn_local;
@@ -181,8 +181,14 @@ impl LiveCluster {
             server_pid: std::process::id(),
             view: state.view(),
             events: state.events_since(last_event),
-            changes: state.changes_since(last_change + 1),
+            changes: state.changes_since(last_change.saturating_add(1)),
         }
+    }
+
+    /// The outages so far, and the inferred interruptions that these do not cover.
+    #[must_use]
+    pub fn interruptions(&self) -> Vec<Interruption> {
+        self.state.borrow().interruptions()
     }
 
     /// Carries out a command.

@@ -29,6 +29,7 @@ use serde::{Deserialize, Serialize};
 pub use shardscope_page_server::listen;
 use shardscope_page_server::{Folder, Site, content, is_json, names_this_machine};
 use shardscope_sim::Command;
+use shardscope_sim::view::Interruption;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::spawn_local;
 
@@ -48,14 +49,16 @@ struct PageRequest {
     command: Option<Command>,
     /// The number of the last event that the page has.
     last_event: u64,
-    /// The number of the last availability change that the page has.
-    last_change: u64,
 }
 
 #[derive(Serialize)]
 #[serde(rename_all = "snake_case")]
 enum PageResponse {
-    Report(Box<Report>),
+    Report {
+        #[serde(flatten)]
+        report: Box<Report>,
+        interruptions: Vec<Interruption>,
+    },
     /// The reason why the command was refused, for the user.
     Refused(String),
 }
@@ -162,8 +165,12 @@ async fn answer_requests(
         };
         let response = match result {
             Ok(()) => {
-                let report = cluster.report(request.last_event, request.last_change);
-                PageResponse::Report(Box::new(report))
+                // The page draws interruptions, and needs no changes of availability.
+                let report = cluster.report(request.last_event, u64::MAX);
+                PageResponse::Report {
+                    report: Box::new(report),
+                    interruptions: cluster.interruptions(),
+                }
             }
             Err(refused) => PageResponse::Refused(refused.to_string()),
         };

@@ -18,7 +18,8 @@ use shardscope_server::node::ELECTION_TIMEOUT_MS;
 use shardscope_server::watch::{ProcessStatus, WatchCursor, WatchUpdate};
 use shardscope_server::wire::SentTotals;
 use shardscope_sim::view::{
-    AvailabilityChange, EventView, LinkView, NodeStatus, NodeView, ReplicaView, TrafficView, View,
+    AvailabilityChange, EventView, Interruption, LinkView, NodeStatus, NodeView, ReplicaView,
+    TrafficView, View,
 };
 use shardscope_sim::{
     ClusterHistory, ClusterSnapshot, ObservedReplica, PhasePlan, PlacementMismatch,
@@ -146,6 +147,7 @@ impl ClusterState {
 
     /// Removes the clients of a closed page, and keeps the count of what they have sent.
     pub(crate) fn remove_clients(&mut self) {
+        self.history.abandon_operations(self.now());
         if let Some(clients) = self.clients.take() {
             self.sent.insert(clients.worker_run(), clients.sent());
         }
@@ -326,6 +328,11 @@ impl ClusterState {
     /// The events after number `seq` that the page lists.
     pub(crate) fn events_since(&self, seq: u64) -> Vec<EventView> {
         self.trace.major_since(seq, EVENTS_MAX).iter().map(EventView::from).collect()
+    }
+
+    /// The outages so far, and the inferred interruptions that these do not cover.
+    pub(crate) fn interruptions(&self) -> Vec<Interruption> {
+        self.history.interruptions(self.now())
     }
 
     /// The changes of which keys can be read and written, starting at number `from`.

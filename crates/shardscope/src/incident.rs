@@ -13,6 +13,7 @@ use shardscope_incident::Incident;
 use shardscope_runtime::runtime::Time;
 use shardscope_runtime::time_text::seconds;
 
+use crate::outputs::check_outputs;
 use crate::page;
 use crate::replay::write_report;
 
@@ -39,6 +40,11 @@ pub struct IncidentArgs {
 /// # Errors
 /// With a sentence, if a file is not a recording, or the page cannot be written.
 pub fn run(args: &IncidentArgs) -> Result<(), String> {
+    let inputs: Vec<&Path> = args.recordings.iter().map(PathBuf::as_path).collect();
+    check_outputs(
+        &inputs,
+        &[("--save", args.save.as_deref()), ("--report", args.report.as_deref())],
+    )?;
     let read = |path: &PathBuf| {
         Recording::read(path).map_err(|error| format!("{}: {error}", path.display()))
     };
@@ -52,7 +58,7 @@ pub fn run(args: &IncidentArgs) -> Result<(), String> {
         &incident.notes,
     );
     if let Some(path) = &args.report {
-        write_report(&report, path)?;
+        println!("{}", write_report(&report, path)?);
     }
     let page = page_of(incident, report)?;
     let path = args.save.clone().unwrap_or_else(|| {
@@ -92,7 +98,7 @@ fn describe(incident: &Incident) -> String {
     let mut lines: Vec<(u64, String)> = incident.faults.iter().map(fault).chain(outages).collect();
     lines.sort_by_key(|(at, _)| *at);
     if lines.is_empty() {
-        text += "Nothing went wrong.\n";
+        text += "These recordings show no fault and no outage.\n";
     }
     for (at, line) in lines {
         writeln!(text, "{:>10}  {line}", seconds(at, 3)).expect("a string takes everything");

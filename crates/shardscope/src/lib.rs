@@ -5,13 +5,17 @@
 //! serve          serves them on this machine
 //! replay         runs a recording or a script
 //! replay_study   replays it with many seeds, and compares the outcomes
+//! outputs        keeps outputs from replacing inputs
+//! progress       shows that long work goes on
 //! ```
 
 #[macro_use(print, println, eprintln)]
 extern crate shardscope_io;
 
 pub mod incident;
+mod outputs;
 pub mod page;
+mod progress;
 pub mod replay;
 pub mod replay_study;
 pub mod serve;

@@ -4,18 +4,24 @@
 //! `shardscope_sim` defines the questions and derives the answers. This module runs the replays and formats
 //! the answers.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{OnceLock, mpsc};
+use std::sync::{Mutex, OnceLock, mpsc};
 use std::thread;
 use std::time::Duration;
 
+use shardscope_runtime::time_text::seconds;
 use shardscope_sim::{
-    CauseSearch, ChangedReplays, ConfidenceInterval, DecisionSearch, DistinguishingEvent,
-    MeasuredReplay, Prevention, Question, Recording, RemovedCommand, ReplayCount, ReplayFindings,
-    ReplayOutcome, ReplayPlan, ReplaySummary, Report, Run, SeekTarget, StopConditions, Symptom,
-    Time,
+    CauseSearch, ChangedReplays, ConfidenceInterval, Countermeasure, DecisionSearch,
+    DistinguishingEvent, MeasuredReplay, Prevention, Question, Recording, ReplayFindings,
+    ReplayOutcome, ReplayPlan, ReplaySummary, Report, ReportSection, Run, SeekTarget,
+    StopConditions, Time,
 };
+
+/// What the lengths in a summary of replays mean.
+const BASIS: &str =
+    "where no write was waiting, the time without a working leader counts as the outage\n";
 
 /// Where `shardscope` and `cargo xtask serve` show the page.
 pub const LOCAL_PAGE: &str = "http://127.0.0.1:8080/";
@@ -30,6 +36,9 @@ pub struct ReplayStudy {
     times: u32,
     /// The outcomes of these replays, once they have run.
     outcomes: OnceLock<Vec<ReplayOutcome>>,
+    /// The measured replays without a change, by number. The search for causes and the comparison of changes share them.
+    unchanged: Mutex<BTreeMap<u32, MeasuredReplay>>,
+    replayed: AtomicUsize,
 }
 
 /// A replay: the time from which on it takes other random choices (`None` for the start), and its number.
@@ -43,10 +52,28 @@ impl ReplayStudy {
     pub fn of(recording: &Recording, times: u32) -> Result<Self, String> {
         let run = Run::replay(recording).map_err(|e| e.to_string())?.into_simulation();
         let (plan, original) = (ReplayPlan::from_run(&run), ReplayOutcome::of(&run, 0));
-        Ok(Self { recording: recording.clone(), plan, original, times, outcomes: OnceLock::new() })
+        Ok(Self {
+            recording: recording.clone(),
+            plan,
+            original,
+            times,
+            outcomes: OnceLock::new(),
+            unchanged: Mutex::default(),
+            replayed: AtomicUsize::new(0),
+        })
+    }
+
+    /// How many replays have started.
+    pub(crate) fn replayed(&self) -> usize {
+        self.replayed.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn check_change(&self, change: &str) -> Result<(), String> {
+        self.plan.with_change(change).map(drop).map_err(|e| e.to_string())
     }
 
     fn replay(&self, plan: &ReplayPlan, (from, number): Replay) -> Result<ReplayOutcome, String> {
+        self.replayed.fetch_add(1, Ordering::Relaxed);
         let Some(at_ns) = from else {
             let seed = self.recording.options.seed.wrapping_add(number.into());
             return plan.replay(seed).map_err(|e| e.to_string());
@@ -69,9 +96,19 @@ impl ReplayStudy {
     /// Replays with a change from the start, and measures what clients felt.
     fn measure(&self, change: &str, numbers: Range<u32>) -> Result<Vec<MeasuredReplay>, String> {
         let plan = self.plan.with_change(change).map_err(|e| e.to_string())?;
-        let seeds: Vec<u64> =
-            numbers.map(|n| self.recording.options.seed.wrapping_add(n.into())).collect();
-        in_parallel(&seeds, |seed| plan.measure(seed).map_err(|e| e.to_string()))
+        let unchanged = || self.unchanged.lock().expect("nothing panics with this lock");
+        in_parallel(&numbers.collect::<Vec<u32>>(), |number| {
+            if let Some(known) = unchanged().get(&number).filter(|_| change.is_empty()) {
+                return Ok(known.clone());
+            }
+            self.replayed.fetch_add(1, Ordering::Relaxed);
+            let seed = self.recording.options.seed.wrapping_add(number.into());
+            let replay = plan.measure(seed).map_err(|e| e.to_string())?;
+            if change.is_empty() {
+                unchanged().insert(number, replay.clone());
+            }
+            Ok(replay)
+        })
     }
 
     fn replay_from_start(
@@ -102,11 +139,14 @@ impl ReplayStudy {
         let is_similar = |outcome: &ReplayOutcome| question.is_true_of(outcome);
         let accepted: Vec<&ReplayOutcome> = outcomes.iter().filter(|o| !o.is_refused).collect();
         let (total, similar) = (count(&accepted, |_| true), count(&accepted, is_similar));
-        let mut text = summary("without changes", &accepted);
+        let mut text = summary("without changes", &accepted) + BASIS;
+        if let refused @ 1.. = outcomes.len() - accepted.len() {
+            text += &format!("{refused} seeds do not count: a command was refused\n");
+        }
         let outage = Time::from_nanos(self.original.outage_ns);
         text += &match self.original.is_over {
-            true => format!("this run: {outage} without writes\n"),
-            false => "this run: some keys can still not be written at the end\n".into(),
+            true => format!("this run: longest outage {outage}\n"),
+            false => format!("this run: an outage has lasted {outage} at the end\n"),
         };
         text += &format!("{}: {}\n", describe(question), share(similar, total));
         if let Some(event) = DistinguishingEvent::find(outcomes, is_similar) {
@@ -187,38 +227,11 @@ impl ReplayStudy {
     /// If a replay fails.
     pub fn causes(&self) -> Result<String, String> {
         let Some(search) = self.search_causes()? else {
-            return Ok(
-                "nothing went wrong in this run, or no command could have caused it\n".into()
-            );
+            return Ok("this run has no outage, long wait, failed operation or violation, or no command that could be its cause\n".into());
         };
-        let ReplayCount { counted, matching, .. } = search.unchanged();
-        let question = match search.symptom() {
-            Symptom::Failure(question) => describe(question),
-            Symptom::SlowOperation { least_ns } => {
-                format!("a client waits for {:?} or longer", Duration::from_nanos(least_ns))
-            }
-        };
-        let mut text = format!("{question}: {matching} of {counted} seeds\n");
-        if search.is_too_rare() {
-            return Ok(text + "so leaving out commands cannot show which of them matter\n");
-        }
-        let (causes, enough) = (search.causes(), search.enough());
-        for RemovedCommand { removal, replays } in search.removals() {
-            let is_cause = causes.iter().any(|cause| cause.removal == *removal);
-            text += &format!(
-                "{} without \"{}\" at {}: {} of {}\n",
-                if is_cause { "*" } else { " " },
-                removal.text,
-                Time::from_nanos(removal.time_ns),
-                replays.matching,
-                replays.counted
-            );
-        }
-        let names: Vec<&str> = enough.iter().map(|removal| removal.text.as_str()).collect();
-        if !names.is_empty() {
-            text += &format!("these alone lead to it: {}\n", names.join(", "));
-        }
-        Ok(text)
+        let ReportSection { text, table, .. } = ReportSection::of_causes(&search);
+        let rows = table.iter().skip(1).map(|row| format!("  without {}: {}", row[0], row[1]));
+        Ok(text.into_iter().chain(rows).map(|line| line.replace('\u{a0}', " ") + "\n").collect())
     }
 
     /// The report of the run, with its causes and what would have helped.
@@ -226,19 +239,28 @@ impl ReplayStudy {
     /// # Errors
     /// If a replay fails.
     pub fn report(&self) -> Result<Report, String> {
-        let run = Run::replay(&self.recording).map_err(|e| e.to_string())?;
-        Ok(Report::of(run.simulation(), &self.findings()?, Some(LOCAL_PAGE)))
+        self.report_with(self.times, None)
     }
 
-    fn findings(&self) -> Result<ReplayFindings, String> {
-        let Some(search) = self.search_causes()? else { return Ok(ReplayFindings::default()) };
-        let before = self.measure("", 0..self.times)?;
+    /// The report, which tries each change with so many seeds, and also the user's `own` change.
+    pub(crate) fn report_with(&self, seeds: u32, own: Option<&str>) -> Result<Report, String> {
+        let search = self.search_causes()?;
+        let mut measures = search.as_ref().map_or_else(Vec::new, |_| self.plan.countermeasures());
+        let own = own.map(|change| (change.to_owned(), change.to_owned()));
+        measures.extend(own.map(|(name, change)| Countermeasure {
+            name,
+            change,
+            cost: String::new(),
+        }));
         let mut preventions = Vec::new();
-        for measure in self.plan.countermeasures() {
-            let after = self.measure(&measure.change, 0..self.times)?;
-            preventions.push(Prevention { measure, before: before.clone(), after });
+        for measure in measures {
+            let (before, after) =
+                (self.measure("", 0..seeds)?, self.measure(&measure.change, 0..seeds)?);
+            preventions.push(Prevention { measure, before, after });
         }
-        Ok(ReplayFindings { causes: search.to_text(), preventions })
+        let causes = search.map(|search| search.to_text()).unwrap_or_default();
+        let run = Run::replay(&self.recording).map_err(|e| e.to_string())?;
+        Ok(Report::of(run.simulation(), &ReplayFindings { causes, preventions }, Some(LOCAL_PAGE)))
     }
 
     /// Compares the outcomes with and without a change, for the same seeds.
@@ -254,7 +276,7 @@ impl ReplayStudy {
         let slower = |a: &[&ReplayOutcome], b: &[&ReplayOutcome]| {
             a.iter().zip(b).filter(|(a, b)| b.is_slower_than(a)).count()
         };
-        let mut text = summary("without the change", &before) + &summary(change, &after);
+        let mut text = summary("without the change", &before) + &summary(change, &after) + BASIS;
         text += &format!(
             "of {} seeds, {} recover more slowly with the change, and {} faster\n",
             before.len(),
@@ -320,7 +342,7 @@ fn describe(question: Question) -> String {
         Question::Outage { least_ns } => {
             format!("keys cannot be written for {:?} or longer", Duration::from_nanos(least_ns))
         }
-        Question::Unrecovered => "keys can still not be written at the end".into(),
+        Question::Unrecovered => "an outage outlasts the replay".into(),
         Question::Violation => "a property is violated".into(),
         Question::FaultError => "an operation fails".into(),
     }
@@ -330,11 +352,21 @@ fn describe(question: Question) -> String {
 fn summary(name: &str, outcomes: &[&ReplayOutcome]) -> String {
     let ReplaySummary { counted, unrecovered, median_ns, longest_ns, violated, .. } =
         ReplaySummary::of(outcomes.iter().copied());
-    let time = |ns: Option<u64>| ns.map_or("none".into(), |ns| Time::from_nanos(ns).to_string());
+    if counted == 0 {
+        return format!("{name}: no seed counts\n");
+    }
+    let open = outcomes.iter().filter(|outcome| !outcome.is_over);
+    let open = open.map(|outcome| outcome.outage_ns).min().map(|ns| seconds(ns, 0));
+    let time = |ns: Option<u64>| match (ns, &open) {
+        (Some(ns), _) => Time::from_nanos(ns).to_string(),
+        (None, open) => format!("over {}", open.as_deref().unwrap_or_default()),
+    };
+    let recovered = open.as_ref().map_or("all recovered".into(), |open| {
+        format!("{unrecovered} not recovered within {open}")
+    });
     format!(
-        "{name}, {counted} seeds: median outage {}, longest {}; {unrecovered} not recovered; \
-         {violated} with a violation\n",
+        "{name}, {counted} seeds: median outage {}, longest {}; {recovered}; {violated} with a violation\n",
         time(median_ns),
-        time(longest_ns)
+        time(longest_ns.filter(|_| unrecovered == 0))
     )
 }

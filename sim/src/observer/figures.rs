@@ -25,10 +25,6 @@ pub(crate) const OPERATIONS_MAX: usize = 1 << 16;
 /// The figures of all phases.
 #[derive(Default)]
 pub(crate) struct PhaseLatencies {
-    /// When each client's current operation began.
-    began: LiteMap<ClientId, Time>,
-    /// How long the slowest operation took.
-    slowest_ns: u64,
     phases: LiteMap<u8, Phase>,
 }
 
@@ -80,19 +76,11 @@ impl Latency {
 }
 
 impl PhaseLatencies {
-    /// Records an event. Returns the operation if the event completes one successfully.
-    pub(crate) fn note(&mut self, event: &Event) -> Option<ServedOperation> {
+    /// Records an event. Returns the operation if the event completes one successfully, which `took_ns`.
+    pub(crate) fn note(&mut self, event: &Event, took_ns: Option<u64>) -> Option<ServedOperation> {
         match event.kind {
-            EventKind::Invoked { client, .. } => {
-                self.began.insert(client, event.time);
-                None
-            }
             EventKind::Completed { client, key, outcome, .. } => {
-                let began = self.began.remove(&client)?;
-                let took = event.time.since(began).as_nanos();
-                let took_ns = u64::try_from(took).unwrap_or(u64::MAX);
-                self.slowest_ns = self.slowest_ns.max(took_ns);
-                let served = ServedOperation { at: event.time, client, key, took_ns };
+                let served = ServedOperation { at: event.time, client, key, took_ns: took_ns? };
                 (outcome == OperationOutcome::Ok).then(|| self.add(served))
             }
             EventKind::PhaseStarted { phase } => {
@@ -111,11 +99,6 @@ impl PhaseLatencies {
                 None
             }
         }
-    }
-
-    pub(crate) fn longest_wait_ns(&self, now: Time) -> u64 {
-        let pending = self.began.values().map(|began| now.as_nanos() - began.as_nanos());
-        pending.fold(self.slowest_ns, u64::max)
     }
 
     fn add(&mut self, served: ServedOperation) -> ServedOperation {

@@ -7,7 +7,7 @@ use litemap::LiteMap;
 
 use super::figures::PhaseLatencies;
 use super::recent_load::RecentLoad;
-use crate::view::{AvailabilityChange, Outage, OutcomeView, PhaseCostView};
+use crate::view::{AvailabilityChange, Interruption, Outage, OutcomeView, PhaseCostView};
 use shardscope_core::event::{Event, EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::{Descriptor, KeyRange};
@@ -30,6 +30,8 @@ pub struct ClusterHistory {
     pub(super) script_ended: Option<Time>,
     /// For each shard that a split created: its parent, and the log index of the split.
     pub(super) origins: LiteMap<ShardId, (ShardId, u64)>,
+    /// When `forget_gaps` was last called.
+    gaps_since: Time,
 }
 
 impl ClusterHistory {
@@ -45,16 +47,17 @@ impl ClusterHistory {
             moved: None,
             script_ended: None,
             origins: LiteMap::new(),
+            gaps_since: Time::ZERO,
         }
     }
 
     /// Adds the next event.
     pub fn note(&mut self, event: &Event) {
         self.load.note(event);
-        if let Some(served) = self.figures.note(event) {
+        self.outages.note(event);
+        if let Some(served) = self.figures.note(event, self.outages.clients.last_latency_ns) {
             self.load.add(served);
         }
-        self.outages.note(event);
         self.votes.note(event);
         match event.kind {
             EventKind::SplitApplied { ref parent, ref child, index, .. } => {
@@ -91,9 +94,9 @@ impl ClusterHistory {
         self.outages.update(now, range);
     }
 
-    /// The longest time that a client has waited for an operation to end, or is still waiting.
-    pub(crate) fn longest_wait_ns(&self, now: Time) -> u64 {
-        self.figures.longest_wait_ns(now)
+    /// All clients have gone, without an end of their operations.
+    pub fn abandon_operations(&mut self, now: Time) {
+        self.outages.clients.abandon(now.as_nanos());
     }
 
     /// Tells that the first script of this run has ended: from now on, its last caption can become outdated.
@@ -128,7 +131,13 @@ impl ClusterHistory {
     /// All outages: first those that have ended, in the order of their ends, then those that continue.
     #[must_use]
     pub fn outages(&self) -> Vec<Outage> {
-        self.outages.availability.outages()
+        self.outages.outages(self.outages.updated())
+    }
+
+    /// The outages so far, and the inferred interruptions that these do not cover.
+    #[must_use]
+    pub fn interruptions(&self, now: Time) -> Vec<Interruption> {
+        self.outages.interruptions(now)
     }
 
     /// What became of the run so far, without the results of clients and checkers.
@@ -137,7 +146,7 @@ impl ClusterHistory {
         OutcomeView {
             operations_per_second,
             latency_ns: Some(latency.median_ns).filter(|_| operations_per_second > 0),
-            ..self.outages.outcome()
+            ..self.outages.outcome_at(now)
         }
     }
 
@@ -156,16 +165,21 @@ impl ClusterHistory {
     /// Makes [`longest_gap`](Self::longest_gap) start again.
     pub fn forget_gaps(&mut self) {
         self.outages.availability.forget_gaps();
+        self.gaps_since = self.outages.updated();
     }
 
-    /// The longest time since [`forget_gaps`](Self::forget_gaps) during which some key could not be written,
-    /// in nanoseconds.
+    /// The longest outage since [`forget_gaps`](Self::forget_gaps), in nanoseconds. Without one, the longest time in which some
+    /// key had no working leader.
     #[must_use]
     pub fn longest_gap(&self, now: Time) -> u64 {
-        self.outages.availability.longest_recent_gap(now)
+        let is_recent =
+            |one: &Interruption| one.to_ns.is_none_or(|ns| ns > self.gaps_since.as_nanos());
+        let outages = self.interruptions(now).into_iter().filter(Interruption::is_measured);
+        let longest_ns = outages.filter(is_recent).map(|one| one.lasted_ns(now.as_nanos())).max();
+        longest_ns.unwrap_or_else(|| self.outages.availability.longest_recent_gap(now))
     }
 
-    /// A range of keys that cannot be written now.
+    /// A range of keys that has no working leader now.
     #[must_use]
     pub fn unwritable(&self) -> Option<KeyRange> {
         self.outages.availability.unwritable()

@@ -138,10 +138,6 @@ impl SimulatedCluster for Simulation {
         self.operations(span_ns)
     }
 
-    fn longest_wait_ns(&self) -> u64 {
-        self.observer.history.longest_wait_ns(self.time())
-    }
-
     fn end_script(&mut self) {
         let now = self.time();
         self.observer.history.end_script(now);

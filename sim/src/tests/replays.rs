@@ -89,7 +89,7 @@ fn a_change_shortens_or_prolongs_the_outage() {
 
     let error = |change: &str| plan.with_change(change).expect_err("invalid").to_string();
     assert!(error("heartbeat_ms = soon").contains("\"soon\" is not a valid option value"));
-    assert!(error("heart = 3").contains("unknown field"), "{}", error("heart = 3"));
+    assert!(error("prevote = off").contains("no option \"prevote\": did you mean \"pre_vote\"?"));
     assert!(error("after 3 ms heal").contains("a change cannot wait"));
     assert!(error("heartbeat_ms = 600").contains("election_timeout_ms"));
 }

@@ -284,7 +284,8 @@ impl Claims<'_> {
             }
             Trouble::DiskFull => facts.has_full_disk,
             Trouble::DiskStuck => facts.has_stuck_disk,
-            Trouble::NoData | Trouble::ApplyStuck => !facts.is_down,
+            Trouble::NoData => !facts.is_down || self.ledger.emptied.contains(&voter.node),
+            Trouble::ApplyStuck => !facts.is_down,
         };
         self.expect(is_true, || format!("{say}: n{} is not {:?}", voter.node, voter.trouble));
     }
@@ -299,17 +300,9 @@ impl Claims<'_> {
     }
 
     fn check_incidents(&mut self) {
-        // While all nodes are down, no shard is known.
-        let Some(longest) = self.view.shards.iter().map(|shard| shard.longest_gap_ns).max() else {
-            return;
-        };
         for incident in &self.view.incidents {
-            let is_known = incident.outage_ns <= Some(longest);
-            self.expect(is_known, || format!("{} caused {:?}", incident.what, incident.outage_ns));
-            let can_stop_writes = !matches!(
-                incident.fault,
-                Fault::PlacementDown | Fault::NoPlacement { .. } | Fault::NoClients { .. }
-            );
+            let can_stop_writes =
+                !matches!(incident.fault, Fault::PlacementDown | Fault::NoPlacement { .. });
             let has_effect = incident.hit.is_some();
             self.expect(can_stop_writes || !has_effect, || {
                 format!("{} stops writes", incident.what)
@@ -353,7 +346,9 @@ impl Claims<'_> {
 
     /// Checks the phrases of a text that name nodes.
     fn check_words(&mut self, text: &str) {
-        let phrases: [Phrase; 8] = [
+        let phrases: [Phrase; 10] = [
+            (" has lost its data", |ledger, node| ledger.emptied.contains(&node)),
+            (" have lost their data", |ledger, node| ledger.emptied.contains(&node)),
             (" is down", |ledger, node| ledger.facts(node).is_down),
             (" are down", |ledger, node| ledger.facts(node).is_down),
             (" is frozen", |ledger, node| ledger.facts(node).is_paused),
@@ -371,7 +366,7 @@ impl Claims<'_> {
                 }
             }
         }
-        if text.contains("Every key can be written") || text.contains("nobody has to wait") {
+        if text.contains("Writes still succeed") || text.contains("nobody has to wait") {
             let all = self.view.shards.iter().all(|s| s.availability == Availability::Writable);
             self.expect(all, || format!("\"{text}\": some keys cannot be written"));
             let is_served = self.view.shards.iter().any(|shard| shard.ops_per_second > 0);

@@ -8,6 +8,8 @@ use shardscope_sim::{
     Time, Traffic,
 };
 
+use super::oracle::Oracle;
+
 /// The state of a cluster, from its events.
 #[derive(Default)]
 pub(super) struct Ledger {
@@ -25,6 +27,9 @@ pub(super) struct Ledger {
     pending: BTreeMap<ClientId, (Time, u64, bool)>,
     /// The operations that succeeded, in the order of their answers.
     pub(super) answered: Vec<Answered>,
+    /// The nodes that have lost their disk.
+    pub(super) emptied: BTreeSet<u16>,
+    pub(super) oracle: Oracle,
 }
 
 /// What is wrong with a node.
@@ -50,6 +55,7 @@ pub(super) struct Answered {
 
 impl Ledger {
     pub(super) fn note(&mut self, event: &Event) {
+        self.oracle.note(event);
         if is_disturbance(&event.kind) {
             self.disturbed = event.time;
         }
@@ -65,6 +71,7 @@ impl Ledger {
             EventKind::NodePaused { node } => self.node(node).is_paused = true,
             EventKind::NodeResumed { node } => self.node(node).is_paused = false,
             EventKind::DiskFilled { node } => self.node(node).has_full_disk = true,
+            EventKind::DiskLost { node } => _ = self.emptied.insert(node.0),
             EventKind::DiskFreed { node } => self.node(node).has_full_disk = false,
             EventKind::DiskHeld { node } | EventKind::StoreStuck { node } => {
                 self.node(node).has_stuck_disk = true;

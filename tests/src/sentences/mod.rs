@@ -4,13 +4,16 @@
 mod claims;
 mod flights;
 mod ledger;
+mod oracle;
+mod outages;
 
 use shardscope_engine::cluster::SimulatedCluster as _;
-use shardscope_sim::view::View;
-use shardscope_sim::{Recording, Run, SeekTarget, StopConditions};
+use shardscope_sim::view::{Interruption, View};
+use shardscope_sim::{Recording, Run, SeekTarget, Simulation, StopConditions};
 
 pub use flights::check_flights;
 use ledger::Ledger;
+use outages::Outages;
 
 /// The longest time between two reads of the events. The trace keeps all of them meanwhile.
 const SLICE_NS: u64 = 20_000_000;
@@ -39,22 +42,42 @@ pub fn check_sentences(recording: &Recording, looks: u64) -> SentenceCheck {
     check_changed_views(recording, looks, |_| ())
 }
 
+/// Replays a recording, and compares a list of its interruptions with the operations of its clients.
+#[must_use]
+pub fn check_interruptions(
+    recording: &Recording,
+    list: impl Fn(&Simulation) -> Vec<Interruption>,
+) -> SentenceCheck {
+    let mut check = SentenceCheck::default();
+    let replayed = replay(recording, 1, |run, ledger| {
+        Outages::new(&ledger.oracle, run.time().as_nanos(), &mut check).check_list(&list(run));
+    });
+    check.failures.extend(replayed.err());
+    check
+}
+
 /// Tests of the checker itself use `change` to falsify each view.
 fn check_changed_views(recording: &Recording, looks: u64, change: fn(&mut View)) -> SentenceCheck {
     let mut check = SentenceCheck::default();
-    let replayed = replay(recording, looks, |mut view, ledger| {
+    let replayed = replay(recording, looks, |run, ledger| {
+        let mut view = run.view_with(false);
         change(&mut view);
         claims::compare(&view, ledger, &mut check);
+        let mut outages = Outages::new(&ledger.oracle, view.time_ns, &mut check);
+        outages.check_list(&run.interruptions());
+        outages.check_faults(&view, &run.interruptions());
+        outages.check_view(&view);
+        outages.check_run(run);
     });
     check.failures.extend(replayed.err().map(|reason| format!("the replay failed: {reason}")));
     check
 }
 
-/// Calls `look` at equal distances, with the view and all events up to it.
+/// Calls `look` at equal distances, with the run and all events up to it.
 fn replay(
     recording: &Recording,
     looks: u64,
-    mut look: impl FnMut(View, &Ledger),
+    mut look: impl FnMut(&Simulation, &Ledger),
 ) -> Result<(), String> {
     let mut run = Run::from_recording(recording).map_err(|error| error.to_string())?;
     let trace = run.simulation().log().trace().clone();
@@ -75,7 +98,7 @@ fn replay(
                 return Err(format!("the trace has lost {} events", trace.seq() - seen));
             }
         }
-        look(run.simulation().view_with(false), &ledger);
+        look(run.simulation(), &ledger);
     }
     Ok(())
 }
@@ -104,7 +127,9 @@ mod tests {
     #[test]
     fn false_views_are_found() {
         check_sentences(&crash(), 10).assert_passed(300, "the true views");
-        let changes: [fn(&mut View); 4] = [
+        let changes: [fn(&mut View); 6] = [
+            |view| view.shards[0].longest_gap_ns += 1,
+            |view| view.captions.retain(|caption| caption.statement.is_none()),
             |view| view.nodes[0].status = NodeStatus::Up,
             |view| view.shards[0].leader = Some(4),
             |view| view.shards[0].latency_ns += 1,

@@ -16,7 +16,7 @@ use super::{RunLog, SimulatedCluster};
 use crate::history::OutageHistory;
 use crate::moment::Moment;
 use crate::runtime::{Time, nanos};
-use crate::view::{Activity, AvailabilityChange, EventView, OperationsView, View};
+use crate::view::{Activity, EventView, Interruption, OperationsView, View};
 
 /// Distance of two frames at first. It doubles whenever there are `FRAMES` more. Each major event has a frame too. Messages
 /// have their own times, so the page moves them between two frames.
@@ -67,12 +67,11 @@ pub struct Film {
     messages: SentMessages,
     /// The number of the last event that was read.
     seen: u64,
-    /// The number of the next change of availability.
-    next_change: u64,
     /// When [`take`](Film::take) was last called.
     taken_ns: u64,
-    /// The activities at the last frame.
+    /// The activities and the interruptions at the last frame.
     activities: Vec<Activity>,
+    interruptions: Vec<Interruption>,
     new: New,
 }
 
@@ -91,7 +90,6 @@ struct New {
     marks: Vec<EventView>,
     /// For each major event, what led to it.
     causes: Vec<(u64, Value)>,
-    changes: Vec<AvailabilityChange>,
     /// Positions of new and changed messages.
     messages: BTreeSet<usize>,
 }
@@ -131,9 +129,6 @@ impl Film {
         if is_due || self.frames == 0 || !majors.is_empty() {
             self.add_frame(run);
         }
-        let changes = run.history().availability.changes_since(self.next_change);
-        self.next_change = changes.last().map_or(self.next_change, |last| last.number + 1);
-        self.new.changes.extend(changes);
         for event in majors {
             self.new.causes.push((event.seq, json!(run.log().causes_of(event.seq))));
             self.new.marks.push(event);
@@ -148,6 +143,7 @@ impl Film {
         }
         (self.last, self.frames) = (now, self.frames + 1);
         self.activities = run.history().activities.iter().collect();
+        self.interruptions = run.history().interruptions(run.log().time());
         let view = self.place_view(run.view());
         let Moment { fired, time_ns, commands, steps, event } = now;
         self.new.frames.push(format!("[{fired},{time_ns},{commands},{steps},{event},{view}]"));
@@ -232,20 +228,19 @@ impl Film {
 
     /// What was added since the last call, as JSON text. `operations` returns those of the last nanoseconds.
     pub fn take(&mut self, operations: impl FnOnce(u64) -> OperationsView) -> String {
-        let New { values, frames, marks, causes, changes, messages } =
-            std::mem::take(&mut self.new);
+        let New { values, frames, marks, causes, messages } = std::mem::take(&mut self.new);
         let messages = messages.into_iter().map(|at| (at, &self.messages.list[at]));
         let messages: Vec<_> = messages.collect();
         let to_ns = self.last.time_ns;
         let operations = operations(to_ns - std::mem::replace(&mut self.taken_ns, to_ns));
         format!(
-            "{{\"values\":[{}],\"frames\":[{}],\"marks\":{},\"causes\":{},\"changes\":{},\"messages\":{},\
+            "{{\"values\":[{}],\"frames\":[{}],\"marks\":{},\"causes\":{},\"interruptions\":{},\"messages\":{},\
              \"operations\":{},\"activities\":{}}}",
             values.join(","),
             frames.join(","),
             text(&marks),
             text(&causes),
-            text(&changes),
+            text(&self.interruptions),
             text(&messages),
             text(&operations),
             text(&self.activities)

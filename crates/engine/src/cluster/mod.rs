@@ -29,7 +29,7 @@ use crate::id::{NodeId, ShardId};
 use crate::moment::RunOutcome;
 use crate::runtime::Time;
 use crate::traffic::{Endpoint, MessageKind};
-use crate::view::{OperationsView, OutcomeView, ScenarioView, View};
+use crate::view::{Interruption, OperationsView, OutcomeView, ScenarioView, View};
 
 /// The options of a run. With the same options and commands, each run is the same.
 pub trait RunOptions:
@@ -176,7 +176,7 @@ pub trait SimulatedCluster: Sized {
 
     /// The longest time that a client has waited for an operation to end, or is still waiting.
     fn longest_wait_ns(&self) -> u64 {
-        0
+        self.history().clients.longest_wait_ns(self.log().time().as_nanos())
     }
 
     /// Tells that a script has ended now.
@@ -193,10 +193,16 @@ pub trait SimulatedCluster: Sized {
         while self.fire(time).is_some() {}
     }
 
+    /// The outages so far, and the inferred interruptions that these do not cover.
+    fn interruptions(&self) -> Vec<Interruption> {
+        self.history().interruptions(self.log().time())
+    }
+
     /// The outcome so far.
     fn outcome(&self) -> RunOutcome {
         let OutcomeView { failed_operations, violations, .. } = self.outcome_view();
-        let outage_ns = self.history().availability.longest_gap(self.log().time());
+        let (all, now_ns) = (self.interruptions(), self.log().time().as_nanos());
+        let outage_ns = Interruption::worst(&all, now_ns).map_or(0, |one| one.lasted_ns(now_ns));
         RunOutcome { outage_ns, not_done: failed_operations, violations }
     }
 

@@ -465,6 +465,29 @@ impl Command {
             || matches!(self, Self::Separate { .. } | Self::SetClock { .. })
     }
 
+    /// Whether it ends a fault.
+    pub(crate) fn is_repair(&self) -> bool {
+        match *self {
+            Self::Restart { .. }
+            | Self::Resume { .. }
+            | Self::RestartPlacement
+            | Self::HealNode { .. }
+            | Self::Release(_)
+            | Self::HealLink(_)
+            | Self::Reconnect { .. }
+            | Self::Heal
+            | Self::ReleaseDisk { .. }
+            | Self::FreeDisk { .. }
+            | Self::ReleaseApply { .. }
+            | Self::SetClock { offset_ns: 0, drift_ppm: 0, .. } => true,
+            Self::SlowDisk { flush_latency_ns, .. } => flush_latency_ns <= Self::FAST_FLUSH_NS,
+            _ => self.inverse().as_ref() == Some(self),
+        }
+    }
+
+    /// A disk that flushes within this time is not slow.
+    pub(crate) const FAST_FLUSH_NS: u64 = 10_000_000;
+
     /// Whether the command is about links. The simulated network carries these out, for every application.
     pub(crate) fn is_about_links(&self) -> bool {
         self.topic() == NETWORK

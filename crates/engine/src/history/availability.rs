@@ -1,16 +1,15 @@
-//! Which keys can be written now, and the outages: the times in which some keys could not.
+//! Which keys have a working leader now, and the times in which some had none.
 //!
-//! This is the only definition of an outage. Headline, panels, replays, comparisons and tests read it here.
-//!
-//! This follows from the state of the cluster, not from what clients happen to try. A range is writable while
-//! its leader has committed an entry in its own term, reaches a quorum of each configuration, does not
-//! transfer its leadership, and has no split proposed but not applied. Everything is computed again only
-//! after an event that may change it.
+//! This is inferred from the state of the cluster, whatever clients try. A leader works while it has committed an entry in
+//! the newest term, reaches a quorum of each configuration, does not transfer its leadership, and has no split proposed but
+//! not applied. Writes can fail all the same, for example on lossy links. Everything is computed again only after an event
+//! that may change it.
 
 use std::collections::{BTreeSet, VecDeque};
 
 use litemap::LiteMap;
 
+use super::kept::Kept;
 use crate::event::{Event, EventKind, Role};
 use crate::id::{NodeId, ShardId};
 use crate::key::KeyRange;
@@ -31,21 +30,20 @@ pub struct Availability {
     splitting: BTreeSet<(NodeId, ShardId)>,
     transferring: BTreeSet<(NodeId, ShardId)>,
     /// The term of leaders that were never elected, if there are such.
-    initial_term: Option<u64>,
+    pub(super) initial_term: Option<u64>,
     is_outdated: bool,
     /// The last changes, oldest first.
     changes: VecDeque<AvailabilityChange>,
     /// How many older changes are no longer kept.
     dropped: u64,
-    /// The last outages that are over, in the order of their ends.
-    ended: VecDeque<Outage>,
+    pub(super) ended: Kept<Outage>,
+    /// The highest term in which each shard has had a leader. A leader that was away may not have heard of it yet.
+    newest_terms: LiteMap<ShardId, u64>,
     first_false_election: Option<Time>,
 }
 
 /// Maximum number of changes that are kept: more than a screen can show.
 const CHANGES_MAX: usize = 4_096;
-/// Maximum number of past outages that are kept.
-const OUTAGES_MAX: usize = 256;
 
 /// A node that asks for votes.
 #[derive(Clone, Copy, Debug)]
@@ -137,7 +135,6 @@ struct ReadyLeader {
     range: KeyRange,
     shard: ShardId,
     node: NodeId,
-    term: u64,
     /// Why it takes no writes.
     handover: Option<Handover>,
 }
@@ -172,7 +169,8 @@ impl Availability {
             is_outdated: true,
             changes: VecDeque::new(),
             dropped: 0,
-            ended: VecDeque::new(),
+            ended: Kept::default(),
+            newest_terms: LiteMap::new(),
             first_false_election: None,
         }
     }
@@ -189,6 +187,8 @@ impl Availability {
                 self.forget(node, shard);
                 if role == Role::Leader {
                     self.leaders.insert((node, shard), term);
+                    let newest = self.newest_terms.entry(shard).or_default();
+                    *newest = term.max(*newest);
                 }
                 // It starts with all entries committed.
                 if role == Role::Leader && Some(term) == self.initial_term {
@@ -308,24 +308,20 @@ impl Availability {
         if !std::mem::take(&mut self.is_outdated) {
             return;
         }
-        let ready = self.leaders.keys().filter(|at| self.ready.contains_key(at));
-        let leaders = ready.filter_map(|at| {
+        let ready =
+            self.ready.iter().filter(|(at, term)| self.newest_terms.get(&at.1) == Some(term));
+        let leaders = ready.filter_map(|(at, _)| {
             let split = self.splitting.contains(at).then_some(Handover::Split);
             let transfer = self.transferring.contains(at).then_some(Handover::Transfer);
             let (node, shard) = *at;
-            let handover = split.or(transfer);
-            let term = self.leaders.get(at).copied().unwrap_or_default();
-            Some(ReadyLeader { range: range(node, shard)?, shard, node, term, handover })
+            Some(ReadyLeader {
+                range: range(node, shard)?,
+                shard,
+                node,
+                handover: split.or(transfer),
+            })
         });
-        let mut leaders: Vec<ReadyLeader> = leaders.collect();
-        // A leader that was away may not have heard of its successor yet.
-        let mut newest: LiteMap<ShardId, u64> = LiteMap::new();
-        for ReadyLeader { shard, term, .. } in &leaders {
-            if newest.get(shard).is_none_or(|known| known < term) {
-                newest.insert(*shard, *term);
-            }
-        }
-        leaders.retain(|leader| newest.get(&leader.shard) == Some(&leader.term));
+        let leaders: Vec<ReadyLeader> = leaders.collect();
         self.divide(&leaders);
         for i in 0..self.segments.len() {
             let segment = &mut self.segments[i];
@@ -375,16 +371,13 @@ impl Availability {
         let Some(outage) = outage else { return };
         let ended =
             Outage { to_ns: Some(now.as_nanos()), leader_after: Some(leader.node.0), ..outage };
-        if let Some(last) = self.ended.back_mut()
+        if let Some(last) = self.ended.items.last_mut()
             && let Some(both) = last.joined(&ended)
         {
             *last = both;
             return;
         }
-        if self.ended.len() == OUTAGES_MAX {
-            self.ended.pop_front();
-        }
-        self.ended.push_back(ended);
+        self.ended.extend(Some(ended));
     }
 
     fn add_change(&mut self, segment: usize, before: view::Availability, now: Time) {
@@ -395,7 +388,7 @@ impl Availability {
             self.dropped += 1;
         }
         let is_end = before != view::Availability::Writable && segment.writable;
-        let ended = self.ended.back().filter(|outage| {
+        let ended = self.ended.items.last().filter(|outage| {
             is_end && outage.to_ns == Some(now.as_nanos()) && outage.has_key(segment.range.start.0)
         });
         self.changes.push_back(AvailabilityChange {
@@ -410,7 +403,7 @@ impl Availability {
 
     /// All outages: first those that have ended, in the order of their ends, then those that continue.
     pub fn outages(&self) -> Vec<Outage> {
-        let mut outages: Vec<Outage> = self.ended.iter().copied().collect();
+        let mut outages = self.ended.items.clone();
         let over = outages.len();
         for open in self.segments.iter().filter_map(Segment::outage) {
             match outages[over..].last_mut().and_then(|last| Some((last.joined(&open)?, last))) {
@@ -419,6 +412,17 @@ impl Availability {
             }
         }
         outages
+    }
+
+    /// Whether some key has ever had a working leader.
+    pub(super) fn has_started(&self) -> bool {
+        self.segments.iter().any(|segment| segment.was_writable)
+    }
+
+    /// The shard that last took the writes of a key.
+    pub(super) fn shard_of(&self, key: u64) -> Option<u64> {
+        let segment = self.segments.iter().find(|segment| segment.range.last().0 >= key)?;
+        segment.shard.map(|shard| shard.0)
     }
 
     /// When a node first started an election by itself, although the leader of its shard took writes.

@@ -1,12 +1,10 @@
 //! Which events are faults, and of what kind.
 
+use crate::command::Command;
 use crate::event::EventKind;
 use crate::id::NodeId;
 use crate::traffic::{ExternalPeer, LinkFaults};
 use crate::view::{DiskFault, Fault};
-
-/// A disk that flushes within this time is not slow.
-const FLUSH_NS: u64 = 10_000_000;
 
 impl Fault {
     /// The fault that an event reports, if it is one.
@@ -32,7 +30,9 @@ impl Fault {
             }
             EventKind::DiskFilled { node } => disk(node, DiskFault::Full),
             EventKind::DiskLost { node } => disk(node, DiskFault::Lost),
-            EventKind::DiskSlowed { node, flush_latency_ns } if flush_latency_ns > FLUSH_NS => {
+            EventKind::DiskSlowed { node, flush_latency_ns }
+                if flush_latency_ns > Command::FAST_FLUSH_NS =>
+            {
                 disk(node, DiskFault::Slow)
             }
             EventKind::ApplyHeld { node, shard, .. } => {
@@ -55,6 +55,11 @@ impl Fault {
             ExternalPeer::Clients => Self::NoClients { node: node.0 },
             ExternalPeer::Placement => Self::NoPlacement { node: node.0 },
         }
+    }
+
+    /// Whether data are gone for good.
+    pub(crate) fn is_lost_disk(&self) -> bool {
+        matches!(self, Self::Disk { state: DiskFault::Lost, .. })
     }
 
     /// Whether the node can store nothing, or tell nobody, while the fault lasts.

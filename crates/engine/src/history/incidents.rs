@@ -1,19 +1,23 @@
 //! The faults of a run: what failed, whether it still lasts, and which outages it caused.
 //!
-//! An outage belongs to the last fault before it began that can have caused it: one of the node that led these keys,
-//! or else of a node with a copy. If several faults together leave a shard without a majority, it belongs to all of
-//! them, also if the last of them came during the outage. Nothing here depends on what clients happen to try.
+//! This is an attribution, not a proof: replays prove causes. If an outage began with the loss of a leader, it belongs to the last
+//! fault before that which can have caused it: one of the node that led these keys, or else of a node with a copy. Otherwise it
+//! belongs to all faults of its shard that lasted when it began. If several faults together leave a shard without a majority, it
+//! belongs to all of them, also if the last of them came during the outage.
 
 use std::collections::{BTreeSet, VecDeque};
 
+use super::Availability;
 use crate::event::{Event, EventKind};
 use crate::id::{NodeId, ShardId};
 use crate::runtime::Time;
 use crate::traffic::{LinkFaults, Traffic};
-use crate::view::{DiskFault, Fault, HANDOVER_MAX_NS, IncidentView, Outage};
+use crate::view::{
+    DiskFault, Fault, HANDOVER_MAX_NS, IncidentView, Interruption, OUTAGE_MIN_NS, Outage,
+};
 
-/// Maximum number of incidents that are kept.
-pub(crate) const INCIDENTS_MAX: usize = 12;
+/// With this many incidents, a new one replaces the oldest that is over.
+const INCIDENTS_MAX: usize = 100;
 
 /// How long after its end a fault can still cause an outage: a node that returns may ask for votes.
 const AFTERMATH_NS: u64 = 5_000_000_000;
@@ -22,6 +26,8 @@ const AFTERMATH_NS: u64 = 5_000_000_000;
 #[derive(Default)]
 pub struct Incidents {
     last: VecDeque<Incident>,
+    /// How many are no longer kept.
+    pub(crate) omitted: u64,
     /// All nodes.
     nodes: BTreeSet<NodeId>,
     /// The nodes with a copy of each shard.
@@ -183,16 +189,24 @@ impl Incidents {
             }
             // A disk that is lost takes its node down with it: that is one fault.
             let node = fault.node();
-            if matches!(fault, Fault::Disk { state: DiskFault::Lost, .. })
-                && last.fault.node() == node
+            if fault.is_lost_disk()
+                && Some(&last.fault) == node.map(|node| Fault::Crash { node }).as_ref()
             {
                 last.fault = fault;
                 last.what = event.kind.to_string();
                 return;
             }
         }
-        if self.last.len() == INCIDENTS_MAX {
-            self.last.pop_front();
+        // The same fault with other values replaces the earlier one.
+        self.end(event.time, |earlier| *earlier == fault);
+        // A lost disk explains missing data for the rest of the run.
+        let is_over =
+            |incident: &Incident| incident.ended.is_some() && !incident.fault.is_lost_disk();
+        if self.last.len() >= INCIDENTS_MAX
+            && let Some(oldest) = self.last.iter().position(is_over)
+        {
+            self.last.remove(oldest);
+            self.omitted += 1;
         }
         let links: Vec<Traffic> = link.into_iter().collect();
         let fault = if links.is_empty() { fault } else { link_fault(&links, &self.nodes) };
@@ -223,21 +237,50 @@ impl Incidents {
         }
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.last.is_empty()
+    }
+
     /// The incidents with their effect on the `outages` of the run.
     pub fn views(&self, outages: &[Outage], now: Time) -> Vec<IncidentView> {
-        let now_ns = now.as_nanos();
-        let is_failure = |o: &&Outage| !o.is_handover(now_ns) && !o.is_ordered_election(now_ns);
-        let failures = outages.iter().filter(is_failure);
-        let caused: Vec<(&Outage, Vec<usize>)> =
-            failures.map(|outage| (outage, self.causes(outage))).collect();
-        let of = |i: usize| caused.iter().filter(move |(_, by)| by.contains(&i)).map(|(o, _)| *o);
-        self.last.iter().enumerate().map(|(i, incident)| incident.view(&of(i).collect())).collect()
+        let all: Vec<_> =
+            outages.iter().map(|o| Interruption::inferred(*o, now.as_nanos())).collect();
+        self.attribute(&all, &|_| None)
+    }
+
+    pub(super) fn with_effects(
+        &self,
+        all: &[Interruption],
+        keys: &Availability,
+    ) -> Vec<IncidentView> {
+        self.attribute(all, &|key| keys.shard_of(key))
+    }
+
+    fn attribute(
+        &self,
+        all: &[Interruption],
+        shard_of: &dyn Fn(u64) -> Option<u64>,
+    ) -> Vec<IncidentView> {
+        let mut caused: Vec<Vec<&Interruption>> = vec![Vec::new(); self.last.len()];
+        for one in all.iter().filter(|one| one.is_failure()) {
+            let shard = one.explanation.and_then(|state| state.shard).or(shard_of(one.first));
+            let causes = self.causes(one, ShardId(shard.unwrap_or_default()));
+            causes.into_iter().for_each(|cause| caused[cause].push(one));
+        }
+        self.last.iter().zip(caused).map(|(incident, caused)| incident.view(&caused)).collect()
     }
 
     /// The incidents that caused an outage.
-    fn causes(&self, outage: &Outage) -> Vec<usize> {
-        let first = self.first_causes(outage);
-        let shard = ShardId(outage.shard.unwrap_or_default());
+    fn causes(&self, outage: &Interruption, shard: ShardId) -> Vec<usize> {
+        let lasts = |(_, incident): &(usize, &Incident)| {
+            incident.at.as_nanos() <= outage.from_ns + OUTAGE_MIN_NS
+                && incident.ended.is_none_or(|ended| ended.as_nanos() > outage.from_ns)
+                && incident.shards.contains(&shard)
+        };
+        let first = match outage.onset() {
+            Some(state) => self.first_causes(&state),
+            None => self.last.iter().enumerate().filter(lasts).map(|(i, _)| i).collect(),
+        };
         let during = outage.from_ns..outage.to_ns.unwrap_or(u64::MAX);
         let strands = |(i, incident): &(usize, &Incident)| {
             let is_cause = first.contains(i) || during.contains(&incident.at.as_nanos());
@@ -298,17 +341,19 @@ impl Incident {
         let moment_ns = if outage.handover.is_some() { HANDOVER_MAX_NS } else { 0 };
         let until_ns = outage.from_ns + moment_ns;
         self.at.as_nanos() <= until_ns
+            && !matches!(self.fault, Fault::NoClients { .. })
             && outage.from_ns <= ended_ns.saturating_add(AFTERMATH_NS)
             && outage.shard.is_none_or(|shard| self.shards.contains(&ShardId(shard)))
     }
 
     /// `caused` are the outages that belong to it.
-    fn view(&self, caused: &Vec<&Outage>) -> IncidentView {
+    fn view(&self, caused: &[&Interruption]) -> IncidentView {
         let at_ns = self.at.as_nanos();
         let is_over = !caused.is_empty() && caused.iter().all(|outage| outage.to_ns.is_some());
         let last = caused.iter().filter_map(|outage| outage.to_ns).max().filter(|_| is_over);
-        let mut elected: Vec<u16> =
-            caused.iter().filter_map(|outage| outage.leader_after).collect();
+        let worst = Interruption::worst(caused.iter().copied(), 0).filter(|_| is_over);
+        let states = caused.iter().filter_map(|outage| outage.explanation);
+        let mut elected: Vec<u16> = states.clone().filter_map(|state| state.leader_after).collect();
         elected.sort_unstable();
         elected.dedup();
         IncidentView {
@@ -318,12 +363,11 @@ impl Incident {
             at_ns,
             ended_ns: self.ended.map(Time::as_nanos),
             hit: caused.first().map(|outage| (outage.first, outage.last)),
-            noticed_ns: caused
-                .iter()
-                .filter(|outage| at_ns <= outage.from_ns)
-                .find_map(|outage| Some(outage.campaign_ns? - outage.from_ns)),
-            recovered_ns: last.map(|ns| ns - at_ns),
-            outage_ns: caused.iter().filter_map(|o| o.length_ns()).max().filter(|_| is_over),
+            noticed_ns: states
+                .filter(|state| at_ns <= state.from_ns)
+                .find_map(|state| Some(state.campaign_ns? - state.from_ns)),
+            recovered_ns: last.map(|ns| ns.saturating_sub(at_ns)),
+            outage_ns: worst.map(|outage| outage.lasted_ns(0)),
             elected,
         }
     }
@@ -339,6 +383,7 @@ fn shards_hit(fault: &Fault, copies: &BTreeSet<(ShardId, NodeId)>) -> BTreeSet<S
         }
         Fault::SlowLink { from, to } => *from == node && has_copy(shard, *to),
         Fault::Apply { shard: only, .. } => fault.is_at(node) && shard.0 == *only,
+        Fault::NoClients { node: hidden } => *hidden == node,
         _ => fault.is_at(node),
     };
     copies.iter().filter(|(shard, node)| is_hit(*shard, node.0)).map(|(shard, _)| *shard).collect()

@@ -1,8 +1,7 @@
-//! Finds the commands that caused an outcome: replays the run without each of them, with many seeds.
+//! Finds the commands that caused an outcome: replays the run without some of them, with many seeds.
 //!
-//! If the outcome stays away without a command, that command is a cause, however long before it was given. If several commands were
-//! each enough, no single one is missed. So the search then leaves out more and more of the others, as long as the outcome stays:
-//! the rest explains it.
+//! The search leaves out more and more commands, halving each group without which the outcome stays away. What remains is enough
+//! for the outcome. Each of these is then left out alone: if the outcome stays away, it is a cause, however long before it was given.
 //!
 //! The search only holds data, as a [`DecisionSearch`](super::DecisionSearch) does: the caller runs the replays.
 
@@ -10,10 +9,16 @@ use serde::{Deserialize, Serialize};
 
 use super::{ConfidenceInterval, MeasuredReplay, Removal, Symptom};
 
-/// Replays without each command before the search draws a conclusion.
+/// Replays of the run itself, if most of them have the outcome.
 const FIRST_SAMPLE: u32 = 12;
-/// Replays of the run itself, and without each command that is a cause.
+/// Replays that should be enough to show that the outcome stays away.
+const SMALL_SAMPLE: u32 = 8;
+/// Most replays with one change.
 const FULL_SAMPLE: u32 = 40;
+/// Replays with a change between two looks at their results.
+const STEP: u32 = 4;
+/// Of so few commands, each is left out alone.
+const FEW: usize = 4;
 
 /// A search for the commands that caused an outcome.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,13 +28,21 @@ pub struct CauseSearch {
     unchanged: ReplayCount,
     /// The replays without each command, in the order of the commands.
     removals: Vec<RemovedCommand>,
-    /// The commands that can be left out together.
-    left_out: Vec<u32>,
-    /// The trials so far: first all other commands at once, then one after the other.
-    trials: usize,
-    /// The replays of the current trial.
-    trial: ReplayCount,
+    /// The replays without several commands, by their change.
+    groups: Vec<(String, ReplayCount)>,
 }
+
+/// What becomes of the outcome if some commands are left out.
+#[derive(Clone, Copy, PartialEq)]
+enum Verdict {
+    Stays,
+    Rarer,
+    /// Other commands are refused then.
+    Unknown,
+}
+
+/// A result, or the replays that it still needs.
+type Progress<T> = Result<T, ChangedReplays>;
 
 /// The replays of a run without one of its commands.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -80,9 +93,8 @@ impl ReplayCount {
         self.counted > 0 && interval(self).high < interval(other).low
     }
 
-    fn missing(self, change: &str, sample: u32) -> Option<ChangedReplays> {
-        let count = sample.checked_sub(self.all).filter(|count| *count > 0)?;
-        Some(ChangedReplays { change: change.into(), first_seed_offset: self.all, count })
+    fn more(self, change: String, count: u32) -> ChangedReplays {
+        ChangedReplays { change, first_seed_offset: self.all, count }
     }
 }
 
@@ -93,8 +105,8 @@ impl CauseSearch {
         let symptom = Symptom::of(outcome)?;
         let removed = |removal| RemovedCommand { removal, replays: ReplayCount::default() };
         let removals: Vec<RemovedCommand> = removals.into_iter().map(removed).collect();
-        let [unchanged, trial] = [ReplayCount::default(); 2];
-        let search = Self { symptom, unchanged, removals, left_out: Vec::new(), trials: 0, trial };
+        let search =
+            Self { symptom, unchanged: ReplayCount::default(), removals, groups: Vec::new() };
         Some(search).filter(|search| !search.removals.is_empty())
     }
 
@@ -124,7 +136,7 @@ impl CauseSearch {
         self.unchanged
     }
 
-    /// The replays without each command.
+    /// The replays without each command. Of many commands, most are left out only in groups, and have none.
     #[must_use]
     pub fn removals(&self) -> &[RemovedCommand] {
         &self.removals
@@ -133,114 +145,130 @@ impl CauseSearch {
     /// The commands without which the outcome is rarer, in the order in which they were given.
     #[must_use]
     pub fn causes(&self) -> Vec<&RemovedCommand> {
-        let is_cause = |removed: &&RemovedCommand| removed.replays.is_rarer_than(self.unchanged);
-        self.removals.iter().filter(is_cause).collect()
+        self.with_verdict(Verdict::Rarer)
+    }
+
+    /// The commands that cannot be left out, because others are refused then.
+    #[must_use]
+    pub fn untestable(&self) -> Vec<&Removal> {
+        self.with_verdict(Verdict::Unknown).into_iter().map(|tried| &tried.removal).collect()
+    }
+
+    fn with_verdict(&self, verdict: Verdict) -> Vec<&RemovedCommand> {
+        let has_it = |tried: &&RemovedCommand| self.judge(&[tried.removal.command]) == Ok(verdict);
+        self.removals.iter().filter(has_it).collect()
     }
 
     /// Commands that are enough for the outcome together, and of which none can be left out. Empty until they are found.
     #[must_use]
     pub fn enough(&self) -> Vec<&Removal> {
-        if self.trials <= self.removals.len() {
-            return Vec::new();
-        }
+        let Ok(Some(left_out)) = self.search() else { return Vec::new() };
         let commands = self.removals.iter().map(|removed| &removed.removal);
-        commands.filter(|removal| !self.left_out.contains(&removal.command)).collect()
+        commands.filter(|removal| !left_out.contains(&removal.command)).collect()
+    }
+
+    /// How many commands are not among those that are [`enough`](Self::enough), and the replays without all of them.
+    pub(crate) fn without_others(&self) -> Option<(usize, ReplayCount)> {
+        let left_out = self.search().ok()??;
+        Some((left_out.len(), self.replays(&Removal::change_for(&left_out))))
     }
 
     /// Counts the outcome of a replay with this change.
     pub fn record(&mut self, change: &str, replay: &MeasuredReplay) {
         let is_match = (!replay.outcome.is_refused).then(|| self.symptom.is_true_of(replay));
-        let removed = self.removals.iter_mut().find(|removed| removed.removal.change == change);
-        if change.is_empty() {
-            self.unchanged.add(is_match);
-        } else if let Some(removed) = removed {
-            removed.replays.add(is_match);
-        } else {
-            self.trial.add(is_match);
+        let mut count = self.replays(change);
+        count.add(is_match);
+        match self.removals.iter_mut().find(|removed| removed.removal.change == change) {
+            Some(removed) => removed.replays = count,
+            None if change.is_empty() => self.unchanged = count,
+            None => {
+                self.groups.retain(|(other, _)| other != change);
+                self.groups.push((change.into(), count));
+            }
         }
     }
 
     /// The replays that the search needs next; none once it is finished.
     pub fn next_requests(&mut self) -> Vec<ChangedReplays> {
-        if let Some(unchanged) = self.unchanged.missing("", FULL_SAMPLE) {
-            return vec![unchanged];
-        }
-        let Some(sample) = self.sample() else { return Vec::new() };
-        let first = self.missing(sample, |_| true);
-        if !first.is_empty() {
-            return first;
-        }
-        let causes: Vec<u32> = self.causes().iter().map(|cause| cause.removal.command).collect();
-        let of_causes =
-            self.missing(FULL_SAMPLE, |removed| causes.contains(&removed.removal.command));
-        if !of_causes.is_empty() {
-            return of_causes;
-        }
-        self.next_trial(&causes, sample).into_iter().collect()
+        self.search().err().into_iter().collect()
     }
 
     /// Whether so few seeds have the outcome that its absence proves nothing. The search names no cause then.
     #[must_use]
     pub fn is_too_rare(&self) -> bool {
-        self.sample().is_none()
+        !self.shows_absence(FULL_SAMPLE)
     }
 
-    /// How many replays without the outcome show that it has become rarer.
-    fn sample(&self) -> Option<u32> {
-        [FIRST_SAMPLE, FULL_SAMPLE].into_iter().find(|&all| {
-            ReplayCount { all, counted: all, matching: 0 }.is_rarer_than(self.unchanged)
-        })
+    /// Whether so many replays without the outcome show that it has become rarer.
+    fn shows_absence(&self, all: u32) -> bool {
+        ReplayCount { all, counted: all, matching: 0 }.is_rarer_than(self.unchanged)
     }
 
-    fn missing(
-        &self,
-        sample: u32,
-        counts: impl Fn(&RemovedCommand) -> bool,
-    ) -> Vec<ChangedReplays> {
-        let removals = self.removals.iter().filter(|removed| counts(removed));
-        removals
-            .filter_map(|removed| removed.replays.missing(&removed.removal.change, sample))
-            .collect()
+    fn replays(&self, change: &str) -> ReplayCount {
+        let single = self.removals.iter().map(|tried| (&tried.removal.change, tried.replays));
+        let mut all = single.chain(self.groups.iter().map(|(change, count)| (change, *count)));
+        let found = all.find(|(other, _)| *other == change).map(|(_, count)| count);
+        if change.is_empty() { self.unchanged } else { found.unwrap_or_default() }
     }
 
-    /// The next commands to leave out together, unless the outcome then becomes rarer.
-    fn next_trial(&mut self, causes: &[u32], sample: u32) -> Option<ChangedReplays> {
-        while self.trials <= self.removals.len() {
-            let numbers = self.removals.iter().map(|removed| removed.removal.command);
-            let (needed, mut order): (Vec<u32>, Vec<u32>) =
-                numbers.partition(|number| causes.contains(number));
-            let others = order.len();
-            // Without the others, a cause may not be needed any more.
-            order.extend(needed);
-            let tried: Vec<u32> = match self.trials.checked_sub(1) {
-                None => order[..others].to_vec(),
-                Some(index) => self.left_out.iter().copied().chain([order[index]]).collect(),
-            };
-            let replays = match &tried[..] {
-                // These were left out before.
-                [] => self.unchanged,
-                [only] => self.without(*only),
-                tried if self.trial.all < sample => {
-                    return self.trial.missing(&Removal::change_for(tried), sample);
-                }
-                _ => self.trial,
-            };
-            if replays.counted > 0 && !replays.is_rarer_than(self.unchanged) {
-                self.left_out = tried;
-                if self.trials == 0 {
-                    self.trials = others;
+    /// The whole search, on the replays so far. Returns the commands that can be left out together; `None` if the outcome is too rare.
+    fn search(&self) -> Progress<Option<Vec<u32>>> {
+        let is_common = self.unchanged.all < FIRST_SAMPLE || self.shows_absence(SMALL_SAMPLE);
+        let sample = if is_common { FIRST_SAMPLE } else { FULL_SAMPLE };
+        if self.unchanged.all < sample {
+            return Err(self.unchanged.more(String::new(), sample - self.unchanged.all));
+        }
+        if self.is_too_rare() {
+            return Ok(None);
+        }
+        let all: Vec<u32> = self.removals.iter().map(|removed| removed.removal.command).collect();
+        let mut left_out = Vec::new();
+        if all.len() > FEW {
+            self.leave_out(&all, &mut left_out)?;
+        } else {
+            for command in all.chunks(1) {
+                self.judge(command)?;
+            }
+            // Without the others, a cause may not be needed any more, so causes come last.
+            for is_cause in [false, true] {
+                for command in all.chunks(1) {
+                    if (self.judge(command)? != Verdict::Stays) == is_cause {
+                        self.leave_out(command, &mut left_out)?;
+                    }
                 }
             }
-            self.trial = ReplayCount::default();
-            self.trials += 1;
         }
-        None
+        for command in all.chunks(1).filter(|command| !left_out.contains(&command[0])) {
+            self.judge(command)?;
+        }
+        Ok(Some(left_out))
     }
 
-    fn without(&self, command: u32) -> ReplayCount {
-        let mut removals = self.removals.iter();
-        let found = removals.find(|removed| removed.removal.command == command);
-        found.map_or(ReplayCount::default(), |removed| removed.replays)
+    /// Adds as many commands of a group as possible to those that are left out.
+    fn leave_out(&self, group: &[u32], left_out: &mut Vec<u32>) -> Progress<()> {
+        if self.judge(&[left_out, group].concat())? == Verdict::Stays {
+            left_out.extend(group);
+        } else if group.len() > 1 {
+            let (earlier, later) = group.split_at(group.len() / 2);
+            self.leave_out(earlier, left_out)?;
+            self.leave_out(later, left_out)?;
+        }
+        Ok(())
+    }
+
+    fn judge(&self, left_out: &[u32]) -> Progress<Verdict> {
+        let change = Removal::change_for(left_out);
+        let (count, usual) = (self.replays(&change), self.unchanged);
+        let is_over_half = 2 * count.matching * usual.counted > usual.matching * count.counted;
+        if count.is_rarer_than(usual) {
+            Ok(Verdict::Rarer)
+        } else if count.counted >= STEP && (is_over_half || count.all >= FULL_SAMPLE) {
+            Ok(Verdict::Stays)
+        } else if count.all >= FULL_SAMPLE || count.all >= SMALL_SAMPLE && count.counted == 0 {
+            Ok(Verdict::Unknown)
+        } else {
+            Err(count.more(change, STEP))
+        }
     }
 }
 
@@ -349,6 +377,27 @@ mod tests {
         assert_eq!(search.causes().len(), 2);
         let enough: Vec<u32> = search.enough().iter().map(|removal| removal.command).collect();
         assert_eq!(enough, [2]);
+    }
+
+    #[test]
+    fn the_first_of_a_hundred_commands_is_found_with_few_replays() {
+        let mut search =
+            CauseSearch::new(&replay(1), (1..=100).map(removal).collect()).expect("it failed");
+        let replays = answer(&mut search, |missing| !missing.contains(&1));
+        assert_eq!(search.enough(), [&removal(1)]);
+        assert_eq!(search.causes().len(), 1);
+        assert!(replays < 120, "{replays}");
+    }
+
+    #[test]
+    fn refused_replays_are_no_evidence() {
+        let mut search = CauseSearch::new(&replay(1), vec![removal(1)]).expect("it failed");
+        let mut refused = replay(1);
+        refused.outcome.is_refused = true;
+        while let Some(ChangedReplays { change, .. }) = search.next_requests().pop() {
+            search.record(&change, &if change.is_empty() { replay(1) } else { refused.clone() });
+        }
+        assert_eq!((search.causes().len(), search.untestable()), (0, vec![&removal(1)]));
     }
 
     #[test]

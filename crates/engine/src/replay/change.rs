@@ -12,7 +12,8 @@ use super::{ReplayPlan, removal};
 use crate::cluster::RunOptions;
 use crate::command::Command;
 use crate::error::{Error, ScriptError};
-use crate::script::{Script, ScriptStep, option_text, parse_value};
+use crate::id::NodeId;
+use crate::script::{Script, ScriptStep, check_option_name, option_text, parse_value};
 
 /// How long before a fault the commands of a change are given.
 const LEAD_TIME_NS: u64 = 1_000_000_000;
@@ -83,31 +84,48 @@ impl<O: RunOptions> ReplayPlan<O> {
     }
 
     fn wait_before_crashes(&mut self) {
-        let mut can_lag = false;
-        for planned in std::mem::take(&mut self.commands) {
+        let all = std::mem::take(&mut self.commands);
+        let (mut can_lag, mut down) = (false, Vec::new());
+        for (at, planned) in all.iter().enumerate() {
+            // A wait would also delay the restart that it waits for.
+            let returns = |node: &NodeId| {
+                all[at..]
+                    .iter()
+                    .any(|later| later.command == Some(Command::Restart { node: *node }))
+            };
             let is_crash = matches!(planned.command, Some(Command::Crash { .. }));
-            if is_crash && can_lag {
+            if is_crash && can_lag && !down.iter().any(returns) {
                 let time_ns = planned.time_ns;
                 self.commands.push(PlannedCommand { time_ns, waits: true, ..Default::default() });
+                self.skips_repairs = true;
+            }
+            match planned.command {
+                Some(Command::Crash { node }) => down.push(node),
+                Some(Command::Restart { node }) => down.retain(|other| *other != node),
+                _ => {}
             }
             can_lag |= is_crash || matches!(planned.command, Some(Command::Move { .. }));
-            self.commands.push(planned);
+            self.commands.push(planned.clone());
         }
     }
 
-    /// Inserts commands one second before another one, which comes that much later.
+    /// Inserts commands one second before another one. If there is less room, that one and all later ones are delayed.
     fn insert_before(&mut self, at: usize, added: Vec<ScriptStep>) {
         if added.is_empty() {
             return;
         }
-        let time_ns = self.commands[at].time_ns;
+        let due_ns = self.commands[at].time_ns;
+        let before = self.commands[..at].iter().map(|planned| &planned.time_ns);
+        let free_ns = before.chain(self.phase_ends.iter().filter(|end| **end <= due_ns)).max();
+        let time_ns = due_ns.saturating_sub(LEAD_TIME_NS).max(free_ns.copied().unwrap_or(0));
+        let delay_ns = time_ns + LEAD_TIME_NS - due_ns;
         // Bind the node before the added commands: the fault must hit that node even if it no
         // longer leads.
         let binding = self.commands[at].binding.take();
         let binding = PlannedCommand { time_ns, binding, ..Default::default() };
         let later = self.commands[at..].iter_mut().map(|planned| &mut planned.time_ns);
-        let ends = self.phase_ends.iter_mut().filter(|end| **end > time_ns);
-        later.chain(ends).for_each(|time_ns| *time_ns += LEAD_TIME_NS);
+        let ends = self.phase_ends.iter_mut().filter(|end| **end > due_ns);
+        later.chain(ends).for_each(|time_ns| *time_ns += delay_ns);
         let plan = |step: ScriptStep| {
             let ScriptStep { cast: binding, message, command, .. } = step;
             PlannedCommand { time_ns, binding, message, command, ..Default::default() }
@@ -152,16 +170,13 @@ impl<O: RunOptions> Change<O> {
     fn add(&mut self, line: u32, text: &str, options: &mut Value) -> Result<(), String> {
         // In a command such as `slow_link from=n1`, the command's name comes before the field's.
         let option = text.split_once('=').map(|(name, value)| (name.trim(), value.trim()));
+        let option = option.map(|(name, value)| (name.trim_start_matches("option "), value));
         if let Some((name, value)) = option.filter(|(name, _)| !name.contains(' ')) {
-            let invalid = format!("\"{value}\" is not a valid option value");
-            options[name] = parse_value::<O>(name, value).or_else(|_| {
-                match option_text(&self.options, name) {
-                    Some(example) => {
-                        Err(format!("{invalid}: {name} can be {example}, for example"))
-                    }
-                    // If the name is unknown, the options say so.
-                    None => serde_json::from_str(value).map_err(|_| invalid),
-                }
+            check_option_name::<O>(name)?;
+            options[name] = parse_value::<O>(name, value).map_err(|_| {
+                let example = option_text(&self.options, name);
+                let example = example.map(|text| format!(": {name} can be {text}, for example"));
+                format!("\"{value}\" is not a valid option value{}", example.unwrap_or_default())
             })?;
         } else if text == DRAIN {
             self.drains = true;

@@ -10,6 +10,10 @@ use crate::cluster::{ElectionSettings, RunOptions};
 use crate::command::Command;
 use crate::script::option_text;
 
+const TRANSFER: &str = "a leader transfer first";
+const CAPACITY: &str = "twice the capacity";
+const READ_INDEX: &str = "read_policy = read_index";
+
 /// A change that the page offers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
@@ -40,6 +44,11 @@ impl Countermeasure {
     pub(crate) fn needs_planned_work(&self) -> bool {
         [DRAIN, CATCH_UP].contains(&self.change.as_str())
     }
+
+    /// Whether it rules out stale reads, whatever the timing of a run.
+    pub(crate) fn prevents_stale_reads(&self) -> bool {
+        self.change.contains(READ_INDEX)
+    }
 }
 
 /// Experiments, each with what it costs if it is kept; '' if it prevents nothing.
@@ -69,8 +78,13 @@ impl<O: RunOptions> ReplayPlan<O> {
                 matches!(planned.command, Some(Command::Crash { .. } | Command::Pause { .. }));
             stops && !planned.led.is_empty()
         });
+        let can_help = |tried: &Experiment| match &*tried.name {
+            TRANSFER => stops_leader,
+            CAPACITY => !self.has_lost_leader,
+            _ => true,
+        };
         self.candidates()
-            .filter(|(tried, cost)| !cost.is_empty() && (stops_leader || tried.change != DRAIN))
+            .filter(|(tried, cost)| !cost.is_empty() && can_help(tried))
             .map(|(Experiment { name, change, .. }, cost)| Countermeasure {
                 name: name.into(),
                 change: change.into(),
@@ -85,7 +99,7 @@ impl<O: RunOptions> ReplayPlan<O> {
         all.add(
             "reads that ask a majority",
             "each read had asked a majority first?",
-            "read_policy = read_index",
+            READ_INDEX,
             "a round trip for each read",
         );
         if let Some(settings) = self.options.elections() {
@@ -93,7 +107,7 @@ impl<O: RunOptions> ReplayPlan<O> {
         }
         self.add_machines(&mut all);
         all.add(
-            "a leader transfer first",
+            TRANSFER,
             "each leader had handed over its shards one second before it stopped?",
             DRAIN,
             "a short pause each time, and it helps only before planned work",
@@ -139,7 +153,7 @@ impl<O: RunOptions> ReplayPlan<O> {
         let capacity = option_text(&self.options, "node_capacity");
         if let Some(capacity) = capacity.and_then(|text| text.parse::<u64>().ok()) {
             all.add(
-                "twice the capacity",
+                CAPACITY,
                 "each machine could serve twice as many operations?",
                 &format!("node_capacity = {}", 2 * capacity),
                 "larger machines",

@@ -7,7 +7,7 @@ use crate::checker::Violation;
 use crate::cluster::SimulatedCluster;
 use crate::event::EventKind;
 use crate::operation::Operation;
-use crate::view::HANDOVER_MAX_NS;
+use crate::view::OUTAGE_MIN_NS;
 
 /// An operation that takes this long is slow. In the queue of a hot shard, it takes a quarter of this.
 pub(crate) const SLOW_OPERATION_NS: u64 = 200_000_000;
@@ -23,7 +23,7 @@ pub struct MeasuredReplay {
     pub has_stale_read: bool,
     /// Whether a node started an election, although its leader took writes.
     pub has_false_election: bool,
-    /// The median latency of the last second; `None` if no operation succeeded in it.
+    /// The median latency of all operations that succeeded; `None` if none did.
     pub latency_ns: Option<u64>,
     /// The longest time that a client waited for an operation to end.
     pub longest_wait_ns: u64,
@@ -36,7 +36,7 @@ impl MeasuredReplay {
             outcome,
             has_stale_read: run.violations().iter().any(is_stale_read),
             has_false_election: run.history().availability.first_false_election().is_some(),
-            latency_ns: run.outcome_view().latency_ns,
+            latency_ns: run.history().clients.median_latency_ns(),
             longest_wait_ns: run.longest_wait_ns(),
         }
     }
@@ -70,8 +70,10 @@ impl Symptom {
             (outcome.violations > 0, Self::Failure(Question::Violation)),
             (!outcome.is_over, Self::Failure(Question::Unrecovered)),
             (
-                outcome.outage_ns > HANDOVER_MAX_NS,
-                Self::Failure(Question::Outage { least_ns: outcome.outage_ns / 2 }),
+                outcome.outage_ns >= OUTAGE_MIN_NS,
+                Self::Failure(Question::Outage {
+                    least_ns: OUTAGE_MIN_NS.max(outcome.outage_ns / 2),
+                }),
             ),
             (outcome.not_done > 0, Self::Failure(Question::FaultError)),
             (

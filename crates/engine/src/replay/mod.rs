@@ -43,7 +43,7 @@ pub use summary::{ReplayComparison, ReplaySummary};
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::SimulatedCluster;
-use crate::view::Outage;
+use crate::view::{Interruption, OUTAGE_MIN_NS};
 
 /// A yes-or-no question about the outcome of a replay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -79,6 +79,8 @@ impl Question {
         outages.sort_unstable();
         let median = outages.get(outages.len() / 2).copied().unwrap_or(0);
         let least = outcome.outage_ns.midpoint(median.min(outcome.outage_ns));
+        // Shorter waits are not measured.
+        let least = least.max(OUTAGE_MIN_NS.min(outcome.outage_ns));
         // A round number is easier to read.
         let round = if least > 100_000_000 { 10_000_000 } else { 1_000_000 };
         Self::Outage { least_ns: (least - least % round).max(round) }
@@ -89,24 +91,15 @@ impl Question {
     pub fn became_true_ns(&self, run: &impl SimulatedCluster) -> Option<u64> {
         match self {
             Self::Outage { least_ns } => {
-                let now_ns = run.log().time().as_nanos();
-                let lasts = |outage: &Outage| outage.to_ns.unwrap_or(now_ns) - outage.from_ns;
-                let long = run
-                    .history()
-                    .availability
-                    .outages()
-                    .into_iter()
-                    .filter(|outage| lasts(outage) >= *least_ns);
-                long.map(|outage| outage.from_ns + least_ns).min()
+                let (all, now_ns) = (run.interruptions(), run.log().time().as_nanos());
+                let is_measured = all.iter().any(Interruption::is_measured);
+                let long = all.iter().filter(|one| one.lasted_ns(now_ns) >= *least_ns);
+                let long = long.filter(|one| one.is_measured() == is_measured);
+                long.map(|one| one.from_ns + least_ns).min()
             }
             Self::Unrecovered => {
-                let open = run
-                    .history()
-                    .availability
-                    .outages()
-                    .into_iter()
-                    .filter(|outage| outage.to_ns.is_none());
-                open.map(|outage| outage.from_ns).min()
+                let open = run.interruptions().into_iter().filter(Interruption::is_open);
+                open.map(|one| one.from_ns).min()
             }
             Self::Violation => run.violations().first().map(|found| found.event.time.as_nanos()),
             Self::FaultError => {
@@ -120,8 +113,10 @@ impl Question {
     pub fn fault_before(&self, run: &impl SimulatedCluster) -> Option<(u64, String)> {
         let became_true_ns = self.became_true_ns(run)?;
         let began_ns = match self {
-            Self::Outage { least_ns } => became_true_ns - least_ns,
-            Self::Unrecovered | Self::Violation | Self::FaultError => became_true_ns,
+            // A fault can come shortly after the last acknowledgement.
+            Self::Outage { least_ns } => became_true_ns - least_ns.saturating_sub(OUTAGE_MIN_NS),
+            Self::Unrecovered => became_true_ns + OUTAGE_MIN_NS,
+            Self::Violation | Self::FaultError => became_true_ns,
         };
         run.history()
             .incidents(run.log().time())

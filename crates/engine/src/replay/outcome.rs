@@ -5,15 +5,15 @@ use serde::{Deserialize, Serialize};
 use crate::cluster::SimulatedCluster;
 use crate::event::Event;
 use crate::moment::Moment;
-use crate::view::Outage;
+use crate::view::Interruption;
 
 /// The outcome of one replay.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
 pub struct ReplayOutcome {
-    /// The longest time in which some key could not be written. If `is_over` is false, it has no length yet: this is how
-    /// long it lasted until the replay ended.
+    /// The length of the [worst](Interruption::worst) interruption. If `is_over` is false, this is how long the one that did not
+    /// end had lasted when the replay stopped.
     pub outage_ns: u64,
     /// Whether every key can be written again.
     #[serde(rename = "isRecovered")]
@@ -48,23 +48,24 @@ impl ReplayOutcome {
     pub fn of(run: &impl SimulatedCluster, from: u64) -> Self {
         let events = run.log().major_events_since(from);
         let time_ns = events.first().filter(|_| from > 0).map_or(0, |e| e.time.as_nanos());
-        Self::since(run, Moment { time_ns, event: from, ..Moment::default() })
+        Self::between(run, Moment { time_ns, event: from, ..Moment::default() }, u64::MAX)
     }
 
-    /// The outcome of a run from a moment on.
-    pub(super) fn since(run: &impl SimulatedCluster, from: Moment) -> Self {
+    /// The outcome of a run from a moment on, with the interruptions that began until `until_ns`.
+    pub(super) fn between(run: &impl SimulatedCluster, from: Moment, until_ns: u64) -> Self {
         let (outcome, now_ns) = (run.outcome_view(), run.log().time().as_nanos());
-        let is_later = |outage: &Outage| outage.to_ns.is_none_or(|to_ns| to_ns > from.time_ns);
-        let outages: Vec<Outage> =
-            run.history().availability.outages().into_iter().filter(is_later).collect();
-        let lasted = |outage: &Outage| outage.to_ns.unwrap_or(now_ns) - outage.from_ns;
+        let mut all = run.interruptions();
+        all.retain(|one| one.from_ns <= until_ns && one.to_ns.is_none_or(|ns| ns > from.time_ns));
+        let open = all.iter().filter(|one| one.is_open() && one.is_failure());
+        let open = Interruption::worst(open, now_ns);
+        let worst = open.or(Interruption::worst(&all, now_ns));
         let event = |event: &Event| ReplayEvent {
             time_ns: event.time.as_nanos(),
             text: format!("{:#}", event.kind),
         };
         Self {
-            outage_ns: outages.iter().map(lasted).max().unwrap_or(0),
-            is_over: outages.iter().all(|o| o.to_ns.is_some() || o.is_handover(now_ns)),
+            outage_ns: worst.map_or(0, |one| one.lasted_ns(now_ns)),
+            is_over: open.is_none(),
             violations: outcome.violations,
             not_done: outcome.failed_operations,
             is_refused: false,

@@ -22,15 +22,21 @@ use crate::runtime::Time;
 use crate::script::{
     CAUGHT_UP, EventMatcher, MessageMatcher, NodeBinding, RoleSelector, Script, ScriptStep,
 };
+use crate::view::{Fault, IncidentView, Interruption};
 
 /// How long a replay waits for a phase or an event.
 const WAIT_LIMIT: Duration = Duration::from_secs(30);
-/// How long a replay runs after its last command. With the default timeouts, a shard recovers from a
+/// How long a comparison runs after its last command. With the default timeouts, a shard recovers from a
 /// crash within two to four seconds.
 const RUN_ON: Duration = Duration::from_secs(5);
-/// A replay ends earlier if the cluster recovered from the last fault this long ago: waiting
-/// clients have been answered by then.
-const RECOVERED_FOR: Duration = Duration::from_millis(500);
+/// A replay goes on after its last command for as long as the run did, within these bounds.
+const SPAN_NS: (u64, u64) = (1_000_000_000, 60_000_000_000);
+/// How long a replay then waits for the end of an outage, unless four leases take longer.
+const PATIENCE_NS: u64 = 10_000_000_000;
+/// The cluster has settled if its last interruption ended this long ago: waiting clients have been answered by then.
+const SETTLED_NS: u64 = 500_000_000;
+/// A fault without any effect for three leases, or for this long, has none.
+const HARMLESS_NS: u64 = 3_000_000_000;
 /// How often a replay checks whether the cluster has recovered.
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// The name of the event that ends a phase.
@@ -56,6 +62,14 @@ pub struct ReplayPlan<O> {
     /// The shards that had fewer than five voters at the first fault.
     #[serde(default)]
     pub(super) small_shards: Vec<ShardId>,
+    /// Whether the run violated a property, and whether it lost a leader.
+    #[serde(default)]
+    pub(super) has_violation: bool,
+    #[serde(default)]
+    pub(super) has_lost_leader: bool,
+    /// Whether faults were left out, so that some commands have nothing to repair.
+    #[serde(default)]
+    pub(super) skips_repairs: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -113,7 +127,19 @@ impl<O: RunOptions> ReplayPlan<O> {
         let first_fault = run.log().commands().iter().find(|timed| timed.command.is_fault());
         let small_shards =
             first_fault.map_or_else(Vec::new, |fault| small_shards(fault.time_ns, &events));
-        Self { options, commands, phase_ends, run_on_ns, eventful_ns, failed_leader, small_shards }
+        let has_lost_leader = |one: &Interruption| one.is_failure() && one.explanation.is_some();
+        Self {
+            options,
+            commands,
+            phase_ends,
+            run_on_ns,
+            eventful_ns,
+            failed_leader,
+            small_shards,
+            has_violation: !run.violations().is_empty(),
+            has_lost_leader: run.interruptions().iter().any(has_lost_leader),
+            skips_repairs: false,
+        }
     }
 
     /// The plan as text, on one line.
@@ -236,48 +262,59 @@ impl<O: RunOptions> ReplayPlan<O> {
         Ok(self.finish(run, &script, from))
     }
 
-    /// Runs the script, goes on for as long as the run itself had something to show, and waits for the cluster to
-    /// recover. The outcome covers the time since `from`.
+    /// Runs the script, goes on for as long as the run itself did, and waits for the cluster to recover. It stops earlier once
+    /// nothing more can be expected. The outcome covers the time since `from`.
     fn finish(&self, run: &mut O::Cluster, script: &Script, from: Moment) -> ReplayOutcome {
         // A lease has to end, and then a few election timeouts may pass.
         let lease_ns = self.options.elections().map_or(0, |settings| settings.lease_ns());
-        let recovery = RUN_ON.max(Duration::from_nanos(lease_ns) * 4);
-        let is_refused = script.run(run, WAIT_LIMIT.max(recovery)).is_err();
-        let last_command = run.log().time();
-        let eventful = Duration::from_nanos(self.eventful_ns).min(WAIT_LIMIT) + RECOVERED_FOR;
-        let (least, end) = (run.log().time() + eventful, run.log().time() + RUN_ON.max(eventful));
-        while run.log().time() < end && (run.log().time() < least || !has_recovered(run)) {
-            run.advance_to(end.min(run.log().time() + CHECK_INTERVAL));
+        let patience_ns = PATIENCE_NS.max(lease_ns.saturating_mul(4));
+        let limit = WAIT_LIMIT.max(Duration::from_nanos(patience_ns));
+        let is_refused = script.run_skipping(run, limit, self.skips_repairs).is_err();
+        let now_ns = |run: &O::Cluster| run.log().time().as_nanos();
+        let advance = |run: &mut O::Cluster, until_ns| {
+            run.advance_to(Time::from_nanos(until_ns).min(run.log().time() + CHECK_INTERVAL));
+        };
+        let last_ns = now_ns(run);
+        let end_ns = last_ns + self.run_on_ns.clamp(SPAN_NS.0, SPAN_NS.1);
+        let planned = self.options.planned_faults().into_iter().map(|(at_ns, _)| at_ns);
+        let changed_ns = planned.fold(last_ns, u64::max);
+        let least_ns = changed_ns.max(last_ns + self.eventful_ns) + SETTLED_NS;
+        let harmless_ns = changed_ns + HARMLESS_NS.max(lease_ns.saturating_mul(3));
+        while now_ns(run) < end_ns
+            && (now_ns(run) < least_ns || !has_settled(run, changed_ns, harmless_ns))
+        {
+            advance(run, end_ns);
         }
-        if let Some(since_ns) = run.history().outcome().unwritable_since_ns {
-            let end = last_command.max(Time::from_nanos(since_ns)) + recovery;
-            while run.log().time() < end && !has_recovered(run) {
-                run.advance_to(end.min(run.log().time() + CHECK_INTERVAL));
-            }
+        let end_ns = now_ns(run);
+        let lasts = |one: &Interruption| one.is_open() && one.from_ns <= end_ns;
+        while now_ns(run) < end_ns + patience_ns && run.interruptions().iter().any(lasts) {
+            advance(run, end_ns + patience_ns);
         }
-        ReplayOutcome { is_refused, ..ReplayOutcome::since(run, from) }
+        ReplayOutcome { is_refused, ..ReplayOutcome::between(run, from, end_ns) }
     }
 }
 
-/// When the last outage ended, or the last violation was found; now if an outage lasts.
+/// When the last failure ended, or the last violation was found; now if a failure lasts.
 fn last_finding_ns(run: &impl SimulatedCluster) -> u64 {
     let now_ns = run.log().time().as_nanos();
-    let failures = run
-        .history()
-        .availability
-        .outages()
-        .into_iter()
-        .filter(|outage| !outage.is_handover(now_ns));
-    let ends = failures.map(|outage| outage.to_ns.unwrap_or(now_ns));
+    let failures = run.interruptions().into_iter().filter(Interruption::is_failure);
     let found = run.violations().into_iter().map(|found| found.event.time.as_nanos());
-    ends.chain(found).max().unwrap_or(0)
+    failures.map(|one| one.to_ns.unwrap_or(now_ns)).chain(found).max().unwrap_or(0)
 }
 
-/// Whether the last fault did harm from which the cluster recovered [`RECOVERED_FOR`] ago.
-fn has_recovered(run: &impl SimulatedCluster) -> bool {
-    let incidents = run.history().incidents(run.log().time());
-    let recovered = incidents.last().and_then(|fault| Some(fault.at_ns + fault.recovered_ns?));
-    recovered.is_some_and(|at_ns| Time::from_nanos(at_ns) + RECOVERED_FOR <= run.log().time())
+/// Whether the cluster has recovered since the last fault began or ended, or that had no effect until `harmless_ns`. Only nodes that
+/// are simply gone may be missing: a bad link or disk can stop writes again at any time.
+fn has_settled(run: &impl SimulatedCluster, changed_ns: u64, harmless_ns: u64) -> bool {
+    let now = run.log().time();
+    let is_steady = |incident: &IncidentView| {
+        let is_gone = matches!(incident.fault, Fault::Crash { .. } | Fault::Pause { .. });
+        is_gone || incident.ended_ns.is_some()
+    };
+    let failures = run.interruptions().into_iter().filter(Interruption::is_failure);
+    let recovered_ns = failures.map(|one| one.to_ns.unwrap_or(now.as_nanos())).max();
+    let settled_ns = recovered_ns.filter(|ns| *ns >= changed_ns).map(|ns| ns + SETTLED_NS);
+    now.as_nanos() >= settled_ns.unwrap_or(harmless_ns)
+        && run.history().incidents(now).iter().all(is_steady)
 }
 
 /// Describes the message that had this id and was in flight at that time. `None` if its events are

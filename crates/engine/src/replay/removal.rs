@@ -1,23 +1,35 @@
-//! Commands that a replay can leave out.
+//! Commands and options that a replay can leave out.
 
 use serde::{Deserialize, Serialize};
 
 use super::ReplayPlan;
-use super::plan::PlannedCommand;
 use crate::cluster::RunOptions;
 use crate::command::Command;
-use crate::error::ScriptError;
-use crate::script::command_text;
+use crate::error::{Error, ScriptError};
+use crate::script::{changed_options, command_text, option_text};
 
-/// Most commands of a run that are left out in turn: each needs many replays.
-const REMOVALS_MAX: usize = 24;
+/// The options that change how the cluster behaves. The others describe the cluster or its load.
+const BEHAVIOURS: [&str; 12] = [
+    "heartbeat_ms",
+    "election_timeout_ms",
+    "pre_vote",
+    "read_policy",
+    "read_from",
+    "replace_after_ms",
+    "node_capacity",
+    "snapshot_every",
+    "log_kept",
+    "sleep_after_ms",
+    "balance",
+    "auto_split",
+];
 
-/// A command that a replay can leave out, and with it the command that ends the same fault.
+/// A command that a replay can leave out, or an option that it can reset. The command that ends a fault is skipped with it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
 pub struct Removal {
-    /// Its number among the commands of the run, from 1. The faults that the options plan have the numbers after these.
+    /// Its number among the commands of the run, from 1. Planned faults, and then options, have the numbers after these.
     pub command: u32,
     /// When it was given.
     pub time_ns: u64,
@@ -47,80 +59,75 @@ pub(super) fn parse(line: &str) -> Option<Result<Vec<u32>, String>> {
     Some(numbers.split_whitespace().map(number).collect())
 }
 
-/// Whether a command can have caused something. Phases and captions belong to the story.
-fn can_be_cause(command: &Command) -> bool {
-    !command.is_narration()
-        && !matches!(command, Command::NextPhase | Command::Phase { .. } | Command::Luck { .. })
-}
-
-/// Whether clients carry out the command.
-fn is_operation(command: &Command) -> bool {
-    matches!(
-        command,
-        Command::Write { .. }
-            | Command::Read { .. }
-            | Command::Delete { .. }
-            | Command::CompareAndSet { .. }
-            | Command::Scan { .. }
-            | Command::Load { .. }
-    )
-}
-
 impl<O: RunOptions> ReplayPlan<O> {
-    /// The commands that a replay can leave out, in their order. Of many, the operations of clients and the earliest are missing.
-    #[must_use]
-    pub fn removals(&self) -> Vec<Removal> {
-        let commands = (1..).zip(&self.commands);
-        let mut found: Vec<(u32, &PlannedCommand, &Command)> = commands
-            .filter_map(|(number, planned)| Some((number, planned, planned.command.as_ref()?)))
-            .filter(|(_, _, command)| can_be_cause(command))
-            .collect();
-        if found.len() > REMOVALS_MAX {
-            found.retain(|(_, _, command)| !is_operation(command));
+    /// Whether a command can have caused something. Phases and captions belong to the story, and the end of a fault to that fault.
+    /// Clients only observe an outage, but a violation can depend on their operations.
+    fn can_be_cause(&self, command: &Command) -> bool {
+        use Command as C;
+        match command {
+            C::NextPhase | C::Phase { .. } | C::Luck { .. } | C::Load { .. } => false,
+            C::Write { .. } | C::Read { .. } | C::Delete { .. } => self.has_violation,
+            C::CompareAndSet { .. } | C::Scan { .. } => self.has_violation,
+            _ => !command.is_narration() && !command.is_repair(),
         }
-        let removal = |(number, planned, command): (u32, &PlannedCommand, &Command)| Removal {
-            command: number,
-            time_ns: planned.time_ns,
-            text: command_text(command, planned.message.as_ref()),
-            change: Removal::change_for([&number]),
-        };
-        let planned = (1..).skip(self.commands.len()).zip(self.options.planned_faults());
-        let planned = planned.map(|(command, (time_ns, text))| Removal {
-            command,
-            time_ns,
-            text,
-            change: Removal::change_for([&command]),
-        });
-        let mut all: Vec<Removal> = planned.chain(found.into_iter().map(removal)).collect();
-        all.split_off(all.len().saturating_sub(REMOVALS_MAX))
     }
 
-    /// Leaves out the commands and planned faults with these numbers. Each number comes with the line that names it.
-    pub(super) fn leave_out(&mut self, numbers: &[(u32, u32)]) -> Result<(), ScriptError> {
+    /// Each option that can be reset, as it is and with its default.
+    fn resettable_options(&self) -> Vec<[String; 2]> {
+        let reset = |(name, value): (String, String)| {
+            let default = format!("{name} = {}", option_text(&O::default(), &name)?);
+            let fits = BEHAVIOURS.contains(&&*name) && self.with_change(&default).is_ok();
+            fits.then(|| [format!("option {name} = {value}"), default])
+        };
+        changed_options(&self.options).into_iter().filter_map(reset).collect()
+    }
+
+    /// The options, planned faults and commands that a replay can leave out, in their order.
+    #[must_use]
+    pub fn removals(&self) -> Vec<Removal> {
+        let commands = self.commands.iter().map(|planned| {
+            let command = planned.command.as_ref().filter(|command| self.can_be_cause(command))?;
+            Some((planned.time_ns, command_text(command, planned.message.as_ref())))
+        });
+        let faults = self.options.planned_faults().into_iter().map(Some);
+        let options = self.resettable_options().into_iter().map(|[text, _]| Some((0, text)));
+        let removal = |(command, found): (u32, Option<(u64, String)>)| {
+            let (time_ns, text) = found?;
+            Some(Removal { command, time_ns, text, change: Removal::change_for([&command]) })
+        };
+        let numbered = (1..).zip(commands.chain(faults).chain(options));
+        let mut all: Vec<Removal> = numbered.filter_map(removal).collect();
+        crate::insertion_sort::by_key(&mut all, |removal| removal.time_ns);
+        all
+    }
+
+    /// Leaves out the commands, planned faults and options with these numbers. Each number comes with the line that names it.
+    pub(super) fn leave_out(&mut self, numbers: &[(u32, u32)]) -> Result<(), Error> {
+        if numbers.is_empty() {
+            return Ok(());
+        }
         let (commands, faults) = (self.commands.len(), self.options.planned_faults().len());
-        let is_known = |number: u32| (1..=commands + faults).contains(&(number as usize));
-        if let Some(&(number, line)) = numbers.iter().find(|(number, _)| !is_known(*number)) {
-            return Err(ScriptError { line, reason: format!("the run has no command {number}") });
+        let options = self.resettable_options();
+        let known = 1..=commands + faults + options.len();
+        if let Some(&(number, line)) = numbers.iter().find(|(n, _)| !known.contains(&(*n as usize)))
+        {
+            let reason = format!("the run has no command {number}");
+            return Err(ScriptError { line, reason }.into());
         }
         let is_named =
             |index: usize| numbers.iter().any(|(number, _)| *number as usize == index + 1);
-        (0..commands).filter(|index| is_named(*index)).for_each(|index| self.remove_command(index));
+        // Their times stay, because later commands count from them.
+        for index in (0..commands).filter(|index| is_named(*index)) {
+            self.commands[index].command = None;
+        }
         // From the last one on, so that the positions of the others stay.
         for position in (0..faults).rev().filter(|position| is_named(commands + position)) {
             self.options.remove_planned_fault(position);
         }
+        let reset = (commands + faults..).zip(options).filter(|(index, _)| is_named(*index));
+        let defaults: Vec<String> = reset.map(|(_, [_, default])| default).collect();
+        self.options = self.with_change(&defaults.join("\n"))?.options;
+        self.skips_repairs = true;
         Ok(())
-    }
-
-    /// Removes a command, and the one that ends the same fault. Their times stay, because later commands count from them.
-    fn remove_command(&mut self, index: usize) {
-        let Some(command) = self.commands[index].command.take() else { return };
-        let Some(end) = command.inverse() else { return };
-        let mut later = self.commands[index + 1..].iter_mut().map(|planned| &mut planned.command);
-        // If the same fault begins again first, the end that follows belongs to that one.
-        let next = later.find(|next| next.as_ref().is_some_and(|c| [&end, &command].contains(&c)));
-        if let Some(next) = next.filter(|next| next.as_ref() == Some(&end)) {
-            *next = None;
-        }
     }
 }

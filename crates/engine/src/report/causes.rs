@@ -1,4 +1,4 @@
-//! The section of a report that names the commands that caused a failure.
+//! The section of a report that names what caused a failure.
 
 use super::ReportSection;
 use crate::replay::{CauseSearch, Question, Removal, ReplayCount, Symptom};
@@ -11,7 +11,7 @@ fn outcome(symptom: Symptom) -> String {
         Symptom::Failure(Question::Outage { least_ns }) => {
             format!("an outage of {} or longer", span(least_ns))
         }
-        Symptom::Failure(Question::Unrecovered) => "an outage that did not end".into(),
+        Symptom::Failure(Question::Unrecovered) => "an outage that outlasted the replay".into(),
         Symptom::Failure(Question::Violation) => "a violated property".into(),
         Symptom::SlowOperation { least_ns } => format!("a wait of {} or longer", span(least_ns)),
         Symptom::Failure(Question::FaultError) => "failed operations".into(),
@@ -26,64 +26,72 @@ fn of(ReplayCount { matching, counted, .. }: ReplayCount) -> String {
 }
 
 fn name(removal: &Removal) -> String {
-    format!("\"{}\" at {}", removal.text, clock(removal.time_ns))
+    match removal.time_ns {
+        0 => format!("\"{}\"", removal.text),
+        ns => format!("\"{}\" at {}", removal.text, clock(ns)),
+    }
 }
 
 fn names(removals: &[&Removal]) -> String {
     list(&removals.iter().copied().map(name).collect::<Vec<_>>(), "and")
 }
 
-/// The commands without which the failure stays away.
-pub(super) fn section(search: &CauseSearch) -> ReportSection {
-    let found = outcome(search.symptom());
-    let likely = match search.unchanged() {
-        ReplayCount { counted: 0, .. } => {
-            "With other seeds, a command of this run is refused.".into()
+impl ReportSection {
+    /// The commands and options without which a failure stays away.
+    #[must_use]
+    pub fn of_causes(search: &CauseSearch) -> Self {
+        let found = outcome(search.symptom());
+        let likely = match search.unchanged() {
+            ReplayCount { counted: 0, .. } => {
+                "With other seeds, a command of this run is refused.".into()
+            }
+            count => format!("With nothing left out, {} seeds had {found}.", of(count)),
+        };
+        let heading = "The cause".into();
+        if search.is_too_rare() {
+            let text = vec![likely, "That is too few to show which commands matter.".into()];
+            return Self { heading, text, ..Self::default() };
         }
-        count => format!(
-            "The same commands were run again with other seeds: {} runs had {found}.",
-            of(count)
-        ),
-    };
-    let heading = "The cause".into();
-    if search.is_too_rare() {
-        let text = vec![likely, "So leaving out commands cannot show which of them matter.".into()];
-        return ReportSection { heading, text, ..ReportSection::default() };
+        let mut table = vec![vec!["without".to_owned(), format!("seeds with {found}")]];
+        let tried = search.removals().iter().filter(|tried| tried.replays.all > 0);
+        table.extend(tried.map(|tried| vec![name(&tried.removal), of(tried.replays)]));
+        if let Some((others @ 2.., replays)) = search.without_others() {
+            let all = if search.enough().is_empty() { "all" } else { "the other" };
+            table.push(vec![format!("{all} {others} together"), of(replays)]);
+        }
+        Self { heading, text: vec![answer(search), likely], table, ..Self::default() }
     }
-    let mut table = vec![vec!["without".to_owned(), format!("runs with {found}")]];
-    table.extend(
-        search.removals().iter().map(|tried| vec![name(&tried.removal), of(tried.replays)]),
-    );
-    ReportSection { heading, text: vec![answer(search), likely], table, ..ReportSection::default() }
 }
 
 fn answer(search: &CauseSearch) -> String {
     let needed: Vec<&Removal> = search.causes().into_iter().map(|cause| &cause.removal).collect();
-    let enough = search.enough();
-    match (&needed[..], &enough[..]) {
-        ([], []) => {
-            "None of these commands is the cause: it also happens without all of them.".into()
-        }
-        ([], _) => {
-            format!("No single command is needed for it. This much is enough: {}.", names(&enough))
-        }
-        ([only], _) if enough == needed => format!("The cause is {}.", name(only)),
-        _ if enough == needed => format!("It took {} together.", names(&needed)),
-        _ if needed.iter().all(|one| enough.contains(one)) => {
+    let (enough, untested) = (search.enough(), search.untestable());
+    let are_needed = match &needed[..] {
+        [] if untested.is_empty() && !enough.is_empty() => "No single command is needed.".into(),
+        [] => String::new(),
+        [only] if enough == needed => format!("The cause is {}.", name(only)),
+        [only] => format!("{} is needed.", name(only)),
+        [_, _] => format!("{} are both needed.", names(&needed)),
+        _ => format!("{} are all needed.", names(&needed)),
+    };
+    let are_enough = match &enough[..] {
+        [] => "It also happens if all faults and other commands are left out.".into(),
+        _ if enough == needed => String::new(),
+        _ if !needed.iter().all(|one| enough.contains(one)) => {
             format!(
-                "It took {}, and some of the others. This much is enough: {}.",
-                names(&needed),
+                "That holds for this script. If the other commands are left out, this is enough: {}.",
                 names(&enough)
             )
         }
-        (_, []) => format!(
-            "In this run, it took {}. But it also happens in a run without any commands.",
-            names(&needed)
-        ),
+        _ => format!("A minimal set that reproduces it: {}.", names(&enough)),
+    };
+    let are_unknown = match &untested[..] {
+        [] => String::new(),
         _ => format!(
-            "In this run, it took {}. A run with nothing but {} fails in the same way.",
-            names(&needed),
-            names(&enough)
+            "Not tested, because other commands are refused then: without {}.",
+            names(&untested)
         ),
-    }
+    };
+    let sentences = [are_needed, are_enough, are_unknown].into_iter().filter(|s| !s.is_empty());
+    sentences.collect::<Vec<_>>().join(" ")
 }

@@ -1,8 +1,9 @@
-//! A report of an incident, for people who were not there: what users felt, what happened, what caused it, and what would have helped.
+//! A report of an incident, for people who were not there: its impact, what happened, what caused it, and what would have helped.
 //!
 //! It is data: sections with sentences, a table or a picture. [`Report::to_markdown`] and [`Report::to_html`] write it as a file.
 
 mod causes;
+mod context;
 mod facts;
 mod files;
 mod own_test;
@@ -16,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use crate::cluster::{RunOptions as _, SimulatedCluster};
 use crate::replay::{CauseSearch, Countermeasure, MeasuredReplay};
 use crate::script::ScriptFile;
-use crate::view::{IncidentView, Outage};
+use crate::view::{IncidentView, Interruption, Outage};
 use facts::Facts;
 
 /// The longest script that gets a link, in bytes. Chats and issue trackers cut off longer links.
@@ -26,7 +27,7 @@ const LINKED_MAX: u16 = 4_000;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS), ts(rename = "ReportText"))]
 pub struct Report {
-    /// What users felt, in a few words.
+    /// The impact, in a few words.
     pub title: String,
     /// The parts, in the order in which people read them.
     pub sections: Vec<ReportSection>,
@@ -102,12 +103,21 @@ impl Report {
         faults: &[IncidentView],
         notes: &[String],
     ) -> Self {
-        let facts = Facts::of_recording(length_ns, outages, faults);
-        let test = own_test::section(&own_test::commands_of_recording(faults), &facts);
+        // The time before the first leader is no outage.
+        let outages = outages.iter().filter(|outage| outage.leader_before.is_some());
+        let all: Vec<_> = outages.map(|one| Interruption::inferred(*one, length_ns)).collect();
+        let facts = Facts::of_recording(length_ns, &all, faults);
+        let test = own_test::section(&own_test::commands_of_recording(faults), Vec::new(), &facts);
         let mut impact = facts.impact();
         impact.text.extend(notes.iter().map(|note| format!("Note: {note}.")));
         let sections = [Some(impact), facts.events(), test];
         Self { title: facts.title(), sections: sections.into_iter().flatten().collect() }
+    }
+
+    /// The outages, inferred interruptions and slowdowns of a run so far, each with its start in nanoseconds.
+    #[must_use]
+    pub fn observations(run: &impl SimulatedCluster) -> Vec<(u64, String)> {
+        Facts::of(run).observations()
     }
 
     /// The report of a run so far. `page` is the address of a page that can repeat the run.
@@ -126,10 +136,11 @@ impl Report {
         let sections = [
             Some(facts.impact()),
             facts.events(),
-            search.as_ref().map(causes::section),
+            context::section(run),
+            search.as_ref().map(ReportSection::of_causes),
             preventions::section(&findings.preventions, search.as_ref()),
             run.options().test_of_planned_faults().map(regression_test),
-            own_test::section(&own_test::commands_of_run(run.log().commands()), &facts),
+            own_test::of_run(run, &facts),
             Some(repeat(run, page)),
         ];
         Self { title: facts.title(), sections: sections.into_iter().flatten().collect() }
@@ -144,7 +155,7 @@ fn repeat(run: &impl SimulatedCluster, page: Option<&str>) -> ReportSection {
     ReportSection {
         heading: "See it again".into(),
         text: vec![
-            "Run from the start in the tab \"Script\", this gives the same run again.".into(),
+            "This script repeats the run: pass it to shardscope run, or run it from the start in the tab \"Script\".".into(),
         ],
         link: page.and_then(|page| link(page, &code)).unwrap_or_default(),
         code,

@@ -2,14 +2,16 @@
 
 use super::ReportSection;
 use super::facts::Facts;
-use crate::cluster::TimedCommand;
+use crate::cluster::SimulatedCluster;
 use crate::command::Command;
 use crate::id::{NodeId, ShardId};
-use crate::script::Script;
+use crate::script::{Script, changed_options};
 use crate::traffic::{ExternalPeer, Traffic};
 use crate::view::{DiskFault, Fault, IncidentView};
 
 const MS: u64 = 1_000_000;
+/// Most options and commands that a sentence names.
+const NAMED_MAX: usize = 12;
 /// A cluster has a leader this long after its start, and after a fault.
 const CALM_NS: u64 = 2_000 * MS;
 /// How long before a fault the leader of the original run is chosen.
@@ -17,11 +19,21 @@ const TRANSFER_NS: u64 = 500 * MS;
 /// How long the test goes on after its last command, at most.
 const REST_MAX_NS: u64 = 5_000 * MS;
 
-/// The commands of a simulated run, from its first fault on.
-pub(super) fn commands_of_run(commands: &[TimedCommand]) -> Vec<(u64, Command)> {
-    let commands = commands.iter().skip_while(|timed| !timed.command.is_fault());
-    let commands = commands.filter(|timed| !timed.command.is_narration());
-    commands.map(|timed| (timed.time_ns, timed.command.clone())).collect()
+/// The test with the commands of a simulated run, from its first fault on.
+pub(super) fn of_run(run: &impl SimulatedCluster, facts: &Facts) -> Option<ReportSection> {
+    let is_load = |command: &Command| {
+        matches!(command, Command::Load { .. } | Command::Phase { phase: 1 })
+            || command.is_narration()
+    };
+    let commands = run.log().commands().iter().filter(|timed| !is_load(&timed.command));
+    let mut commands: Vec<_> =
+        commands.map(|timed| (timed.time_ns, timed.command.clone())).collect();
+    let first = commands.iter().position(|(_, command)| command.is_fault())?;
+    let options = changed_options(run.options()).into_iter();
+    let options = options.map(|(name, value)| format!("option {name} = {value}"));
+    let earlier = commands.drain(..first).map(|(_, command)| Script::format_command(&command));
+    let left_out = options.chain(earlier).collect();
+    section(&commands, left_out, facts)
 }
 
 /// The commands that begin and end the faults of a recording.
@@ -51,16 +63,42 @@ pub(super) fn commands_of_recording(faults: &[IncidentView]) -> Vec<(u64, Comman
     all
 }
 
-/// The test that gives these commands to an application. `None` if it can take none of them.
-pub(super) fn section(commands: &[(u64, Command)], facts: &Facts) -> Option<ReportSection> {
+/// The test that gives these commands to an application. `None` if it can take none of them. `left_out` is what else the run had.
+pub(super) fn section(
+    commands: &[(u64, Command)],
+    mut left_out: Vec<String>,
+    facts: &Facts,
+) -> Option<ReportSection> {
     commands.iter().find_map(|(_, command)| for_one_group(command))?;
     let lines: String =
         script(commands, facts).iter().map(|line| format!("        {line}\n")).collect();
-    let text = "With the crate openraft-simulator, this test lets the same faults happen to an application of your own. Give kv() \
-                the same voters as here. The test fails if the application loses something, or does not recover.";
+    let mut text = vec![
+        "With the crate openraft-simulator, this test injects these faults into an application of your own, with clients that only \
+         write. Give kv() the same voters as here. The test fails if the application loses something, or does not recover."
+            .into(),
+    ];
+    for (_, command) in commands {
+        let own = Script::format_command(command);
+        match for_one_group(command).map(|same| Script::format_command(&same)) {
+            None => left_out.push(own),
+            Some(same) if same != own => {
+                text.push(format!("It has only \"{same}\" in place of \"{own}\"."));
+            }
+            Some(_) => {}
+        }
+    }
+    if !left_out.is_empty() {
+        let more = left_out.len().saturating_sub(NAMED_MAX);
+        let more = if more > 0 { format!("; and {more} more") } else { String::new() };
+        left_out.truncate(NAMED_MAX);
+        text.push(format!("It leaves out: {}{more}.", left_out.join("; ")));
+    }
+    if !facts.violations.is_empty() {
+        text.push("It may not reproduce the violation of this run.".into());
+    }
     Some(ReportSection {
         heading: "Test your own application".into(),
-        text: vec![text.into()],
+        text,
         code: format!(
             "#[test]\nfn survives_these_faults() {{\n    let script = \"\n{lines}    \";\n    \
              for seed in 1..=20 {{\n        kv().follow(seed, script).unwrap();\n    }}\n}}\n"
@@ -83,7 +121,8 @@ fn script(commands: &[(u64, Command)], facts: &Facts) -> Vec<String> {
             continue;
         };
         // The fault must hit the same roles as in the run, so the same node has to lead.
-        let next = facts.outages.iter().filter(|o| o.to_ns.is_none_or(|to_ns| to_ns > *time_ns));
+        let states = facts.failures.iter().filter_map(|one| one.explanation);
+        let next = states.filter(|o| o.to_ns.is_none_or(|to_ns| to_ns > *time_ns));
         let next = next.min_by_key(|o| o.from_ns).filter(|o| o.from_ns >= *time_ns || last_ns == 0);
         let led = next.and_then(|outage| outage.leader_before).map(NodeId);
         if let Some(node) = led.filter(|_| led != leader && at_ns >= last_ns + CALM_NS) {
@@ -92,6 +131,9 @@ fn script(commands: &[(u64, Command)], facts: &Facts) -> Vec<String> {
                 &Command::TransferLeader { shard: ShardId::GROUP, node },
             ));
             leader = led;
+        }
+        if same != *command {
+            lines.push(format!("# in place of: {}", Script::format_command(command)));
         }
         lines.push(line(at_ns, &same));
         last_ns = at_ns;

@@ -5,7 +5,8 @@ use crate::replay::{
     CauseSearch, ConfidenceInterval, Countermeasure, MeasuredReplay, Question, ReplaySummary,
     Symptom,
 };
-use crate::time_text::span;
+use crate::statements::list;
+use crate::time_text::{seconds, span};
 
 const HEADS: [&str; 10] = [
     "tried",
@@ -16,7 +17,7 @@ const HEADS: [&str; 10] = [
     "failed operations",
     "stale reads",
     "violations",
-    "false elections",
+    "spurious elections",
     "its cost",
 ];
 
@@ -37,6 +38,8 @@ struct Runs {
     /// The medians over all replays.
     latency_ns: Option<u64>,
     longest_wait_ns: Option<u64>,
+    /// Every outage that did not end had lasted at least this long.
+    open_ns: u64,
 }
 
 impl Trial {
@@ -63,6 +66,7 @@ impl Runs {
             values.sort_unstable();
             values.get(values.len() / 2).copied()
         };
+        let open = replays.iter().filter(|one| !one.outcome.is_over);
         Self {
             summary: ReplaySummary {
                 refused,
@@ -72,6 +76,7 @@ impl Runs {
             with_false_election: replays.iter().map(|one| u32::from(one.has_false_election)).sum(),
             latency_ns: median(|one| one.latency_ns),
             longest_wait_ns: median(|one| Some(one.longest_wait_ns)),
+            open_ns: open.map(|one| one.outcome.outage_ns).min().unwrap_or(0),
         }
     }
 }
@@ -87,12 +92,15 @@ pub(super) fn section(tried: &[Prevention], search: Option<&CauseSearch>) -> Opt
         let helps = |one: &Trial| {
             2 * one.after.summary.counted > before.summary.counted && helps(symptom, one)
         };
-        sorted.sort_by_key(|one| if helps(one) { harm(symptom, &one.after) } else { u64::MAX });
+        crate::insertion_sort::by_key(&mut sorted, |one| {
+            if helps(one) { harm(symptom, &one.after) } else { u64::MAX }
+        });
         text = advice(symptom, &sorted[..sorted.partition_point(|one| helps(one))]);
     }
     text.push(format!(
-        "Each row has the same {} seeds. Counts are runs. The longest wait of a client and the latency in a run's last second are \
-         medians. An election is false if the leader took writes.",
+        "Each row has the same {} seeds, and counts are runs. Where no write was waiting, the time without a working leader counts \
+         as the outage. Wait and latency are medians of the runs; a run's latency is the median of all its operations. An election \
+         is spurious if the leader was still accepting writes.",
         before.summary.counted + before.summary.refused
     ));
     let mut table = vec![HEADS.map(Into::into).into(), row("as it was", &before, "")];
@@ -140,6 +148,21 @@ fn helps(symptom: Symptom, Trial { before, after, .. }: &Trial) -> bool {
 fn advice(symptom: Symptom, helpful: &[&Trial]) -> Vec<String> {
     let describe =
         |one: &Trial| format!("\"{}\" helps most: {}.", one.measure.name, effect(symptom, one));
+    if symptom == Symptom::Failure(Question::Violation) {
+        // A violation needs a certain order of events. Another order hides it, and cures nothing.
+        let is_cure = |one: &&Trial| one.measure.prevents_stale_reads() && one.before.stale > 0;
+        let (cures, others): (Vec<&Trial>, Vec<&Trial>) =
+            helpful.iter().copied().partition(is_cure);
+        let names: Vec<String> =
+            others.iter().map(|one| format!("\"{}\"", one.measure.name)).collect();
+        let hidden = (!names.is_empty()).then(|| {
+            format!("It is also rarer with {}, but other timing can hide a violation without curing it.", list(&names, "or"))
+        });
+        let cure = cures
+            .first()
+            .map_or("Nothing that was tried is known to cure it.".into(), |one| describe(one));
+        return [cure].into_iter().chain(hidden).collect();
+    }
     let always =
         helpful.iter().find(|one| !one.measure.needs_planned_work()).map(|one| describe(one));
     match helpful.first().filter(|best| best.measure.needs_planned_work()) {
@@ -155,33 +178,25 @@ fn advice(symptom: Symptom, helpful: &[&Trial]) -> Vec<String> {
 }
 
 fn effect(symptom: Symptom, Trial { before, after, .. }: &Trial) -> String {
-    let runs = |what: &str, count: fn(&Runs) -> u32| {
-        format!(
-            "{} of {} runs {what}, instead of {}",
-            count(after),
-            after.summary.counted,
-            count(before)
-        )
+    let all = after.summary.counted;
+    let runs = |what: &str, count: fn(&ReplaySummary) -> u32| {
+        let [after, before] = [after, before].map(|runs| count(&runs.summary));
+        format!("{after} of {all} runs {what}; without it, {before}")
     };
     match symptom {
-        Symptom::Failure(Question::Violation) => {
-            runs("violate a property", |runs| runs.summary.violated)
-        }
+        Symptom::Failure(Question::Violation) => runs("violate a property", |runs| runs.violated),
         Symptom::Failure(Question::Unrecovered) => {
-            runs("do not recover", |runs| runs.summary.unrecovered)
+            runs("recover", |runs| runs.counted - runs.unrecovered)
         }
         Symptom::Failure(Question::FaultError) => {
-            runs("have failed operations", |runs| runs.summary.failed)
+            runs("have failed operations", |runs| runs.failed)
         }
         Symptom::Failure(Question::Outage { .. }) if after.summary.median_ns == Some(0) => {
-            runs("have an outage", |runs| runs.summary.with_outage)
+            runs("have no outage", |runs| runs.counted - runs.with_outage)
         }
         Symptom::Failure(Question::Outage { .. }) => {
-            format!(
-                "the median outage is {} instead of {}",
-                outage(after.summary.median_ns),
-                outage(before.summary.median_ns)
-            )
+            let [after, before] = [after, before].map(|runs| outage(runs.summary.median_ns, runs));
+            format!("the median outage is {after} instead of {before}")
         }
         Symptom::SlowOperation { .. } => {
             format!(
@@ -197,8 +212,13 @@ fn time(ns: Option<u64>) -> String {
     ns.map_or("–".into(), span)
 }
 
-fn outage(ns: Option<u64>) -> String {
-    ns.map_or("endless".into(), |ns| if ns == 0 { "none".into() } else { span(ns) })
+/// The length of an outage of these runs; `None` stands for one that did not end.
+fn outage(ns: Option<u64>, runs: &Runs) -> String {
+    match ns {
+        None => format!("over {}", seconds(runs.open_ns, 0)),
+        Some(0) => "none".into(),
+        Some(ns) => span(ns),
+    }
 }
 
 fn row(name: &str, runs: &Runs, cost: &str) -> Vec<String> {
@@ -208,11 +228,11 @@ fn row(name: &str, runs: &Runs, cost: &str) -> Vec<String> {
     }];
     if runs.summary.counted > 0 {
         let longest = match runs.summary.unrecovered {
-            0 => outage(runs.summary.longest_ns),
-            unrecovered => format!("{unrecovered} did not end"),
+            0 => outage(runs.summary.longest_ns, runs),
+            open => format!("{open} did not end within {}", seconds(runs.open_ns, 0)),
         };
         cells.extend([
-            outage(runs.summary.median_ns),
+            outage(runs.summary.median_ns, runs),
             longest,
             time(runs.longest_wait_ns),
             time(runs.latency_ns),

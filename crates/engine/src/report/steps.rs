@@ -1,63 +1,67 @@
-//! How long each step of an outage took.
+//! Explains an outage: how long each step of the recovery took, and which part has no known cause.
 
-use crate::time_text::span;
-use crate::view::{Fault, IncidentView, Outage};
+use super::facts::Facts;
+use crate::time_text::{clock, span};
+use crate::view::{Fault, IncidentView, Interruption, OUTAGE_MIN_NS, Outage};
 
-/// A sentence for each step of an outage that is over. `lease_ns` is the length of a leader's lease, if it is known.
-pub(super) fn describe(
-    outage: &Outage,
-    faults: &[IncidentView],
-    lease_ns: Option<u64>,
-) -> Vec<String> {
-    let Some((to_ns, leader)) = outage.to_ns.zip(outage.leader_after) else { return Vec::new() };
-    let during = outage.from_ns..=to_ns;
-    let lasts = |fault: &&IncidentView| {
-        fault.at_ns < to_ns && fault.ended_ns.is_none_or(|ns| ns > outage.from_ns)
+/// Sentences about the course of one interruption.
+pub(super) fn describe(outage: &Interruption, facts: &Facts) -> Vec<String> {
+    let (from_ns, to_ns) = (outage.from_ns, outage.to_ns.unwrap_or(facts.now_ns));
+    let name = if outage.is_measured() { "outage" } else { "time without a leader" };
+    let name = if facts.failures.len() > 1 { format!("longest {name}") } else { name.into() };
+    let Some(state) = outage.explanation else {
+        return vec![format!(
+            "The events do not show the cause of the {name}: a leader had a path to a majority all the time. Messages, \
+             disks or queues may have been slow, or clients may have been waiting for another node."
+        )];
     };
-    let lasting: Vec<&IncidentView> = faults.iter().filter(lasts).collect();
-    let mut steps: Vec<(u64, String)> = Vec::new();
-    if let Some(at_ns) = outage.campaign_ns.filter(|ns| during.contains(ns)) {
-        let why = lease_ns.and_then(|lease_ns| lease_of(outage, &lasting, lease_ns));
-        steps.push((at_ns, format!("a node started an election.{}", why.unwrap_or_default())));
+    let lasts =
+        |fault: &&IncidentView| fault.at_ns < to_ns && fault.ended_ns.is_none_or(|ns| ns > from_ns);
+    let lasting: Vec<&IncidentView> = facts.faults.iter().filter(lasts).collect();
+    let lost_ns = Some(state.from_ns).filter(|ns| *ns > from_ns + OUTAGE_MIN_NS);
+    let deposed =
+        state.deposed_by.map(|node| format!("n{node} deposed the leader with a higher term"));
+    let lost = lost_ns.map(|ns| (ns, "no leader could commit any more".into()));
+    let campaign = state.campaign_ns.map(|ns| (ns, "a node started an election".into()));
+    let led = state.to_ns.zip(state.leader_after);
+    let led = led.map(|(ns, node)| (ns, format!("n{node} could commit")));
+    let mut steps: Vec<(u64, String)> = [lost, campaign, led].into_iter().flatten().collect();
+    steps.extend(
+        lasting
+            .iter()
+            .filter(|fault| fault.hit.is_some() && !fault.fault.is_lost_disk())
+            .filter_map(|fault| {
+                Some((fault.ended_ns?, format!("the fault \"{}\" ended", fault.what)))
+            }),
+    );
+    steps.retain(|(ns, _)| (from_ns..=to_ns).contains(ns));
+    crate::insertion_sort::by_key(&mut steps, |(ns, _)| *ns);
+    if outage.is_measured() && !outage.is_open() && !outage.is_abandoned {
+        steps.push((to_ns, "a write was acknowledged".into()));
     }
-    // After a single fault, an election does not wait for its end.
-    let causes: Vec<_> = lasting.iter().filter(|fault| fault.hit.is_some()).collect();
-    if causes.len() > 1 || steps.is_empty() {
-        steps.extend(causes.iter().filter_map(|fault| {
-            let at_ns = fault.ended_ns.filter(|ns| during.contains(ns))?;
-            Some((at_ns, format!("the end of the fault \"{}\".", fault.what)))
-        }));
-    }
-    if steps.is_empty() {
-        return Vec::new();
-    }
-    steps.sort_by_key(|(at_ns, _)| *at_ns);
-    steps.push((to_ns, format!("n{leader} took writes.")));
-    let mut sentences = vec![format!("The longest outage took {}:", span(to_ns - outage.from_ns))];
-    let mut since_ns = outage.from_ns;
-    for (at_ns, text) in steps {
-        if at_ns > since_ns {
-            sentences.push(format!("{} until {text}", span(at_ns - since_ns)));
-        }
-        since_ns = at_ns;
-    }
+    let after = |(ns, text): &(u64, String)| format!("after {}, {text}", span(ns - from_ns));
+    let steps: Vec<String> = steps.iter().map(after).collect();
+    let steps = if steps.is_empty() { String::new() } else { format!(": {}", steps.join("; ")) };
+    let mut sentences = vec![format!("The {name} began at {}{steps}.", clock(from_ns))];
+    sentences.extend(deposed.map(|text| text + "."));
+    sentences.extend(facts.lease_ns.and_then(|lease_ns| lease_of(&state, &lasting, lease_ns)));
     sentences
 }
 
 /// Explains the wait for an election, if nothing but the loss of the leader can have caused it.
-fn lease_of(outage: &Outage, lasting: &[&IncidentView], lease_ns: u64) -> Option<String> {
+fn lease_of(state: &Outage, lasting: &[&IncidentView], lease_ns: u64) -> Option<String> {
     let [only] = lasting else { return None };
     let (Fault::Crash { node } | Fault::Pause { node } | Fault::Isolation { node }) = only.fault
     else {
         return None;
     };
-    let waited_ns = outage.campaign_ns? - outage.from_ns;
-    let stays_away = only.at_ns == outage.from_ns
-        && only.ended_ns.is_none_or(|ns| Some(ns) > outage.campaign_ns);
-    (outage.leader_before == Some(node) && stays_away && waited_ns > lease_ns).then(|| {
+    let waited_ns = state.campaign_ns? - state.from_ns;
+    let stays_away =
+        only.at_ns == state.from_ns && only.ended_ns.is_none_or(|ns| Some(ns) > state.campaign_ns);
+    (state.leader_before == Some(node) && stays_away && waited_ns > lease_ns).then(|| {
         format!(
-            " Nobody could vote while the followers trusted the lease of n{node}: for {} after its last message. Then an election \
-             timeout had to pass.",
+            "Before an election, the followers had to wait for the lease of n{node}, which lasts {} from its last message, and \
+             then for an election timeout.",
             span(lease_ns)
         )
     })

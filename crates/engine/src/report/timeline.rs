@@ -1,10 +1,11 @@
-//! The timeline of a report: a row for each range of keys, marked while it could not be written, and the faults above.
+//! The timeline of a report: a row for each range of keys, marked during its interruptions, and the faults above.
 
 use std::ops::Range;
 
+use super::facts::Facts;
 use super::files::escape;
 use crate::time_text::clock;
-use crate::view::{IncidentView, Outage};
+use crate::view::{IncidentView, Interruption};
 
 const WIDTH: u64 = 720;
 /// The room for names on the left.
@@ -15,42 +16,69 @@ const TOP: u64 = 22;
 const LETTER: u64 = 6;
 /// The width of the timeline as text, in characters.
 const COLUMNS: u64 = 60;
-/// Most rows. Ranges with higher keys are left out.
+/// Most ranges of keys. Those with the least harm are left out.
 const ROWS_MAX: usize = 8;
+
+/// How a kind of period is drawn: its character, its colour, and its name.
+type Look = (char, &'static str, &'static str);
+const OUTAGE: Look = ('#', "#c8372d", "outage");
+const NO_LEADER: Look = ('=', "#d99089", "no working leader");
+const SLOW: Look = ('~', "#c98a1b", "low throughput");
+
+/// A name, and the periods that are marked beside it.
+type Row = (String, Vec<(Range<u64>, Look)>);
 
 /// The outages and the faults of a run, from shortly before the first of them.
 pub(super) struct Timeline<'a> {
     period: Range<u64>,
     faults: &'a [IncidentView],
-    /// The name of each range of keys, and when it could not be written.
-    rows: Vec<(String, Vec<Range<u64>>)>,
+    rows: Vec<Row>,
+    /// How many ranges of keys have no room.
+    pub(super) omitted_rows: usize,
 }
 
 impl<'a> Timeline<'a> {
-    pub(super) fn new(
-        outages: &[Outage],
-        faults: &'a [IncidentView],
-        now_ns: u64,
-        has_keys: bool,
-    ) -> Self {
-        let starts = outages.iter().map(|outage| outage.from_ns);
-        let first_ns = starts.chain(faults.iter().map(|fault| fault.at_ns)).min().unwrap_or(0);
+    pub(super) fn new(facts: &'a Facts) -> Self {
+        let Facts { failures, faults, slowdowns, now_ns, .. } = facts;
         // The keys of a row have the same outages, also if a shard was split between two of them.
         let mut borders: Vec<u64> =
-            outages.iter().flat_map(|o| [o.first, o.last.saturating_add(1)]).collect();
+            failures.iter().flat_map(|o| [o.first, o.last.saturating_add(1)]).collect();
         borders.sort_unstable();
         borders.dedup();
-        let row = |keys: &[u64]| {
-            let name =
-                if has_keys { format!("{} to {}", keys[0], keys[1] - 1) } else { "writes".into() };
-            let own = outages.iter().filter(|outage| outage.has_key(keys[0]));
-            (name, own.map(|outage| outage.from_ns..outage.to_ns.unwrap_or(now_ns)).collect())
+        let on = |key: u64| failures.iter().filter(move |one| one.touches(key, key));
+        let mut ranges: Vec<(u64, u64)> = borders.windows(2).map(|k| (k[0], k[1] - 1)).collect();
+        ranges.retain(|(first, _)| on(*first).next().is_some());
+        let harm = |first| {
+            Interruption::worst(on(first), *now_ns).map(|o| (o.is_measured(), o.lasted_ns(*now_ns)))
         };
-        let rows = match outages {
-            [] => vec![("writes".into(), Vec::new())],
-            _ => borders.windows(2).take(ROWS_MAX).map(row).collect(),
+        let omitted_rows = ranges.len().saturating_sub(ROWS_MAX);
+        let mut harms: Vec<_> = ranges.into_iter().map(|range| (harm(range.0), range)).collect();
+        crate::insertion_sort::by_key(&mut harms, |(harm, _)| *harm);
+        crate::insertion_sort::by_key(&mut harms[omitted_rows..], |(_, range)| *range);
+        let row = |&(_, (first, last)): &(_, (u64, u64))| {
+            let name = if facts.has_keys { format!("{first} to {last}") } else { "writes".into() };
+            let look = |one: &Interruption| if one.is_measured() { OUTAGE } else { NO_LEADER };
+            // Outages are drawn last.
+            let periods =
+                on(first).rev().map(|one| (one.from_ns..one.to_ns.unwrap_or(*now_ns), look(one)));
+            (name, periods.collect())
         };
-        Self { period: first_ns.saturating_sub((now_ns - first_ns) / 20)..now_ns, faults, rows }
+        let mut rows: Vec<Row> = harms[omitted_rows..].iter().map(row).collect();
+        if !slowdowns.is_empty() || rows.is_empty() {
+            let periods = slowdowns.iter().map(|one| (one.from_ns..one.to_ns, SLOW));
+            rows.push(("clients".into(), periods.collect()));
+        }
+        let starts = rows.iter().flat_map(|row| &row.1).map(|(period, _)| period.start);
+        let first_ns = starts.chain(faults.iter().map(|fault| fault.at_ns)).min().unwrap_or(0);
+        let period = first_ns.saturating_sub((now_ns - first_ns) / 20)..*now_ns;
+        Self { period, faults, rows, omitted_rows }
+    }
+
+    /// The looks that occur.
+    fn legend(&self) -> impl Iterator<Item = Look> {
+        let occurs =
+            |look: &Look| self.rows.iter().flat_map(|row| &row.1).any(|one| one.1 == *look);
+        [OUTAGE, NO_LEADER, SLOW].into_iter().filter(occurs)
     }
 
     /// The position of a time on an axis of this length.
@@ -81,7 +109,7 @@ impl<'a> Timeline<'a> {
             let y = TOP + row * ROW;
             svg += &text(0, y + 12, "start", name);
             svg += &bar(&self.period, y + 6, 4, "#2f8f5b");
-            svg.extend(outages.iter().map(|outage| bar(outage, y + 2, 12, "#c8372d")));
+            svg.extend(outages.iter().map(|outage| bar(&outage.0, y + 2, 12, outage.1.1)));
         }
         // A name that would cover the one before it is left out.
         let mut free = 0;
@@ -98,30 +126,35 @@ impl<'a> Timeline<'a> {
                 free = start + width + LETTER;
             }
         }
+        for (x, (_, colour, name)) in (LEFT + 110..).step_by(130).zip(self.legend()) {
+            let y = height - 12;
+            svg += &format!("<path d=\"M{x} {y}h10v10h-10z\" fill=\"{colour}\"/>");
+            svg += &text(x + 14, height - 3, "start", name);
+        }
         svg += &text(LEFT, height - 3, "start", &clock(self.period.start));
         svg + &text(WIDTH, height - 3, "end", &clock(self.period.end)) + "</svg>"
     }
 
     /// The same for a font in which all characters are equally wide.
     pub(super) fn to_text(&self) -> String {
-        let line = |name: &str, periods: &[Range<u64>], marked: char, other: char| {
-            let has = |period: &Range<u64>, column| {
-                (self.position(period.start, COLUMNS)..=self.position(period.end, COLUMNS))
-                    .contains(&column)
-            };
+        let line = |name: &str, periods: &[(Range<u64>, Look)], other: char| {
             let sign = |column| {
-                if periods.iter().any(|period| has(period, column)) { marked } else { other }
+                let has = |(period, _): &&(Range<u64>, Look)| {
+                    (self.position(period.start, COLUMNS)..=self.position(period.end, COLUMNS))
+                        .contains(&column)
+                };
+                periods.iter().rfind(has).map_or(other, |(_, look)| look.0)
             };
-            format!("{name:<12} {}", (0..COLUMNS).map(sign).collect::<String>())
-                .trim_end()
-                .to_owned()
-                + "\n"
+            let line = format!("{name:<12} {}", (0..COLUMNS).map(sign).collect::<String>());
+            line.trim_end().to_owned() + "\n"
         };
-        let faults: Vec<Range<u64>> =
-            self.faults.iter().map(|fault| fault.at_ns..fault.at_ns).collect();
-        let mut text = line("faults", &faults, 'v', ' ');
-        text.extend(self.rows.iter().map(|(name, outages)| line(name, outages, '#', '-')));
+        let faults: Vec<_> =
+            self.faults.iter().map(|f| (f.at_ns..f.at_ns, ('v', "", ""))).collect();
+        let mut text = line("faults", &faults, ' ');
+        text.extend(self.rows.iter().map(|(name, periods)| line(name, periods, '-')));
         let (start, end) = (clock(self.period.start), clock(self.period.end));
-        text + &format!("{:12} {start:<20}{:^20}{end:>20}", "", "# not writable")
+        let legend: Vec<String> =
+            self.legend().map(|(sign, _, name)| format!("{sign} {name}")).collect();
+        text + &format!("{:12} {start:<9}{:^42}{end:>9}", "", legend.join("  "))
     }
 }

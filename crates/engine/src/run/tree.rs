@@ -9,7 +9,7 @@ use super::{Run, StartedScript};
 use crate::cluster::{Checkpoint, Recording, SimulatedCluster, TimedCommand};
 use crate::error::CommandError;
 use crate::moment::{Moment, RunOutcome, SeekTarget};
-use crate::view::{AvailabilityChange, EventView, OutcomeView};
+use crate::view::{AvailabilityChange, EventView, Interruption, OutcomeView};
 
 /// Maximum number of branches of a run: people cannot tell more apart in a list.
 pub const BRANCHES_MAX: usize = 64;
@@ -89,6 +89,9 @@ pub struct BranchTree {
     /// The next id of a branch or a keyframe.
     #[serde(rename = "next")]
     next_id: u32,
+    /// The interruptions of each branch, as of the last time that the run left its head.
+    #[serde(default)]
+    interruptions: Vec<(u32, Vec<Interruption>)>,
 }
 
 impl BranchTree {
@@ -110,7 +113,13 @@ impl BranchTree {
             marks: Vec::new(),
             changes: Vec::new(),
         };
-        Self { branches: vec![root], current: 0, keyframes: Vec::new(), next_id: 1 }
+        Self {
+            branches: vec![root],
+            current: 0,
+            keyframes: Vec::new(),
+            next_id: 1,
+            interruptions: Vec::new(),
+        }
     }
 
     /// The tree of a recording that is replayed. The head of its branch is the recording's end.
@@ -158,6 +167,11 @@ impl BranchTree {
         self.branches.iter().find(|branch| branch.id == id)
     }
 
+    /// The interruptions of a branch, as [`record_timeline`](Self::record_timeline) saved them.
+    pub(crate) fn interruptions(&self, branch: u32) -> Option<&[Interruption]> {
+        self.interruptions.iter().find(|(id, _)| *id == branch).map(|(_, all)| &all[..])
+    }
+
     fn current_mut(&mut self) -> &mut Branch {
         let current = self.current;
         let found = self.branches.iter_mut().find(|branch| branch.id == current);
@@ -197,6 +211,12 @@ impl BranchTree {
         let (outcome, changes) =
             (simulation.outcome(), simulation.history().availability.changes_since(0));
         let Recording { checkpoints, end, .. } = simulation.recording();
+        let is_other = |id| id != self.current && self.branches.iter().any(|other| other.id == id);
+        self.interruptions.retain(|(id, _)| is_other(*id));
+        // Only the times are stored as text.
+        let times = |one| Interruption { explanation: None, is_abandoned: false, ..one };
+        let interruptions = simulation.interruptions().into_iter().map(times).collect();
+        self.interruptions.push((self.current, interruptions));
         let current = self.current_mut();
         (current.marks, current.changes, current.outcome) = (marks, changes, outcome);
         current.result = simulation.outcome_view();

@@ -149,13 +149,41 @@ impl<O: RunOptions> ScriptFile<O> {
 
 /// Lines for the options that differ from the default.
 fn format_options<O: RunOptions>(options: &O, is_written: impl Fn(&str) -> bool) -> String {
+    let written = differences(options).into_iter().filter(|(name, _)| is_written(name));
+    written.map(|(name, value)| format!("option {name} = {value}\n")).collect()
+}
+
+/// The name and the value of each option that differs from the default.
+fn differences<O: RunOptions>(options: &O) -> Vec<(String, String)> {
     let (fields, defaults) = (fields_of(options), fields_of(&O::default()));
-    let line = |name: String| {
+    let difference = |name: String| {
         let value = fields.get(&name).filter(|value| defaults.get(&name) != Some(*value))?;
-        let is_written = name != NOT_WRITTEN && is_written(&name);
-        is_written.then(|| format!("option {name} = {}\n", format_value(&name, value)))
+        let value = format_value(&name, value);
+        (name != NOT_WRITTEN).then_some((name, value))
     };
-    names::<O>().into_iter().filter_map(line).collect()
+    names::<O>().into_iter().filter_map(difference).collect()
+}
+
+/// Likewise, without the seed and the planned faults.
+pub(crate) fn changed_options(options: &impl RunOptions) -> Vec<(String, String)> {
+    let mut all = differences(options);
+    all.retain(|(name, _)| !["seed", "faults"].contains(&name.as_str()));
+    all
+}
+
+/// Refuses an option that does not exist, and names the closest one.
+pub(crate) fn check_option_name<O: RunOptions>(name: &str) -> Result<(), String> {
+    let names = names::<O>();
+    let names: Vec<&str> = names.iter().map(String::as_str).collect();
+    if names.contains(&name) {
+        return Ok(());
+    }
+    let meant = words::closest(name, &names)
+        .or_else(|| names.iter().find(|known| known.starts_with(name)).copied());
+    Err(match meant {
+        Some(meant) => format!("there is no option \"{name}\": did you mean \"{meant}\"?"),
+        None => format!("there is no option \"{name}\"; the options are {}", names.join(", ")),
+    })
 }
 
 /// The JSON form of the options, by name. Empty options are left out.
@@ -204,22 +232,13 @@ fn parse_option<O: RunOptions>(
     let is_name = |c: char| c.is_alphanumeric() || c == '_' || c == '-';
     let (name, rest) = setting.split_at(setting.find(|c| !is_name(c)).unwrap_or(setting.len()));
     let name = name.replace('-', "_");
-    let names = names::<O>();
     if name.is_empty() {
         return Err("the option is missing, for example: option clients = 1".into());
     }
     if name == NOT_WRITTEN {
         return Err("a script is a scenario of its own: remove this line".into());
     }
-    if !names.contains(&name) {
-        let names: Vec<&str> = names.iter().map(String::as_str).collect();
-        let meant = words::closest(&name, &names)
-            .or_else(|| names.iter().find(|known| known.starts_with(&*name)).copied());
-        return Err(match meant {
-            Some(meant) => format!("there is no option \"{name}\": did you mean \"{meant}\"?"),
-            None => format!("there is no option \"{name}\"; the options are {}", names.join(", ")),
-        });
-    }
+    check_option_name::<O>(&name)?;
     if let Some(other) = earlier.iter().find(|other| other.name == name) {
         return Err(format!("line {} sets {name} already", other.line));
     }

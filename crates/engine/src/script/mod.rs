@@ -37,7 +37,7 @@ use std::time::Duration;
 
 pub use crate::command::CommandReference;
 pub use file::ScriptFile;
-pub(crate) use file::{option_text, parse_value};
+pub(crate) use file::{changed_options, check_option_name, option_text, parse_value};
 pub(crate) use format::ScriptWriter;
 pub(crate) use runner::{CAUGHT_UP, NextStep, ScriptRunner};
 use serde::{Deserialize, Serialize};
@@ -231,6 +231,16 @@ impl Script {
         simulation: &mut C,
         limit: Duration,
     ) -> Result<(), Error> {
+        self.run_skipping(simulation, limit, false)
+    }
+
+    /// Like [`run`](Self::run). If it `skips_repairs`, the end of a fault that has not happened is no error.
+    pub(crate) fn run_skipping<C: SimulatedCluster>(
+        &self,
+        simulation: &mut C,
+        limit: Duration,
+        skips_repairs: bool,
+    ) -> Result<(), Error> {
         self.check_nodes(simulation.options().nodes())?;
         let mut runner = ScriptRunner::new(self.clone(), simulation);
         let mut since = simulation.log().time();
@@ -251,8 +261,12 @@ impl Script {
                 }
                 NextStep::Refuse(error) => return Err(error.into()),
                 NextStep::Run(ScriptStep { line, command, .. }) => {
+                    let is_optional =
+                        skips_repairs && command.as_ref().is_some_and(Command::is_repair);
                     let result = command.map_or(Ok(()), |command| simulation.submit(command));
-                    result.map_err(|refused| ScriptError::refused(line, &refused))?;
+                    if let Some(refused) = result.err().filter(|_| !is_optional) {
+                        return Err(ScriptError::refused(line, &refused).into());
+                    }
                 }
             }
             since = simulation.log().time();

@@ -13,7 +13,7 @@ use crate::traffic::Endpoint;
 use crate::view::View;
 
 /// In place of an event's name: the step waits until every copy of every shard has caught up. If that takes longer than
-/// [`CATCH_UP_MAX`], the script ends, as an operator would stop the work.
+/// [`CATCH_UP_MAX`], the script crashes no more nodes, as an operator would stop the work.
 pub(crate) const CAUGHT_UP: &str = "caught_up";
 const CATCH_UP_MAX: Duration = Duration::from_secs(10);
 const CATCH_UP_INTERVAL: Duration = Duration::from_millis(100);
@@ -171,7 +171,12 @@ impl ScriptRunner {
             }
             self.waited += CATCH_UP_INTERVAL;
         }
-        Some(NextStep::Finished)
+        for step in &mut self.steps {
+            step.command.take_if(|command| matches!(command, Command::Crash { .. }));
+            step.when.take_if(|event| event.name == CAUGHT_UP);
+        }
+        (self.since, self.waited) = (simulation.log().time(), Duration::ZERO);
+        None
     }
 
     /// Finds the node that has a role now, and exchanges it for the one that the script names. Returns what to do
@@ -193,7 +198,9 @@ impl ScriptRunner {
             let reason = format!("say which {role}: {names}");
             return Some(NextStep::Refuse(ScriptError { line, reason }));
         }
-        let Some(found) = find_node(binding.is, simulation) else {
+        let is_transfer = matches!(self.steps[0].command, Some(Command::TransferLeader { .. }));
+        let healthy = is_transfer.then(|| healthy_follower(binding.is, simulation)).flatten();
+        let Some(found) = healthy.or_else(|| find_node(binding.is, simulation)) else {
             return Some(NextStep::WaitForEvent);
         };
         let named = self.resolve(binding.node);
@@ -248,6 +255,17 @@ fn missing_phase(step: &ScriptStep, simulation: &impl SimulatedCluster) -> Optio
     let Some(Command::Phase { phase: wanted @ 1..=4 }) = step.command else { return None };
     let next = simulation.phase() + 1;
     (next < wanted && !simulation.is_in_phase()).then_some(next)
+}
+
+/// The first follower that no lasting fault concerns. An operator would hand over to no other.
+fn healthy_follower(role: RoleSelector, simulation: &impl SimulatedCluster) -> Option<NodeId> {
+    let RoleSelector::Follows(id) = role else { return None };
+    let view = simulation.view_with(false);
+    let shard = view.shards.iter().find(|shard| id == ONLY_SHARD || shard.id == id.0)?;
+    let lasting = || view.incidents.iter().filter(|incident| incident.ended_ns.is_none());
+    let is_sick = |node| lasting().any(|fault| fault.node == Some(node) || fault.fault.is_at(node));
+    let leader = shard.leader?;
+    shard.voters.iter().copied().find(|node| *node != leader && !is_sick(*node)).map(NodeId)
 }
 
 /// The node that has this role now.

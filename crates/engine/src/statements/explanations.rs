@@ -2,10 +2,13 @@
 //!
 //! Each answer follows from the view alone, so a reader can check it against the page.
 
+use super::circumstances::emptied_nodes;
 use super::obstacle::{obstacle, own_trouble, replica_on};
-use super::wording::{list, node_names, number, troubles, word};
+use super::wording::{UNCONFIRMED, list, node_names, number, troubles, word};
 use crate::status::LEARNER_LAG_MAX;
-use crate::view::{ClientView, ExplanationView, Obstacle, ReplicaView, RoleView, ShardView, View};
+use crate::view::{
+    ClientView, ExplanationView, Handover, Obstacle, ReplicaView, RoleView, ShardView, View,
+};
 
 /// Maximum number of explanations. Nobody reads more.
 const EXPLANATIONS_MAX: usize = 24;
@@ -34,11 +37,15 @@ fn explanation(kind: &str, id: u64, question: String, answer: String) -> Explana
 /// Why a shard cannot be written.
 fn unwritable_shard(view: &View, shard: &ShardView) -> Option<ExplanationView> {
     let obstacle = obstacle(view, shard)?;
+    let emptied = emptied_nodes(view);
+    let troubles = |missing| troubles(missing, &emptied);
     let answer = match &obstacle {
-        Obstacle::Handover { .. } => match view.placement_note.strip_prefix(&shard.name) {
-            Some(step) => format!("Writes wait until this step is complete{step}."),
-            None => "Writes wait until a leader transfer or a split is complete.".into(),
-        },
+        Obstacle::Handover { handover: Handover::Split } => {
+            "Writes wait until the split is applied.".into()
+        }
+        Obstacle::Handover { handover: Handover::Transfer } => {
+            "Writes wait until the leader transfer is complete.".into()
+        }
         Obstacle::NoQuorum { left, missing, needed } => {
             let voters = left.len() + missing.len();
             let needed = if voters > 2 {
@@ -56,13 +63,16 @@ fn unwritable_shard(view: &View, shard: &ShardView) -> Option<ExplanationView> {
             )
         }
         Obstacle::StuckLeader { leader } => {
-            format!("n{} leads, but does not do its work: {}.", leader.node, troubles(&[*leader]))
+            format!(
+                "n{} leads, but does not do its work: {}.",
+                leader.node,
+                troubles(std::slice::from_ref(leader))
+            )
         }
         Obstacle::Campaign { node, term } => format!("n{node} asks for votes in term {term}."),
-        Obstacle::UnconfirmedLeader { node } => format!(
-            "n{node} leads, but has not committed an entry in its term yet, or has lost contact \
-             with the majority."
-        ),
+        Obstacle::UnconfirmedLeader { node } => {
+            format!("n{node} leads, but acknowledges no writes. {UNCONFIRMED}")
+        }
         Obstacle::NoLeader { next, .. } => {
             let node = next.map_or_else(String::new, |node| format!(", probably on n{node}"));
             format!(

@@ -2,8 +2,8 @@
 
 use crate::traffic::MessageKind;
 use crate::view::{
-    Availability, Handover, LinkView, MissingVoter, NodeStatus, Obstacle, ReplicaView, RoleView,
-    ShardView, Trouble, View,
+    Availability, DiskFault, Fault, Handover, LinkView, MissingVoter, NodeStatus, Obstacle,
+    ReplicaView, RoleView, ShardView, Trouble, View,
 };
 
 /// Why a shard cannot be written; `None` if it can.
@@ -57,18 +57,24 @@ pub(super) fn own_trouble(view: &View, shard: &ShardView, node: u16) -> Option<T
     let at = view.nodes.iter().find(|n| n.id == node)?;
     let replica = replica_on(view, shard.id, node);
     let is_leader = shard.leader == Some(node);
+    let is_empty = replica.is_none_or(|r| r.role == RoleView::Uninitialized);
     Some(match at.status {
+        // It would not help if the node came back.
+        _ if is_empty && has_lost_disk(view, node) => Trouble::NoData,
         NodeStatus::Down => Trouble::Down,
         NodeStatus::Paused => Trouble::Paused,
         NodeStatus::Up if at.isolated => Trouble::CutOff,
         NodeStatus::Up if at.disk_full => Trouble::DiskFull,
         NodeStatus::Up if at.disk_held => Trouble::DiskStuck,
-        NodeStatus::Up if replica.is_none_or(|r| r.role == RoleView::Uninitialized) => {
-            Trouble::NoData
-        }
+        NodeStatus::Up if is_empty => Trouble::NoData,
         NodeStatus::Up if is_leader && replica.is_some_and(|r| r.apply_held) => Trouble::ApplyStuck,
         NodeStatus::Up => return None,
     })
+}
+
+pub(super) fn has_lost_disk(view: &View, node: u16) -> bool {
+    let lost = Fault::Disk { node, state: DiskFault::Lost };
+    view.incidents.iter().any(|incident| incident.fault == lost)
 }
 
 /// Whether a link loses or holds the log entries of a shard.

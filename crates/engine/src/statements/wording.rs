@@ -3,19 +3,20 @@
 //!
 //! An application without ranges of keys can be written as a whole, or not. Its sentences name no keys.
 
+use super::circumstances::{Circumstances, Writes};
 use crate::id::ShardId;
 use crate::time_text::span;
-use crate::view::{
-    Availability, DiskFault, Fault, IncidentView, MissingVoter, NodeStatus, Obstacle, ShardView,
-    Statement, Trouble, View,
-};
+use crate::view::{DiskFault, Fault, MissingVoter, Obstacle, Statement, Trouble};
 
 /// More ranges than this are counted, not listed.
 const RANGES_MAX: usize = 2;
+/// More faults than this are not listed.
+const FAULTS_MAX: usize = 3;
 const MAJORITY: &str = "A write needs a majority of the copies, not all of them.";
 const LEASE: &str =
     "The others wait until the old leader's lease has expired, and then elect one of them.";
-const NOBODY_ANSWERED: &str = "**No request** has succeeded in the last second.";
+pub(super) const UNCONFIRMED: &str = "The cause is not known: it may be new and not yet found by \
+    clients, or links, disks or queues may be too slow.";
 const NOTHING_LOST: &str = "No confirmed write is lost: another disk has it as well.";
 
 /// Who leads, in a sentence.
@@ -35,64 +36,56 @@ pub fn leaders_text(leaders: &[u16], keys: u64) -> String {
 }
 
 /// The headline and the details of a statement.
-#[must_use]
-pub fn texts(statement: &Statement, view: &View) -> (String, String) {
-    match statement {
-        Statement::AllDown => (
-            match view.has_keys() {
-                true => "**Every machine** is down: no key can be written.".into(),
-                false => "**Every machine** is down: nobody can write.".into(),
-            },
-            "What was confirmed is on their disks. Restart them to get it back.".into(),
-        ),
+pub(super) fn words(statement: &Statement, facts: &Circumstances) -> (String, String) {
+    let writes = writes(facts);
+    let (say, more) = match statement {
+        Statement::AllDown => {
+            let effect = if facts.has_keys { "no key can be written" } else { "nobody can write" };
+            let more = match facts.emptied[..] {
+                [] => "What was confirmed is on their disks. Restart them to get it back.",
+                _ => "Some of them have lost their disks.",
+            };
+            return (format!("**Every machine** is down: {effect}."), more.into());
+        }
         Statement::NotWritable { keys, obstacle, others } => {
-            let (say, mut more) = not_writable(keys, obstacle, view);
+            let (say, mut more) = not_writable(keys, obstacle, facts);
             if !others.is_empty() {
                 more += &format!(" {} cannot be written either.", keys_text(others));
             }
-            (say, more)
+            return (say, more);
         }
         Statement::NoClients { node } => (
             format!("**No client** can reach n{node}, which leads."),
             "The other machines reach it, so nobody replaces it.".into(),
         ),
         Statement::WasNotWritable { keys, times, longest_ns, leaders, is_new_leader, deposed_by } => {
-            let keys = match view.has_keys() {
-                true => format!("{} could not be written", keys_text(keys)),
-                false => "**Nobody** could write".into(),
-            };
-            let long = span(*longest_ns);
-            let how = match times {
-                0 | 1 => format!("for **{long}**"),
-                2 => format!("**twice**, for up to **{long}**"),
-                _ => format!("**{times} times**, for up to **{long}**"),
-            };
             let names: Vec<String> = leaders.iter().map(|node| format!("**n{node}**")).collect();
-            let then = match &names[..] {
-                [] => String::new(),
-                names if *is_new_leader => format!(", then {} took over", list(names, "and")),
-                _ => String::new(),
+            let then = match *is_new_leader && !names.is_empty() {
+                true => format!(", then {} took over", list(&names, "and")),
+                false => String::new(),
             };
             let more = match deposed_by {
                 Some(node) => format!(
                     "n{node} had asked for votes in a higher term. So the leader had to step down when \
                      it heard of it."
                 ),
-                None if is_everything_kept(view) => NOTHING_LOST.into(),
-                None => writable(view).text(view).into(),
+                None if matches!(facts.writes, Writes::Slow(_)) => writes,
+                None if facts.is_everything_kept => NOTHING_LOST.into(),
+                None => writes,
             };
-            (format!("{keys} {how}{then}."), with_faults(&more, None, view))
+            (format!("{} **{}**{then}.", past(keys, *times, facts), span(*longest_ns)), more)
         }
-        Statement::Harmless { fault } => harmless_texts(fault, view),
-        Statement::Over { fault, is_behind } => {
-            (over(fault, *is_behind), with_faults(writable(view).text(view), None, view))
+        Statement::Harmless { fault } => harmless(fault, facts),
+        Statement::Over { fault, is_behind } => (over(fault, *is_behind), writes),
+        Statement::Idle if facts.writes == Writes::Unknown => {
+            ("**Nothing** was written in the last second.".into(), writes)
         }
-        Statement::Idle => (idle(view).into(), writable(view).text(view).into()),
-        Statement::Leaders { nodes, .. } if !view.has_keys() => (
-            match &nodes[..] {
-                [node, ..] => format!("**n{node}** leads."),
-                [] => "**No machine** leads.".into(),
-            },
+        Statement::Idle => (
+            "**No client** has asked for anything in the last second.".into(),
+            "Every shard has a leader.".into(),
+        ),
+        Statement::Leaders { nodes, .. } if !facts.has_keys => (
+            nodes.first().map_or("**No machine** leads.".into(), |n| format!("**n{n}** leads.")),
             "Every request goes through the leader. After a crash, the others elect a new one.".into(),
         ),
         Statement::Leaders { nodes, keys } => (
@@ -101,40 +94,57 @@ pub fn texts(statement: &Statement, view: &View) -> (String, String) {
              the others elect a new one."
                 .into(),
         ),
-    }
-}
-
-/// What is said while nothing happens. A recording has no clients.
-fn idle(view: &View) -> &'static str {
-    match view.clients.is_empty() {
-        true => "**Nothing** was written in the last second.",
-        false => "**No client** has asked for anything in the last second.",
-    }
-}
-
-/// What is said while a fault keeps nobody from writing.
-fn harmless_texts(fault: &Fault, view: &View) -> (String, String) {
-    let say = harmless(fault, view);
-    let writable = writable(view);
-    let more = match writable {
-        _ if !say.ends_with(writable.text(view)) => writable.text(view),
-        Writable::Unanswered if view.has_keys() => {
-            "Every shard has a leader that reaches a majority, but its clients still wait for an \
-             answer."
-        }
-        Writable::Unanswered => {
-            "The leader reaches a majority, but its clients still wait for an answer."
-        }
-        _ => MAJORITY,
     };
-    (say, with_faults(more, fault.node(), view))
+    let absent = [(&facts.down, Trouble::Down), (&facts.paused, Trouble::Paused)];
+    let absent = absent.into_iter().filter(|(nodes, _)| !nodes.is_empty());
+    let absent = absent.map(|(nodes, trouble)| format!(" {}.", troubled(nodes, trouble, false)));
+    (say, more + &absent.collect::<String>())
 }
 
-fn not_writable(keys: &[(u64, u64)], obstacle: &Obstacle, view: &View) -> (String, String) {
-    let (shut, who) = match view.has_keys() {
+/// The words before the length of past interruptions.
+fn past(keys: &[(u64, u64)], times: u32, facts: &Circumstances) -> String {
+    let what = match (facts.has_keys, facts.is_measured) {
+        (true, true) => format!("{} could not be written", keys_text(keys)),
+        (true, false) => format!("{} had no working leader", keys_text(keys)),
+        (false, true) => "**Nobody** could write".into(),
+        (false, false) => "The group had no working leader".into(),
+    };
+    let how = match times {
+        0 | 1 if facts.is_one_range => "for".into(),
+        0 | 1 => "for up to".into(),
+        2 if facts.is_one_range => "**twice**, for up to".into(),
+        _ if facts.is_one_range => format!("**{times} times**, for up to"),
+        _ => format!("up to **{times} times**, for up to"),
+    };
+    format!("{what} {how}")
+}
+
+/// What clients observe of their writes.
+fn writes(facts: &Circumstances) -> String {
+    match facts.writes {
+        Writes::Succeed => "Writes still succeed.".into(),
+        Writes::Slow(percent) => format!("Throughput is down to **{percent} %**."),
+        Writes::Paused if facts.has_keys => {
+            "Some keys wait for a split or a leader transfer.".into()
+        }
+        Writes::Paused => "Writes wait for a leader transfer.".into(),
+        Writes::Unanswered => "No write was acknowledged in the last second.".into(),
+        Writes::None => "No write was attempted in the last second.".into(),
+        Writes::Unknown => "The leader reaches a majority.".into(),
+    }
+}
+
+fn not_writable(
+    keys: &[(u64, u64)],
+    obstacle: &Obstacle,
+    facts: &Circumstances,
+) -> (String, String) {
+    let (shut, who) = match facts.has_keys {
         true => (format!("**{}** cannot be written", keys_text(keys)), "The keys can be written"),
         false => ("**Nobody** can write".into(), "Clients can write"),
     };
+    let troubles = |missing| troubles(missing, &facts.emptied);
+    let until_led = format!("{shut} until {}.", has_leader(&facts.leaderless));
     match obstacle {
         Obstacle::NoQuorum { left, missing, needed } => {
             let needs = match left.len() + missing.len() {
@@ -142,9 +152,15 @@ fn not_writable(keys: &[(u64, u64)], obstacle: &Obstacle, view: &View) -> (Strin
                 2 => "both copies".into(),
                 voters => format!("{} of {} copies", number(*needed), number(voters)),
             };
-            let more =
-                format!("A write needs {needs}. {who} again {}.", remedy(left, missing, *needed));
-            (format!("{shut}: {}.", troubles(missing)), more)
+            let mut can_return = missing.clone();
+            can_return.retain(|voter| !has_lost_data(*voter, &facts.emptied));
+            let remedy = match needed.saturating_sub(left.len()) {
+                lacking if lacking > can_return.len() => {
+                    "The shard cannot recover by itself".into()
+                }
+                lacking => format!("{who} again {}", remedy(&can_return, lacking)),
+            };
+            (format!("{shut}: {}.", troubles(missing)), format!("A write needs {needs}. {remedy}."))
         }
         Obstacle::StuckLeader { leader } => (
             format!("{shut}: n{} leads, but {}.", leader.node, own_trouble(leader.trouble)),
@@ -155,84 +171,38 @@ fn not_writable(keys: &[(u64, u64)], obstacle: &Obstacle, view: &View) -> (Strin
             },
         ),
         Obstacle::Handover { .. } | Obstacle::NoLeader { failed: None, .. } => {
-            (format!("{shut} until {}.", has_leader(view)), election(obstacle))
+            (until_led, election(obstacle))
         }
         Obstacle::NoLeader { failed: Some(_), .. } => {
             (format!("{shut} until the others elect a new leader."), election(obstacle))
         }
-        Obstacle::Campaign { node, term } => (
-            format!("{shut} until {}.", has_leader(view)),
-            format!("n{node} asks for votes in term {term}."),
-        ),
+        Obstacle::Campaign { node, term } => {
+            (until_led, format!("n{node} asks for votes in term {term}."))
+        }
         Obstacle::UnconfirmedLeader { node } => (
-            format!("{shut}: n{node} leads, but cannot confirm writes."),
-            "It has not committed an entry in its term yet, or has lost contact with the majority."
-                .into(),
+            format!("{shut}: n{node} leads, but acknowledges no writes."),
+            match facts.faults.len() {
+                1..=FAULTS_MAX => format!("{UNCONFIRMED} Faults now: {}.", facts.faults.join("; ")),
+                _ => UNCONFIRMED.into(),
+            },
         ),
         Obstacle::JointConfiguration { missing } => {
-            let cause = if missing.is_empty() {
-                "its members are changing".into()
-            } else {
-                format!("its members are changing, and {}", troubles(missing))
-            };
+            let more =
+                if missing.is_empty() { "".into() } else { format!(", and {}", troubles(missing)) };
             (
-                format!("{shut}: {cause}."),
+                format!("{shut}: its members are changing{more}."),
                 "A write needs a majority of the old members and one of the new members.".into(),
             )
         }
     }
 }
 
-/// Whether clients can write.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Writable {
-    /// All of them, everywhere.
-    Everything,
-    /// Some keys wait for a moment, until a split or a leader transfer is complete.
-    SomeLater,
-    /// Nothing prevents it, but on bad links and slow disks, a write can take longer than clients wait.
-    Unanswered,
-}
-
-fn writable(view: &View) -> Writable {
-    let is_writable = |shard: &ShardView| shard.availability == Availability::Writable;
-    let is_asked = view.clients.iter().any(|client| !client.pending.is_empty());
-    if !view.shards.iter().all(is_writable) {
-        Writable::SomeLater
-    } else if is_asked && view.shards.iter().all(|shard| shard.ops_per_second == 0) {
-        Writable::Unanswered
-    } else {
-        Writable::Everything
-    }
-}
-
-impl Writable {
-    fn text(self, view: &View) -> &'static str {
-        match (self, view.has_keys()) {
-            (Self::Everything, true) => "Every key can be written.",
-            (Self::Everything, false) => "Clients can write.",
-            (Self::SomeLater, true) => "Some keys wait for a split or a leader transfer.",
-            (Self::SomeLater, false) => "Writes wait for a leader transfer.",
-            (Self::Unanswered, _) => NOBODY_ANSWERED,
-        }
-    }
-}
-
-/// Whether every confirmed write is still on more than one disk.
-fn is_everything_kept(view: &View) -> bool {
-    let lost = |i: &IncidentView| matches!(i.fault, Fault::Disk { state: DiskFault::Lost, .. });
-    let is_copied = |shard: &ShardView| shard.voters.len() > 1;
-    view.safety.holds && !view.incidents.iter().any(lost) && view.shards.iter().all(is_copied)
-}
-
 /// When the shards without one have a leader again.
-fn has_leader(view: &View) -> String {
-    let without = view.shards.iter().filter(|shard| shard.leader.is_none());
-    let names: Vec<String> = without.map(|shard| shard.name.clone()).collect();
-    match &names[..] {
+fn has_leader(leaderless: &[String]) -> String {
+    match leaderless {
         [] => "its leader has taken over".into(),
         [name] => format!("{name} has a leader"),
-        _ if names.len() <= RANGES_MAX => format!("{} have leaders", list(&names, "and")),
+        names if names.len() <= RANGES_MAX => format!("{} have leaders", list(names, "and")),
         _ => "their shards have leaders".into(),
     }
 }
@@ -249,37 +219,21 @@ fn election(obstacle: &Obstacle) -> String {
     }
 }
 
-/// Something has failed, and every key can be written.
-fn harmless(fault: &Fault, view: &View) -> String {
-    // Clients ask a node that does not answer until their request times out.
-    let is_asked = |node: u16| view.clients.iter().any(|client| client.asks == Some(node));
-    let state = writable(view);
-    let writable = state.text(view);
-    let is_awaited = |node: u16| {
-        let awaited = &view.phase.waiting_for;
-        awaited.split(|c: char| !c.is_alphanumeric()).any(|word| word == format!("n{node}"))
-    };
-    let effect = match fault.node() {
-        Some(node) if is_awaited(node) => format!(", and this phase waits for it. {writable}"),
-        Some(node) if state != Writable::Everything || is_asked(node) => format!(". {writable}"),
-        _ if view.clients.is_empty() => format!(". {writable}"),
-        _ => ", and nobody has to wait for it.".into(),
-    };
-    match fault {
-        Fault::Crash { node } => format!("**n{node}** is down{effect}"),
-        Fault::Pause { node } => format!("**n{node}** is frozen{effect}"),
-        Fault::Isolation { node } => {
-            format!("**n{node}** has lost contact with the others{effect}")
-        }
+/// Something has failed, and no range has an outage.
+fn harmless(fault: &Fault, facts: &Circumstances) -> (String, String) {
+    let what = match fault {
+        Fault::Crash { node } => format!("**n{node}** is down"),
+        Fault::Pause { node } => format!("**n{node}** is frozen"),
+        Fault::Isolation { node } => format!("**n{node}** has lost contact with the others"),
         Fault::Links { links } => match &links[..] {
             [(a, b), (c, d)] if (a, b) == (d, c) => {
-                format!("**n{a}** and **n{b}** cannot reach each other. {writable}")
+                format!("**n{a}** and **n{b}** cannot reach each other")
             }
-            [(from, to)] => format!("**n{from}** cannot reach **n{to}**. {writable}"),
-            _ => format!("**{} links** are broken. {writable}", links.len()),
+            [(from, to)] => format!("**n{from}** cannot reach **n{to}**"),
+            _ => format!("**{} links** are broken", links.len()),
         },
         Fault::SlowLink { from, to } => {
-            format!("The link from **n{from}** to **n{to}** is bad. {writable}")
+            format!("The link from **n{from}** to **n{to}** is slow or lossy")
         }
         Fault::Disk { node, state } => {
             let what = match state {
@@ -288,24 +242,30 @@ fn harmless(fault: &Fault, view: &View) -> String {
                 DiskFault::Slow => "is slow",
                 DiskFault::Lost => "has lost its data",
             };
-            format!("The disk of **n{node}** {what}. {writable}")
+            format!("The disk of **n{node}** {what}")
         }
         Fault::Apply { node, shard } => {
-            let shard = ShardId(*shard);
-            format!("**n{node}** applies nothing of {shard}. {writable}")
+            format!("**n{node}** applies nothing of {}", ShardId(*shard))
         }
-        Fault::Clock { node } => format!("The clock of **n{node}** is off. {writable}"),
-        Fault::NoClients { node } => format!("**No client** can reach n{node}. {writable}"),
-        Fault::NoPlacement { node } => {
-            format!("**Placement** cannot reach n{node}. {writable}")
-        }
+        Fault::Clock { node } => format!("The clock of **n{node}** is off"),
+        Fault::NoClients { node } => format!("**No client** can reach n{node}"),
+        Fault::NoPlacement { node } => format!("**Placement** cannot reach n{node}"),
         Fault::PlacementDown => {
-            "**Placement** is down: no shard is split or moved until it is back.".into()
+            let say = "**Placement** is down: no shard is split or moved until it is back.";
+            return (say.into(), writes(facts));
         }
-    }
+    };
+    let is_gone =
+        matches!(fault, Fault::Crash { .. } | Fault::Pause { .. } | Fault::Isolation { .. });
+    let effect = match facts.writes {
+        _ if facts.is_awaited => format!(", and this phase waits for it. {}", writes(facts)),
+        Writes::Succeed if is_gone && !facts.is_asked => ", and nobody has to wait for it.".into(),
+        _ => format!(". {}", writes(facts)),
+    };
+    (what + &effect, MAJORITY.into())
 }
 
-/// A fault is over, and every key can be written.
+/// A fault is over, and no range has an outage.
 fn over(fault: &Fault, is_behind: bool) -> String {
     let copies = if is_behind { ", and copies what it missed" } else { ", and has all data" };
     match fault {
@@ -335,26 +295,12 @@ fn over(fault: &Fault, is_behind: bool) -> String {
     }
 }
 
-/// Adds the nodes that are still down or frozen to the details, without the one that the headline names.
-fn with_faults(text: &str, named: Option<u16>, view: &View) -> String {
-    let with = |status: NodeStatus| -> Vec<String> {
-        let nodes = view.nodes.iter().filter(|n| n.status == status && Some(n.id) != named);
-        nodes.map(|node| node.name.clone()).collect()
-    };
-    let mut text = text.to_owned();
-    for (status, word) in [(NodeStatus::Down, "down"), (NodeStatus::Paused, "frozen")] {
-        let nodes = with(status);
-        if !nodes.is_empty() {
-            let verb = if nodes.len() == 1 { "is" } else { "are" };
-            text += &format!(" {} {verb} {word}.", list(&nodes, "and"));
-        }
-    }
-    text
+fn has_lost_data(voter: MissingVoter, emptied: &[u16]) -> bool {
+    voter.trouble == Trouble::NoData && emptied.contains(&voter.node)
 }
 
-/// When the voters that are left have a quorum again.
-fn remedy(left: &[u16], missing: &[MissingVoter], needed: usize) -> String {
-    let lacking = needed.saturating_sub(left.len());
+/// When so many of the missing voters are back.
+fn remedy(missing: &[MissingVoter], lacking: usize) -> String {
     let (one, many) = match shared_trouble(missing) {
         Some(Trouble::DiskFull) => ("has room on its disk", "have room on their disks"),
         Some(Trouble::DiskStuck) => ("can store data", "can store data"),
@@ -362,11 +308,13 @@ fn remedy(left: &[u16], missing: &[MissingVoter], needed: usize) -> String {
         Some(_) => ("is back", "are back"),
         None => ("works again", "work again"),
     };
+    let nodes: Vec<u16> = missing.iter().map(|voter| voter.node).collect();
+    let names = |conjunction| list(&node_names(&nodes), conjunction);
     match missing {
         [only] => format!("once n{} {one}", only.node),
-        _ if lacking == missing.len() => format!("once they {many}"),
-        _ if lacking == 1 => format!("once one of them {one}"),
-        _ => format!("once {} of them {many}", number(lacking)),
+        _ if lacking == missing.len() => format!("once {} {many}", names("and")),
+        _ if lacking == 1 => format!("once {} {one}", names("or")),
+        _ => format!("once {} of {} {many}", number(lacking), names("and")),
     }
 }
 
@@ -381,22 +329,21 @@ fn is_out_of_reach(trouble: Trouble) -> bool {
 }
 
 /// What is wrong with each voter: `n1 is down, and the disk of n2 is full`.
-pub(super) fn troubles(missing: &[MissingVoter]) -> String {
-    let mut kinds: Vec<Trouble> = Vec::new();
-    for voter in missing {
-        if !kinds.contains(&voter.trouble) {
-            kinds.push(voter.trouble);
-        }
-    }
-    let parts = kinds.into_iter().map(|trouble| {
-        let nodes = missing.iter().filter(|voter| voter.trouble == trouble).map(|voter| voter.node);
-        troubled(&nodes.collect::<Vec<u16>>(), trouble)
+pub(super) fn troubles(missing: &[MissingVoter], emptied: &[u16]) -> String {
+    let kind = |voter: &MissingVoter| (voter.trouble, has_lost_data(*voter, emptied));
+    let firsts = missing
+        .iter()
+        .filter(|voter| missing.iter().find(|v| kind(v) == kind(voter)) == Some(voter));
+    let parts = firsts.map(|first| {
+        let nodes =
+            missing.iter().filter(|voter| kind(voter) == kind(first)).map(|voter| voter.node);
+        troubled(&nodes.collect::<Vec<u16>>(), first.trouble, kind(first).1)
     });
     list(&parts.collect::<Vec<String>>(), "and")
 }
 
 /// What is wrong with these nodes.
-fn troubled(nodes: &[u16], trouble: Trouble) -> String {
+fn troubled(nodes: &[u16], trouble: Trouble, has_lost_data: bool) -> String {
     let one = nodes.len() == 1;
     let names = list(&node_names(nodes), "and");
     let (is, has) = if one { ("is", "has") } else { ("are", "have") };
@@ -409,6 +356,8 @@ fn troubled(nodes: &[u16], trouble: Trouble) -> String {
         Trouble::DiskFull => format!("the disks of {names} are full"),
         Trouble::DiskStuck if one => format!("the disk of {names} is stuck"),
         Trouble::DiskStuck => format!("the disks of {names} are stuck"),
+        Trouble::NoData if has_lost_data && one => format!("{names} has lost its data"),
+        Trouble::NoData if has_lost_data => format!("{names} have lost their data"),
         Trouble::NoData => format!("{names} {has} no data yet"),
         Trouble::ApplyStuck if one => format!("{names} applies no entries"),
         Trouble::ApplyStuck => format!("{names} apply no entries"),
@@ -424,7 +373,7 @@ pub(super) fn word(trouble: Trouble) -> &'static str {
         Trouble::Unreachable => "out of reach",
         Trouble::DiskFull => "disk full",
         Trouble::DiskStuck => "disk stuck",
-        Trouble::NoData => "no data yet",
+        Trouble::NoData => "no data",
         Trouble::ApplyStuck => "applies nothing",
     }
 }
@@ -457,7 +406,7 @@ pub(crate) fn list(names: &[String], conjunction: &str) -> String {
 }
 
 /// A number as in a sentence.
-pub(super) fn number(n: usize) -> String {
+pub(crate) fn number(n: usize) -> String {
     let words = ["none", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine"];
     words.get(n).map_or_else(|| n.to_string(), |word| (*word).into())
 }

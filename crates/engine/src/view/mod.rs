@@ -11,6 +11,7 @@
 mod deprecated;
 mod group;
 mod incident;
+mod interruption;
 mod node;
 mod outage;
 mod panels;
@@ -21,6 +22,7 @@ use serde::{Deserialize, Serialize};
 pub use deprecated::*;
 pub use group::*;
 pub use incident::{DiskFault, Fault, IncidentView};
+pub use interruption::{Interruption, InterruptionKind, OUTAGE_MIN_NS, Slowdown};
 pub use node::{NodeStatus, NodeView};
 pub(crate) use outage::HANDOVER_MAX_NS;
 pub use outage::{Handover, Outage, OutcomeView};
@@ -85,7 +87,7 @@ pub struct View {
     pub placement_down: bool,
     /// The splits of hot shards that placement proposes, in a sentence each.
     pub proposals: Vec<String>,
-    /// The latest faults and their effect, oldest first.
+    /// The faults and their effect, oldest first. A long run keeps those that last, and the latest others.
     pub incidents: Vec<IncidentView>,
     /// What was sent since the start, by kind.
     pub traffic: Vec<TrafficView>,
@@ -274,7 +276,7 @@ pub struct ShardView {
     pub availability: Availability,
     /// How long it has been writable, or how long it has not.
     pub since_ns: u64,
-    /// The longest time since the start in which it was not writable.
+    /// Its longest outage since the start; without one, its longest inferred interruption.
     pub longest_gap_ns: u64,
     /// The split or the leader transfer during which it cannot be written.
     pub handover: Option<Handover>,
@@ -291,11 +293,11 @@ pub struct ShardView {
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum Availability {
-    /// Its leader reaches a quorum.
+    /// It has no outage, and its leader reaches a quorum.
     Writable,
     /// Its leader reaches a quorum, but rejects writes during a leader transfer or a split.
     Readable,
-    /// It has no leader, or its leader reaches no quorum.
+    /// It has an outage, or no leader that reaches a quorum.
     #[default]
     Unavailable,
 }

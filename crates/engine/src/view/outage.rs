@@ -1,11 +1,11 @@
-//! Outages: the times in which some keys could not be written.
+//! The times in which some keys could not be written, with who led before and after.
 
 use serde::{Deserialize, Serialize};
 
 /// A time in which some keys could not be written. It ends when they can be written again.
 ///
 /// Keys that a split divides, or that recover at different times, have an outage each.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
 pub struct Outage {
@@ -49,9 +49,9 @@ pub enum Handover {
 #[cfg_attr(feature = "types", derive(ts_rs::TS), ts(rename = "Outcome"))]
 #[serde(rename_all = "camelCase")]
 pub struct OutcomeView {
-    /// The length of the longest outage that is over; `None` if every key was always writable.
+    /// The length of the [worst](super::Interruption::worst) interruption that is over; `None` without one.
     pub longest_outage_ns: Option<u64>,
-    /// When an outage began that still lasts.
+    /// When the worst interruption began that still lasts.
     pub unwritable_since_ns: Option<u64>,
     /// Client operations that failed or whose outcome is unknown.
     pub failed_operations: u64,
@@ -91,6 +91,12 @@ impl Outage {
     #[must_use]
     pub fn has_key(&self, key: u64) -> bool {
         (self.first..=self.last).contains(&key)
+    }
+
+    /// From the beginning of this one to the end of a later one.
+    pub(crate) fn continued(self, later: Self) -> Self {
+        let campaign_ns = self.campaign_ns.or(later.campaign_ns);
+        Self { to_ns: later.to_ns, leader_after: later.leader_after, campaign_ns, ..self }
     }
 
     /// Both outages as one, if they have adjacent keys and the same course.

@@ -28,7 +28,7 @@ pub struct ScenarioView {
     pub script: String,
 }
 
-/// A change in what clients can do with a range of keys.
+/// A change in whether a range of keys has a working leader. It is inferred: see [`Interruption`](super::Interruption) for outages.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]

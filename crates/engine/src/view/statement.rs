@@ -30,7 +30,7 @@ pub enum Statement {
     WasNotWritable {
         /// The keys: first and last of each range.
         keys: Vec<(u64, u64)>,
-        /// How often that happened since the last fault.
+        /// How often that happened to one range since the last fault.
         times: u32,
         /// The longest time.
         longest_ns: u64,
@@ -95,7 +95,7 @@ pub enum Obstacle {
         /// Its term.
         term: u64,
     },
-    /// The leader has not committed an entry in its own term yet, or has lost contact with the majority.
+    /// There is a leader, and no fault is known to stop it, but it acknowledges no write.
     UnconfirmedLeader {
         /// The leader.
         node: u16,
@@ -142,7 +142,7 @@ pub enum Trouble {
     DiskFull,
     /// Its disk is stuck.
     DiskStuck,
-    /// It has no data yet.
+    /// It has no data yet, or has lost them.
     NoData,
     /// It does not apply entries.
     ApplyStuck,

@@ -16,7 +16,9 @@ use shardscope_sim::{
 };
 
 use self::printer::Printer;
-use self::report::{RunReport, describe_run, print_end};
+use self::report::{RunReport, describe_run, print_end, print_observations};
+use crate::outputs::check_outputs;
+use crate::progress::with_progress;
 use crate::replay_study::ReplayStudy;
 
 /// The end of the help text of the program that is called like `program`.
@@ -35,7 +37,7 @@ The tab \"Script\" of the page runs the same scripts. A run ends with its script
 Exit codes:
   0  the run is the same as in the recording, or the script has ended; no property is violated
   1  the run differs, or a property is violated
-  2  the file cannot be read, or a command is refused; the message names the line
+  2  a file cannot be read or written, or a command is refused; the message names the line
 
 Examples:
   {program} script.txt         run a script, and say what happened
@@ -60,7 +62,7 @@ pub struct ReplayArgs {
     /// Print only the result
     #[arg(long)]
     quiet: bool,
-    /// Print only the result, as JSON
+    /// Print only the result, as JSON: outages, counts of operations, and violations
     #[arg(long, conflicts_with_all = ["all", "beside", "likely", "decided", "causes", "what_if"])]
     json: bool,
     /// Write every event to a file, for a later `--compare`
@@ -85,17 +87,35 @@ pub struct ReplayArgs {
     #[arg(long)]
     causes: bool,
     /// Replay with many seeds, with and without a change, and compare the outcomes. A change sets options or adds
-    /// commands one second before the last fault
+    /// commands one second before the last fault. With `--report`, it is a row of the report instead
     #[arg(long, value_name = "CHANGE")]
     what_if: Option<String>,
     /// Write a report for people who were not there: impact, causes, and what would have helped. As a page if the name ends with
     /// `.html`, otherwise as Markdown
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
-    /// The number of seeds
-    #[arg(long, default_value_t = 200, value_parser = clap::value_parser!(u32).range(1..=100_000))]
-    times: u32,
+    /// The number of seeds for `--likely` and `--what-if` [default: 200], and for each change in a report [default: 10]
+    #[arg(long, value_parser = clap::value_parser!(u32).range(1..=100_000))]
+    times: Option<u32>,
 }
+
+impl ReplayArgs {
+    /// Whether it needs replays with other seeds.
+    fn has_study(&self) -> bool {
+        self.likely
+            || self.decided
+            || self.causes
+            || self.what_if.is_some()
+            || self.report.is_some()
+    }
+
+    fn prints_events(&self) -> bool {
+        !self.quiet && !self.json && (self.all || !self.has_study())
+    }
+}
+
+/// The number of seeds for a question about other seeds.
+const STUDY_SEEDS: u32 = 200;
 
 /// The exit code for a violation or a different digest.
 const DIFFERS: u8 = 1;
@@ -176,67 +196,89 @@ fn with_seed(recording: &Recording, seed: u64) -> Result<RunSummary, String> {
     ReplayPlan::from_run(run.simulation()).summary(seed).map_err(|e| e.to_string())
 }
 
-/// Answers the questions about other seeds. Returns false if there are none.
-fn print_study(args: &ReplayArgs, recording: &Recording) -> Result<bool, String> {
-    let ReplayArgs { likely, decided, causes, what_if, times, .. } = args;
-    if !likely && !decided && !causes && what_if.is_none() {
-        return Ok(false);
+/// Answers the questions about other seeds, and writes the report.
+fn print_study(args: &ReplayArgs, study: &ReplayStudy) -> Result<(), String> {
+    let status = || format!("replaying with other seeds: {} runs", study.replayed());
+    let questions = [
+        (args.likely, ReplayStudy::likely as fn(&_) -> _),
+        (args.decided, ReplayStudy::decided),
+        (args.causes, ReplayStudy::causes),
+    ];
+    for (_, answer) in questions.into_iter().filter(|(is_asked, _)| *is_asked) {
+        print!("{}", with_progress(status, || answer(study))?);
     }
-    let study = ReplayStudy::of(recording, *times)?;
-    if *likely {
-        print!("{}", study.likely()?);
+    match (&args.report, args.what_if.as_deref()) {
+        (Some(path), what_if) => {
+            let seeds = args.times.unwrap_or(REPORT_SEEDS);
+            let text =
+                write_report(&with_progress(status, || study.report_with(seeds, what_if))?, path)?;
+            if args.json { eprintln!("{text}") } else { println!("{text}") }
+        }
+        (None, Some(change)) => print!("{}", with_progress(status, || study.what_if(change))?),
+        (None, None) => {}
     }
-    if *decided {
-        print!("{}", study.decided()?);
-    }
-    if *causes {
-        print!("{}", study.causes()?);
-    }
-    if let Some(change) = what_if {
-        print!("{}", study.what_if(change)?);
-    }
-    Ok(true)
-}
-
-/// The number of seeds with which a report tries each change.
-pub const REPORT_SEEDS: u32 = 20;
-
-/// Writes a report as a page if the name of the file ends with `.html`, otherwise as Markdown.
-pub(crate) fn write_report(report: &Report, path: &Path) -> Result<(), String> {
-    let is_page = path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("html"));
-    let text = if is_page { report.to_html() } else { report.to_markdown() };
-    std::fs::write(path, text).map_err(|e| format!("cannot write {}: {e}", path.display()))?;
-    println!("The report is in {}.", path.display());
     Ok(())
 }
 
-/// Replays the recording. Returns true if the run is the same and has no violations.
+/// The number of seeds with which a report tries each change.
+pub const REPORT_SEEDS: u32 = 10;
+
+/// Writes a report as a page if the name of the file ends with `.html`, otherwise as Markdown. Returns a sentence that says so.
+pub(crate) fn write_report(report: &Report, path: &Path) -> Result<String, String> {
+    let is_page = path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("html"));
+    let text = if is_page { report.to_html() } else { report.to_markdown() };
+    std::fs::write(path, text).map_err(|e| format!("cannot write {}: {e}", path.display()))?;
+    Ok(format!("The report is in {}.", path.display()))
+}
+
+/// Does what the arguments ask for. Returns true if the run is the same and has no violations.
 fn run(args: &ReplayArgs) -> Result<bool, String> {
-    let (recording, kind) = read(&args.file, args.seed)?;
-    if let Some(other) = &args.beside {
-        return compare(&recording, &summary(&read(other, None)?.0)?);
+    let inputs = [Some(&*args.file), args.beside.as_deref(), args.compare.as_deref()];
+    let outputs = [("--keep", args.keep.as_deref()), ("--report", args.report.as_deref())];
+    check_outputs(&inputs.into_iter().flatten().collect::<Vec<_>>(), &outputs)?;
+    let (recording, kind) = with_progress(running, || read(&args.file, args.seed))?;
+    let study = || ReplayStudy::of(&recording, args.times.unwrap_or(STUDY_SEEDS));
+    let study = args.has_study().then(|| with_progress(running, study)).transpose()?;
+    if let Some((study, change)) = study.as_ref().zip(args.what_if.as_ref()) {
+        study.check_change(change).map_err(|reason| format!("--what-if: {reason}"))?;
     }
-    if let Some(seed) = args.seed.filter(|_| kind == FileKind::Recording) {
-        if args.json {
+    if args.times.is_some()
+        && !(args.likely || args.decided || args.what_if.is_some() || args.report.is_some())
+    {
+        eprintln!("note: --times counts only with --likely, --decided, --what-if or --report");
+    }
+    let other = match (&args.beside, args.seed.filter(|_| kind == FileKind::Recording)) {
+        (Some(other), _) => Some(with_progress(running, || summary(&read(other, None)?.0))?),
+        (None, Some(_)) if args.json => {
             return Err("--json cannot compare a recording with another seed".into());
         }
-        return compare(&recording, &with_seed(&recording, seed)?);
+        (None, Some(seed)) => Some(with_progress(running, || with_seed(&recording, seed))?),
+        (None, None) => None,
+    };
+    let mut is_good = other.as_ref().map_or(Ok(true), |other| compare(&recording, other))?;
+    if other.is_none() || args.has_study() || args.keep.is_some() || args.compare.is_some() {
+        is_good &= print_run(args, &recording, kind)?;
     }
-    if let Some(path) = &args.report {
-        return write_report(&ReplayStudy::of(&recording, REPORT_SEEDS)?.report()?, path)
-            .map(|()| true);
-    }
-    if print_study(args, &recording)? {
-        return Ok(true);
-    }
-    let mut replay = Run::from_recording(&recording).map_err(|e| e.to_string())?;
-    let difference = follow_recording(args, &recording, &mut replay)?;
-    let own_build = replay.simulation().recording().build;
+    study.map_or(Ok(()), |study| print_study(args, &study))?;
+    Ok(is_good)
+}
+
+fn running() -> String {
+    "running".into()
+}
+
+/// Replays the recording, and prints what happened. Returns true if the run is the same and has no violations.
+fn print_run(args: &ReplayArgs, recording: &Recording, kind: FileKind) -> Result<bool, String> {
+    let mut replay = Run::from_recording(recording).map_err(|e| e.to_string())?;
+    let mut follow = || follow_recording(args, recording, &mut replay);
+    let difference = if args.prints_events() { follow() } else { with_progress(running, follow) }?;
+    let run = replay.simulation();
+    let own_build = run.recording().build;
     let difference = difference.map(|text| text + &describe_build(&recording.build, &own_build));
-    let (view, violations) = (replay.simulation().view(), replay.simulation().violations());
+    let violations = run.violations();
     let is_good = difference.is_none() && violations.is_empty();
     if args.json {
-        let report = RunReport::new(kind, difference, &view, &violations);
+        let report = RunReport::new(kind, difference, run);
         println!("{}", serde_json::to_string_pretty(&report).map_err(|e| e.to_string())?);
         return Ok(is_good);
     }
@@ -249,12 +291,13 @@ fn run(args: &ReplayArgs) -> Result<bool, String> {
             let (checkpoints, digest) = (recording.checkpoints.len() + 1, recording.end.digest);
             println!("the run is the same: {checkpoints} equal checkpoints, digest {digest}");
         }
-        FileKind::Script => println!("{}", describe_run(&view, violations.len())),
+        FileKind::Script => println!("{}", describe_run(run)),
     }
     for v in &violations {
         println!("{} {}, event {}: {}", v.id, v.name, v.event.seq, v.text);
     }
-    print_end(&view);
+    print_observations(run);
+    print_end(run);
     Ok(is_good)
 }
 

@@ -120,7 +120,7 @@ impl<'a> Printer<'a> {
                 let &TimedCommand { fired, time_ns, .. } = timed;
                 let at = Moment { fired, time_ns, commands: self.commands, ..Moment::default() };
                 self.advance(replay, SeekTarget::Moment(at), first)?;
-                if !self.args.quiet && !self.args.json {
+                if self.args.prints_events() {
                     let (time, text) = (Time::from_nanos(time_ns), text.replace("**", ""));
                     println!("{:>8} {time} │{} │ “{text}”", "", "  ".repeat(self.nodes.into()));
                 }
@@ -149,7 +149,7 @@ impl<'a> Printer<'a> {
             self.seen = newest.seq;
             for event in events {
                 self.keep_and_compare(&event)?;
-                if !self.args.quiet && !self.args.json && (self.args.all || event.kind.is_major()) {
+                if self.args.prints_events() && (self.args.all || event.kind.is_major()) {
                     println!("{}", self.format(&event));
                 }
                 if first.len() < 64 {

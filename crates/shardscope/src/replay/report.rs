@@ -1,91 +1,147 @@
 //! The result of a run, as text and as JSON.
 
 use serde::Serialize;
-use shardscope_sim::view::{ClientView, View};
-use shardscope_sim::{Time, Violation};
+use shardscope_engine::cluster::SimulatedCluster as _;
+use shardscope_engine::history::OperationCounts;
+use shardscope_runtime::time_text::{milliseconds, seconds};
+use shardscope_sim::view::{Interruption, InterruptionKind, OUTAGE_MIN_NS, Slowdown, View};
+use shardscope_sim::{Report, Simulation, Violation};
 
 use super::FileKind;
+
+/// Most outages that are printed as text.
+const LINES_MAX: usize = 40;
 
 /// The result of a run, as `--json` prints it.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct RunReport<'a> {
+pub(super) struct RunReport {
     /// Whether the run was the same as in the recording; `None` for a script.
     same: Option<bool>,
     /// Where it differs.
     difference: Option<String>,
-    seed: &'a str,
-    digest: &'a str,
+    seed: String,
+    digest: String,
     end_ns: u64,
     phases_completed: u8,
     operations: OperationCounts,
-    violations: &'a [Violation],
+    /// Measured.
+    outages: Vec<Period>,
+    slowdowns: Vec<Slowdown>,
+    /// Inferred.
+    without_leader: Vec<Period>,
+    pauses: Vec<Period>,
+    /// How many short ones a long run no longer keeps.
+    omitted_periods: u64,
+    violations: Vec<Violation>,
 }
 
-/// What became of the clients' operations.
+/// An interruption.
 #[derive(Serialize)]
-struct OperationCounts {
-    succeeded: u64,
-    failed: u64,
-    /// They timed out, and may have taken effect.
-    unknown: u64,
+#[serde(rename_all = "camelCase")]
+struct Period {
+    first: u64,
+    last: u64,
+    from_ns: u64,
+    to_ns: Option<u64>,
+    /// Up to the end of the run, if it has not ended.
+    length_ns: u64,
 }
 
-impl OperationCounts {
-    fn of(clients: &[ClientView]) -> Self {
-        let count = |of: fn(&ClientView) -> u64| clients.iter().map(of).sum();
-        Self {
-            succeeded: count(|c| c.ok),
-            failed: count(|c| c.failed),
-            unknown: count(|c| c.unknown),
-        }
-    }
-}
-
-impl<'a> RunReport<'a> {
-    pub(super) fn new(
-        kind: FileKind,
-        difference: Option<String>,
-        view: &'a View,
-        violations: &'a [Violation],
-    ) -> Self {
+impl RunReport {
+    pub(super) fn new(kind: FileKind, difference: Option<String>, run: &Simulation) -> Self {
+        let View { seed, digest, time_ns: end_ns, phase, .. } = run.view();
+        let (all, history) = (run.interruptions(), run.history());
+        let period = |one: &Interruption| {
+            let Interruption { first, last, from_ns, to_ns, .. } = *one;
+            Period { first, last, from_ns, to_ns, length_ns: one.lasted_ns(end_ns) }
+        };
+        let periods = |kind| {
+            let mut own: Vec<Period> =
+                all.iter().filter(|one| one.kind == kind).map(period).collect();
+            own.sort_by_key(|one| (one.from_ns, one.first));
+            own
+        };
         Self {
             same: (kind == FileKind::Recording).then_some(difference.is_none()),
             difference,
-            seed: &view.seed,
-            digest: &view.digest,
-            end_ns: view.time_ns,
-            phases_completed: view.phase.completed,
-            operations: OperationCounts::of(&view.clients),
-            violations,
+            seed,
+            digest,
+            end_ns,
+            phases_completed: phase.completed,
+            operations: history.clients.counts,
+            outages: periods(InterruptionKind::Outage),
+            slowdowns: history.slowdowns(&all, run.time()),
+            without_leader: periods(InterruptionKind::NoLeader),
+            pauses: periods(InterruptionKind::Pause),
+            omitted_periods: history.omitted_interruptions(),
+            violations: run.violations(),
         }
     }
 }
 
 /// Summarizes the run of a script.
-pub(super) fn describe_run(view: &View, violations: usize) -> String {
-    let View { seed, digest, phase, clients, .. } = view;
-    let OperationCounts { succeeded, failed, unknown } = OperationCounts::of(clients);
-    let (end, phases) = (Time::from_nanos(view.time_ns), phase.names.len());
+pub(super) fn describe_run(run: &Simulation) -> String {
+    let View { seed, digest, phase, .. } = run.view();
+    let OperationCounts { succeeded, failed, unknown } = run.history().clients.counts;
+    let mut violated: Vec<&str> = run.violations().iter().map(|violation| violation.id).collect();
+    violated.sort_unstable();
+    violated.dedup();
     format!(
-        "the script has ended at {end}: seed {seed}, digest {digest}\n  \
-         phases: {} of {phases} complete\n  \
+        "the script has ended at {}: seed {seed}, digest {digest}\n  \
+         phases: {} of {} complete\n  \
          operations: {succeeded} succeeded, {failed} failed, {unknown} with an unknown outcome\n  \
-         violated properties: {violations}",
-        phase.completed
+         violated properties: {}",
+        run.time(),
+        phase.completed,
+        phase.names.len(),
+        violated.len()
     )
 }
 
+/// Prints the outages, the inferred times without a leader, and the slowdowns.
+pub(super) fn print_observations(run: &Simulation) {
+    let (all, now_ns) = (run.interruptions(), run.time().as_nanos());
+    let outages = all.iter().filter(|one| one.is_measured());
+    match Interruption::worst(outages.clone(), now_ns) {
+        Some(worst) => {
+            let so_far = if worst.is_open() { " so far" } else { "" };
+            let longest = seconds(worst.lasted_ns(now_ns), 3);
+            println!("  write outages: {}, longest {longest}{so_far}", outages.count());
+        }
+        None if run.history().has_writes() => {
+            println!("  write outages: none of {} or more", milliseconds(OUTAGE_MIN_NS, 0));
+        }
+        None => println!("  write outages: not measured, no writes were attempted"),
+    }
+    let observations = Report::observations(run);
+    for (at_ns, text) in observations.iter().take(LINES_MAX) {
+        println!("    {:>9}  {}", seconds(*at_ns, 3), text.replace('\u{a0}', " "));
+    }
+    if let more @ 1.. = observations.len().saturating_sub(LINES_MAX) {
+        println!("    and {more} more: --json lists them");
+    }
+    if let omitted @ 1.. = run.history().omitted_interruptions() {
+        println!("    this long run leaves out {omitted} short ones");
+    }
+}
+
 /// Prints the final state: the replicas on each node, and the operations that still wait.
-pub(super) fn print_end(view: &View) {
+pub(super) fn print_end(run: &Simulation) {
+    let view = run.view();
     for row in &view.placement {
         let shard = view.shards.iter().find(|s| s.id == row.shard);
         let range = shard.map(|s| format!("[{}..{}] v{}", s.first, s.last, s.version));
-        println!("  shard {} {}: {}", row.shard, range.unwrap_or_default(), row.cells.join(" "));
+        println!("  {} {}: {}", row.name, range.unwrap_or_default(), row.cells.join(" "));
     }
-    for client in view.clients.iter().filter(|client| !client.pending.is_empty()) {
+    let waiting: Vec<_> = view.clients.iter().filter(|client| !client.pending.is_empty()).collect();
+    for client in &waiting {
         let (id, pending, attempts) = (client.id, &client.pending, client.attempts);
-        println!("  c{id} waits to {pending} after {attempts} attempts. {}", client.setback);
+        let line = format!("  c{id} waits to {pending}, attempt {attempts}. {}", client.setback);
+        println!("{}", line.trim_end());
+    }
+    if let more @ 1.. = run.history().clients.waiting().saturating_sub(waiting.len()) {
+        println!("  clients that also wait: {more}");
     }
     if !view.placement_note.is_empty() {
         println!("  placement: {}", view.placement_note);

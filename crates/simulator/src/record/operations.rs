@@ -3,9 +3,11 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use shardscope_engine::group::Load;
+use shardscope_engine::group::{ALL, Load};
 use shardscope_engine::view::{ClientView, OperationStatus, OperationView, OperationsView};
-use shardscope_runtime::id::ShardId;
+use shardscope_runtime::event::{Event, EventKind, OperationOutcome};
+use shardscope_runtime::id::{ClientId, ShardId};
+use shardscope_runtime::operation::{Change, Operation as ClientOperation};
 use shardscope_runtime::runtime::{Time, nanos};
 
 use crate::record::Record;
@@ -42,7 +44,12 @@ pub(crate) struct Operations {
     /// The last ones.
     kept: VecDeque<Operation>,
     clients: BTreeMap<u64, Totals>,
+    /// The starts and ends that the run's history has not read yet. The trace has no events of clients.
+    pub(crate) unread: Vec<Event>,
 }
+
+/// To the history, every request is a write of the one key that stands for the whole application.
+const WRITE: ClientOperation = ClientOperation::Write(Change::Put { value: 0 });
 
 /// How many operations a client has had.
 #[derive(Clone, Copy, Default)]
@@ -53,12 +60,6 @@ struct Totals {
 }
 
 impl Operations {
-    /// The longest time that a client has waited for one of the last operations, or is still waiting.
-    pub(crate) fn longest_wait(&self, now: Time) -> Duration {
-        let waits = self.kept.iter().map(|one| one.ended.unwrap_or(now).since(one.started));
-        waits.max().unwrap_or_default()
-    }
-
     /// How many got no answer.
     pub(crate) fn unanswered(&self) -> u64 {
         self.clients.values().map(|client| client.unknown).sum()
@@ -84,10 +85,17 @@ impl Record {
             return None;
         }
         let mut operations = self.operations.borrow_mut();
-        let Operations { kept, clients } = &mut *operations;
+        let Operations { kept, clients, unread } = &mut *operations;
         let totals = clients.entry(client).or_default();
         totals.started += 1;
         let serial = totals.started;
+        let kind = EventKind::Invoked {
+            client: ClientId(client),
+            serial,
+            key: ALL.start,
+            operation: WRITE,
+        };
+        unread.push(Event { seq: 0, time: now, kind });
         if kept.len() == OPERATIONS_MAX {
             kept.pop_front();
         }
@@ -131,10 +139,22 @@ impl Record {
             operation.answer = answer;
         });
         let mut operations = self.operations.borrow_mut();
-        if let Some(totals) = id.and_then(|id| operations.clients.get_mut(&id.client)) {
-            totals.done += u64::from(is_answered);
-            totals.unknown += u64::from(!is_answered);
-        }
+        let Some(OperationId { client, serial }) = id else { return };
+        let totals = operations.clients.entry(client).or_default();
+        totals.done += u64::from(is_answered);
+        totals.unknown += u64::from(!is_answered);
+        let outcome = if is_answered { OperationOutcome::Ok } else { OperationOutcome::Unknown };
+        let (client, key, operation) = (ClientId(client), ALL.start, WRITE);
+        let kind = EventKind::Completed {
+            client,
+            serial,
+            key,
+            operation,
+            outcome,
+            answer: None,
+            attempts: 0,
+        };
+        operations.unread.push(Event { seq: 0, time: now, kind });
     }
 
     fn change(&self, id: Option<OperationId>, change: impl FnOnce(&mut Operation)) {

@@ -15,7 +15,7 @@ use shardscope_engine::history::OutageHistory;
 use shardscope_engine::view::{OperationsView, OutcomeView, View};
 use shardscope_runtime::checker::Violation;
 use shardscope_runtime::id::{NodeId, ShardId};
-use shardscope_runtime::runtime::{Runtime, Time, nanos};
+use shardscope_runtime::runtime::{Runtime, Time};
 use shardscope_runtime::trace::Trace;
 use shardscope_runtime::traffic::{Endpoint, MessageKind};
 
@@ -132,6 +132,9 @@ impl Run {
             return;
         }
         let Self { log, events, group, .. } = self;
+        for event in self.record.operations.borrow_mut().unread.drain(..) {
+            events.outages.clients.note(&event);
+        }
         events.update(log, |node| group.reaches_majority(node));
         if let Some(film) = &self.record.film {
             film.borrow_mut().follow(self);
@@ -238,7 +241,7 @@ impl SimulatedCluster for Run {
             violations: usize::from(self.record.problem.borrow().is_some()),
             operations_per_second: load.per_second,
             latency_ns: (load.per_second > 0).then_some(load.median_ns),
-            ..self.events.outages.outcome()
+            ..self.events.outages.outcome_at(self.log.time())
         }
     }
 
@@ -264,10 +267,6 @@ impl SimulatedCluster for Run {
         let others = voters.filter(|node| Some(node.0) != state.leader);
         let is_up = |node: &NodeId| state.nodes.iter().any(|n| n.id == node.0 && n.is_up());
         { others }.find(is_up)
-    }
-
-    fn longest_wait_ns(&self) -> u64 {
-        nanos(self.record.operations.borrow().longest_wait(self.log.time()))
     }
 
     fn operations(&self, span_ns: u64) -> OperationsView {

@@ -214,9 +214,7 @@ fn a_test_can_follow_the_script_of_an_incident() {
 
 #[test]
 fn the_tests_in_the_reports_of_the_docs_run() {
-    for name in
-        ["clients-only", "clock-jump", "disk-hangs", "learner", "one-link", "rolling-restart"]
-    {
+    for name in ["clients-only", "disk-hangs", "one-link"] {
         let path = format!("{}/../../docs/incidents/{name}.md", env!("CARGO_MANIFEST_DIR"));
         let report = std::fs::read_to_string(path).expect("it is part of the repository");
         let (_, rest) = report.split_once("let script = \"").expect("it has a test");

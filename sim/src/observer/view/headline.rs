@@ -1,69 +1,43 @@
-//! Chooses the headline: what is most important about the present.
-//!
-//! A caption of a phase or of a scenario is the headline while it is the newest thing that happened and still true.
-//! Otherwise the headline is a [`Statement`] that follows from the state of the cluster.
+//! Tells the engine's headline what only the story knows: whether its newest caption is still true, and whom a phase waits for.
 
 use shardscope_core::id::ShardId;
 use shardscope_core::runtime::Time;
-use shardscope_engine::statements::{caption, leaders, newest_statement, present, texts};
+use shardscope_engine::statements::{Story, current_state, leaders, newest_caption, set_headline};
 
 use crate::observer::ClusterHistory;
 use crate::phase::{PhasePlan, phase_caption};
-use crate::view::{CaptionView, NodeStatus, Outage, ShardView, Statement, View};
+use crate::view::{CaptionView, Interruption, ShardView, Statement, View};
 
 /// Adds the headline to the captions, or corrects the last one if it is no longer true.
-pub(super) fn add_headline(view: &mut View, history: &ClusterHistory) {
-    let outages = &history.outages()[..];
-    let told = view.captions.iter().enumerate().filter_map(|(i, c)| Some((c.told_ns?, i)));
-    let newest = told.max();
-    if let Some((began_ns, statement)) =
-        newest_statement(view, outages, newest, history.script_ended)
-    {
-        // The page shows the newest. An outage can be older than a caption of a phase, and still matters more.
-        let time_ns = newest.map_or(began_ns, |(told_ns, _)| began_ns.max(told_ns));
-        view.captions.push(caption(began_ns, time_ns, statement, view));
-        return;
-    }
-    let Some((_, newest)) = newest else { return };
-    let caption = &view.captions[newest];
-    let is_story_over = history.has_moved_since(Time::from_nanos(caption.told_ns.unwrap_or(0)));
-    let Some(statement) = correction(view, outages, caption, is_story_over) else {
+pub(super) fn add_headline(view: &mut View, history: &ClusterHistory, all: &[Interruption]) {
+    let is_missing = |id: &u16| view.nodes.iter().any(|node| node.id == *id && !node.is_up());
+    let needed = PhasePlan::nodes(view.phase.running).filter(|_| view.phase.running > 0);
+    let awaited = needed.map(|node| node.0).find(is_missing);
+    let mut story = Story { script_ended: history.script_ended, awaited, ..Story::default() };
+    if let Some((told_ns, at)) = newest_caption(view) {
+        let caption = &view.captions[at];
+        let is_phase_end = caption.phase == view.phase.completed
+            && view.phase.running == 0
+            && view.scenario.is_none();
+        story.is_caption_outdated = match caption.phase {
+            0 => history.has_moved_since(Time::from_nanos(told_ns)),
+            _ => is_phase_end && !is_still_true(view, all, caption),
+        };
         // Others may lead than at the time of the caption.
         let named = phase_caption(&caption.id).filter(|c| c.ends_phase && !c.names.is_empty());
-        if let Some(named) = named.filter(|_| view.scenario.is_none() && view.phase.running == 0) {
+        if let Some(named) = named.filter(|_| is_phase_end && is_still_true(view, all, caption)) {
             let keys = view.key_space.last - view.key_space.first + 1;
-            view.captions[newest].say = named.with_leaders(&leaders(view), keys);
+            view.captions[at].say = named.with_leaders(&leaders(view), keys);
         }
-        return;
-    };
-    let (say, more) = texts(&statement, view);
-    let old = &mut view.captions[newest];
-    (old.say, old.more, old.statement) = (say, more, Some(statement));
-    (old.call, old.tikv) = (String::new(), String::new());
+    }
+    set_headline(view, &history.outages, all, story);
 }
 
-/// What to say instead of a caption that is no longer true.
-fn correction(
-    view: &View,
-    outages: &[Outage],
-    caption: &CaptionView,
-    is_story_over: bool,
-) -> Option<Statement> {
-    if view.nodes.iter().all(|node| node.status == NodeStatus::Down) {
-        return Some(Statement::AllDown);
-    }
-    if caption.phase == 0 {
-        return is_story_over.then(|| present(view, outages));
-    }
-    let is_phase_end = caption.phase > 0 && caption.phase == view.phase.completed;
-    if !is_phase_end || view.phase.running > 0 || view.scenario.is_some() {
-        return None;
-    }
-    let now = present(view, outages);
+/// Whether the caption at the end of a phase describes the present.
+fn is_still_true(view: &View, all: &[Interruption], caption: &CaptionView) -> bool {
     let names = phase_caption(&caption.id).map_or(0, |caption| caption.names.len());
-    let is_true = matches!(&now, Statement::Leaders { nodes, .. } if names == 0 || names == nodes.len())
-        && has_layout(view, caption.phase);
-    (!is_true).then_some(now)
+    let Statement::Leaders { nodes, .. } = current_state(view, all) else { return false };
+    (names == 0 || names == nodes.len()) && has_layout(view, caption.phase)
 }
 
 /// Whether every shard has the members that it has at the end of a phase.

@@ -11,7 +11,7 @@ use super::history::ClusterHistory;
 use crate::checker::Violation;
 use crate::version::OPENRAFT_VERSION;
 use crate::view::{
-    Availability, CaptionView, ClientView, KeySpaceView, LinkView, MessageView, NodeStatus,
+    CaptionView, ClientView, Interruption, KeySpaceView, LinkView, MessageView, NodeStatus,
     NodeView, OriginView, PhaseView, ReplicaView, RoleView, RouteView, SafetyView, ScenarioView,
     ShardView, SleepingRangeView, TrafficView, View,
 };
@@ -23,7 +23,6 @@ use shardscope_core::raft::bootstrap::INITIAL_INDEX;
 use shardscope_core::replica::{LogTail, ReplicaStatus};
 use shardscope_core::router::Route;
 use shardscope_core::runtime::{Time, nanos};
-use shardscope_engine::history::Segment;
 use shardscope_engine::statements::explanations;
 
 /// The state of a cluster at one moment.
@@ -129,6 +128,8 @@ impl ClusterHistory {
         let leaders: Vec<(ShardId, NodeId)> =
             shards.iter().filter_map(|d| Some((d.shard, of(d.shard)?))).collect();
         let leader = |shard: ShardId| leaders.iter().find(|(s, _)| *s == shard).map(|(_, n)| *n);
+        let interruptions = self.interruptions(now);
+        let shard_view = |d: &Descriptor| self.shard_view(d, leader(d.shard), &interruptions, now);
         let mut view = View {
             time_ns: now.as_nanos(),
             steps: snapshot.steps,
@@ -142,7 +143,7 @@ impl ClusterHistory {
                 last: snapshot.key_space.last().0,
                 heat: self.load.buckets(now),
             },
-            shards: shards.iter().map(|d| self.shard_view(d, leader(d.shard), now)).collect(),
+            shards: shards.iter().map(shard_view).collect(),
             replicas: replica_views(&snapshot, &self.votes),
             clients: snapshot
                 .clients
@@ -178,13 +179,18 @@ impl ClusterHistory {
         for shard in view.shards.iter_mut().filter(|shard| shard.ops_per_second == 0) {
             shard.starved_by = awaited.clone().filter(|name| *name != shard.name);
         }
-        headline::add_headline(&mut view, self);
+        headline::add_headline(&mut view, self, &interruptions);
         view.whys = explanations(&view);
         view
     }
 
-    fn shard_view(&self, d: &Descriptor, leader: Option<NodeId>, now: Time) -> ShardView {
-        let segment = self.outages.availability.of(d.range);
+    fn shard_view(
+        &self,
+        d: &Descriptor,
+        leader: Option<NodeId>,
+        interruptions: &[Interruption],
+        now: Time,
+    ) -> ShardView {
         let latency = self.load.latency(d.range, now);
         let origin = self.origins.get(&d.shard).map(|(parent, index)| OriginView {
             parent: parent.0,
@@ -194,8 +200,6 @@ impl ClusterHistory {
         ShardView {
             id: d.shard.0,
             name: d.shard.to_string(),
-            first: d.range.start.0,
-            last: d.range.last().0,
             version: d.epoch.version,
             conf_ver: d.epoch.conf_ver,
             leader: leader.map(|n| n.0),
@@ -206,13 +210,8 @@ impl ClusterHistory {
             latency_ns: latency.median_ns,
             latency_p99_ns: latency.p99_ns,
             hot: self.load.is_hot(d.range, now),
-            availability: segment.map_or(Availability::Unavailable, Segment::availability),
-            since_ns: segment.map_or(0, |s| nanos(now.since(s.since))),
-            longest_gap_ns: self.outages.availability.longest_gap_of(d.range, now),
-            handover: segment.and_then(Segment::handover),
-            last_leader: segment.and_then(|s| s.leader).map(|node| node.0),
-            starved_by: None,
             is_joint: d.joint,
+            ..self.outages.shard_view(interruptions, d.range, now)
         }
     }
 

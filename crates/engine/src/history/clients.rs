@@ -1,0 +1,228 @@
+//! What clients observed. This reads only their operations and the borders of shards, and knows nothing of leaders or faults.
+//!
+//! A range has an outage while a write to it is waiting and none is acknowledged, if that lasts for [`OUTAGE_MIN_NS`] or longer.
+//! If its clients give up, the outage ends. It continues if another write follows within that time.
+
+use litemap::LiteMap;
+
+use super::kept::Kept;
+use super::throughput::Throughput;
+use crate::event::{Event, EventKind, OperationOutcome};
+use crate::id::ClientId;
+use crate::key::{Key, KeyRange};
+use crate::view::{Interruption, InterruptionKind, OUTAGE_MIN_NS, Slowdown};
+
+/// The operations of all clients.
+pub struct ClientHistory {
+    /// By client and serial number.
+    pending: LiteMap<(ClientId, u64), Pending>,
+    /// The ranges of all shards, in order.
+    ranges: Vec<RangeWrites>,
+    pub(super) ended: Kept<Interruption>,
+    throughput: Throughput,
+    /// How many successful operations took each time, rounded down to three digits.
+    latencies: LiteMap<u64, u64>,
+    slowest_ns: u64,
+    /// How long the last completed operation took; `None` if its start is not known.
+    pub last_latency_ns: Option<u64>,
+    /// When a write was last acknowledged.
+    pub(crate) acknowledged_ns: Option<u64>,
+    /// When a write last began or ended.
+    pub(crate) attempted_ns: Option<u64>,
+    /// How many operations have ended in each way.
+    pub counts: OperationCounts,
+}
+
+/// How many operations have ended in each way.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize)]
+pub struct OperationCounts {
+    /// They were acknowledged.
+    pub succeeded: u64,
+    /// They had no effect.
+    pub failed: u64,
+    /// They timed out, and may have taken effect.
+    pub unknown: u64,
+}
+
+#[derive(Clone, Copy)]
+struct Pending {
+    since_ns: u64,
+    /// The key, if it is a write.
+    written: Option<Key>,
+}
+
+/// The writes to one range.
+#[derive(Clone, Copy)]
+struct RangeWrites {
+    keys: KeyRange,
+    waiting: usize,
+    /// Since when writes have waited without any acknowledgement.
+    since_ns: u64,
+    /// When the last of them gave up, if that was an outage.
+    abandoned_ns: Option<u64>,
+}
+
+impl RangeWrites {
+    /// The outage that lasts, or that was abandoned last.
+    fn outage(&self, now_ns: u64) -> Option<Interruption> {
+        let lasts = self.waiting > 0 && now_ns >= self.since_ns + OUTAGE_MIN_NS;
+        (lasts || self.abandoned_ns.is_some()).then(|| Interruption {
+            kind: InterruptionKind::Outage,
+            first: self.keys.start.0,
+            last: self.keys.last().0,
+            from_ns: self.since_ns,
+            to_ns: self.abandoned_ns,
+            is_abandoned: self.abandoned_ns.is_some(),
+            explanation: None,
+        })
+    }
+
+    /// Fewer writes wait, although none was acknowledged.
+    fn leave(&mut self, waiting: usize, now_ns: u64) {
+        if waiting == 0 && self.outage(now_ns).is_some() {
+            self.abandoned_ns.get_or_insert(now_ns);
+        }
+        self.waiting = waiting;
+    }
+}
+
+impl ClientHistory {
+    pub(super) fn new(keys: KeyRange) -> Self {
+        Self {
+            pending: LiteMap::new(),
+            ranges: vec![RangeWrites { keys, waiting: 0, since_ns: 0, abandoned_ns: None }],
+            ended: Kept::default(),
+            throughput: Throughput::default(),
+            latencies: LiteMap::new(),
+            slowest_ns: 0,
+            last_latency_ns: None,
+            acknowledged_ns: None,
+            attempted_ns: None,
+            counts: OperationCounts::default(),
+        }
+    }
+
+    /// Adds the next event.
+    pub fn note(&mut self, event: &Event) {
+        let now_ns = event.time.as_nanos();
+        match event.kind {
+            EventKind::Invoked { client, serial, key, operation } => {
+                self.begin((client, serial), operation.is_write().then_some(key), now_ns);
+            }
+            EventKind::Completed { client, serial, outcome, .. } => {
+                self.last_latency_ns = self.end((client, serial), outcome, now_ns);
+            }
+            EventKind::ReplicaStarted { range: Some(range), .. } => {
+                self.divide(range.start, now_ns);
+            }
+            EventKind::SplitApplied { ref child, .. } => self.divide(child.range.start, now_ns),
+            _ => {}
+        }
+    }
+
+    /// All clients have gone, without an end of their operations.
+    pub fn abandon(&mut self, now_ns: u64) {
+        self.throughput.advance(now_ns, self.pending.len());
+        self.pending.clear();
+        self.ranges.iter_mut().for_each(|range| range.leave(0, now_ns));
+    }
+
+    /// What has waited until now does not count as an outage.
+    pub(super) fn excuse(&mut self, now_ns: u64) {
+        for range in &mut self.ranges {
+            (range.since_ns, range.abandoned_ns) = (now_ns, None);
+        }
+    }
+
+    fn position(&self, key: Key) -> usize {
+        self.ranges.partition_point(|range| range.keys.start <= key).saturating_sub(1)
+    }
+
+    fn begin(&mut self, id: (ClientId, u64), written: Option<Key>, now_ns: u64) {
+        self.throughput.advance(now_ns, self.pending.len());
+        self.pending.insert(id, Pending { since_ns: now_ns, written });
+        let Some(at) = written.map(|key| self.position(key)) else { return };
+        self.attempted_ns = Some(now_ns);
+        let range = &mut self.ranges[at];
+        let continues = range.abandoned_ns.is_some_and(|ns| now_ns < ns + OUTAGE_MIN_NS);
+        if range.waiting == 0 && !continues {
+            self.ended.extend(range.outage(now_ns));
+            range.since_ns = now_ns;
+        }
+        (range.waiting, range.abandoned_ns) = (range.waiting + 1, None);
+    }
+
+    /// Returns how long the operation took.
+    fn end(&mut self, id: (ClientId, u64), outcome: OperationOutcome, now_ns: u64) -> Option<u64> {
+        self.throughput.advance(now_ns, self.pending.len());
+        let Pending { since_ns, written } = self.pending.remove(&id)?;
+        let took_ns = now_ns - since_ns;
+        self.slowest_ns = self.slowest_ns.max(took_ns);
+        match outcome {
+            OperationOutcome::Failed => self.counts.failed += 1,
+            OperationOutcome::Unknown => self.counts.unknown += 1,
+            OperationOutcome::Ok => {
+                self.counts.succeeded += 1;
+                self.throughput.add_success();
+                let unit = 10_u64.pow(took_ns.max(100).ilog10() - 2);
+                *self.latencies.entry(took_ns / unit * unit).or_default() += 1;
+            }
+        }
+        if let Some(at) = written.map(|key| self.position(key)) {
+            let range = &mut self.ranges[at];
+            if outcome == OperationOutcome::Ok {
+                let ended = |open| Interruption { to_ns: Some(now_ns), ..open };
+                self.ended.extend(range.outage(now_ns).map(ended));
+                (range.since_ns, self.acknowledged_ns) = (now_ns, Some(now_ns));
+            }
+            range.leave(range.waiting - 1, now_ns);
+            self.attempted_ns = Some(now_ns);
+        }
+        Some(took_ns)
+    }
+
+    /// A range begins at this key. Both halves inherit the time for which writes have waited.
+    fn divide(&mut self, key: Key, now_ns: u64) {
+        let at = self.position(key);
+        let whole = self.ranges[at];
+        let Some((left, right)) = whole.keys.split_at(key) else { return };
+        self.ranges.insert(at, whole);
+        for (half, keys) in self.ranges[at..].iter_mut().zip([left, right]) {
+            let written = self.pending.values().filter_map(|pending| pending.written);
+            half.keys = keys;
+            half.leave(written.filter(|key| keys.contains(*key)).count(), now_ns);
+        }
+    }
+
+    /// All outages, without explanations.
+    pub(super) fn outages(&self, now_ns: u64) -> Vec<Interruption> {
+        let newest = self.ranges.iter().filter_map(|range| range.outage(now_ns));
+        self.ended.items.iter().copied().chain(newest).collect()
+    }
+
+    pub(super) fn slowdowns(&self, now_ns: u64) -> Vec<Slowdown> {
+        self.throughput.slowdowns(now_ns, self.pending.len())
+    }
+
+    /// How many operations are waiting now.
+    #[must_use]
+    pub fn waiting(&self) -> usize {
+        self.pending.len()
+    }
+
+    /// The longest time that a client has waited for an operation to end, or is still waiting.
+    #[must_use]
+    pub fn longest_wait_ns(&self, now_ns: u64) -> u64 {
+        self.pending.values().map(|one| now_ns - one.since_ns).fold(self.slowest_ns, u64::max)
+    }
+
+    /// The median latency of all successful operations; `None` without one.
+    #[must_use]
+    pub fn median_latency_ns(&self) -> Option<u64> {
+        let mut seen = 0;
+        self.latencies.iter().find_map(|(took_ns, count)| {
+            seen += count;
+            (2 * seen >= self.counts.succeeded).then_some(*took_ns)
+        })
+    }
+}

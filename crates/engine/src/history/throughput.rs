@@ -1,0 +1,85 @@
+//! Finds the times in which throughput fell although clients kept waiting.
+
+use crate::view::Slowdown;
+
+/// Operations are counted in steps of this length.
+const STEP_NS: u64 = 500_000_000;
+/// A shorter dip is no slowdown.
+pub(super) const SLOWDOWN_MIN_NS: u64 = 4 * STEP_NS;
+/// With fewer operations in a step, a dip can be chance.
+const OPERATIONS_MIN: u64 = 10;
+
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Step {
+    succeeded: u64,
+    /// The time that all clients together spent waiting. It falls if they ask less, and not if answers take longer.
+    waited_ns: u64,
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Throughput {
+    counted_until_ns: u64,
+    current: Step,
+    /// The last three steps that were not slow.
+    usual: [Step; 3],
+    /// Each takes two seconds or more, except for the last one.
+    slowdowns: Vec<Slowdown>,
+}
+
+impl Throughput {
+    pub(super) fn add_success(&mut self) {
+        self.current.succeeded += 1;
+    }
+
+    /// Counts the time up to now, in which so many operations were `pending`.
+    pub(super) fn advance(&mut self, now_ns: u64, pending: usize) {
+        while self.counted_until_ns < now_ns {
+            // Nothing changes while nobody asks.
+            let is_idle = pending == 0 && self.current == Step::default();
+            if is_idle && self.usual == [self.current; 3] {
+                self.counted_until_ns = now_ns;
+                return;
+            }
+            let end_ns = (self.counted_until_ns / STEP_NS + 1) * STEP_NS;
+            let until_ns = end_ns.min(now_ns);
+            self.current.waited_ns += (until_ns - self.counted_until_ns) * pending as u64;
+            self.counted_until_ns = until_ns;
+            if until_ns == end_ns {
+                self.end_step(end_ns);
+            }
+        }
+    }
+
+    fn end_step(&mut self, to_ns: u64) {
+        let step = std::mem::take(&mut self.current);
+        let [a, b, c] = self.usual;
+        let median = a.min(b).max(a.max(b).min(c));
+        let is_slow = median.succeeded >= OPERATIONS_MIN
+            && step.succeeded * 2 < median.succeeded
+            && step.waited_ns >= median.waited_ns / 10 * 9;
+        match (self.slowdowns.last_mut().filter(|last| !last.is_over), is_slow) {
+            (Some(open), true) => {
+                (open.to_ns, open.operations) = (to_ns, open.operations + step.succeeded);
+            }
+            (None, true) => self.slowdowns.push(Slowdown {
+                from_ns: to_ns - STEP_NS,
+                to_ns,
+                is_over: false,
+                operations: step.succeeded,
+                rate_before: median.succeeded * (1_000_000_000 / STEP_NS),
+            }),
+            (open, false) => {
+                open.into_iter().for_each(|open| open.is_over = true);
+                self.slowdowns.pop_if(|last| last.to_ns - last.from_ns < SLOWDOWN_MIN_NS);
+                self.usual = [b, c, step];
+            }
+        }
+    }
+
+    /// All slowdowns up to now. The last one may still be too short to count.
+    pub(super) fn slowdowns(&self, now_ns: u64, pending: usize) -> Vec<Slowdown> {
+        let mut now = self.clone();
+        now.advance(now_ns, pending);
+        now.slowdowns
+    }
+}

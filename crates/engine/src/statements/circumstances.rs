@@ -1,0 +1,114 @@
+//! The facts that the sentences of a statement name beside it. The wording reads nothing else.
+
+use super::headline::Present;
+use super::obstacle::has_lost_disk;
+use crate::history::OutageHistory;
+use crate::runtime::Time;
+use crate::view::{Availability, Interruption, NodeStatus, Statement, View};
+
+/// Writes succeed if one was acknowledged within this time.
+const RECENT_NS: u64 = 1_000_000_000;
+
+/// What clients observe of their writes, while no range has an outage.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Writes {
+    Succeed,
+    /// Throughput has fallen to so many percent.
+    Slow(u64),
+    /// Some keys wait for a split or a leader transfer.
+    Paused,
+    /// One has just begun or given up, and none was acknowledged lately.
+    Unanswered,
+    None,
+    /// The run has no record of its clients.
+    Unknown,
+}
+
+impl Writes {
+    pub(super) fn of(history: &OutageHistory, interruptions: &[Interruption], view: &View) -> Self {
+        let slowdown = history.slowdowns(interruptions, Time::from_nanos(view.time_ns)).pop();
+        let is_recent = |ns: Option<u64>| ns.is_some_and(|ns| view.time_ns <= ns + RECENT_NS);
+        if view.shards.iter().any(|shard| shard.availability != Availability::Writable) {
+            Self::Paused
+        } else if let Some(slowdown) = slowdown.filter(|last| !last.is_over) {
+            Self::Slow(slowdown.percent())
+        } else if is_recent(history.clients.acknowledged_ns) {
+            Self::Succeed
+        } else if is_recent(history.clients.attempted_ns) {
+            Self::Unanswered
+        } else if view.clients.is_empty() {
+            Self::Unknown
+        } else {
+            Self::None
+        }
+    }
+}
+
+/// The facts around a statement.
+pub(super) struct Circumstances {
+    /// An application without ranges of keys can be written as a whole, or not.
+    pub(super) has_keys: bool,
+    pub(super) writes: Writes,
+    /// The names of the shards without a leader.
+    pub(super) leaderless: Vec<String>,
+    pub(super) down: Vec<u16>,
+    pub(super) paused: Vec<u16>,
+    /// The nodes that have lost their disk.
+    pub(super) emptied: Vec<u16>,
+    /// The faults that last, as the event list names them.
+    pub(super) faults: Vec<String>,
+    /// Whether every confirmed write is still on more than one disk.
+    pub(super) is_everything_kept: bool,
+    /// Whether the running phase waits for the node of the statement's fault, and whether a client does.
+    pub(super) is_awaited: bool,
+    pub(super) is_asked: bool,
+    /// Whether the statement's past interruptions were measured, and whether all of them had the same keys.
+    pub(super) is_measured: bool,
+    pub(super) is_one_range: bool,
+}
+
+impl Circumstances {
+    pub(super) fn of(
+        statement: &Statement,
+        present: &Present<'_>,
+        writes: Writes,
+        awaited: Option<u16>,
+    ) -> Self {
+        let (view, recent) = (present.view, present.recent());
+        let node = match statement {
+            Statement::Harmless { fault } => fault.node(),
+            _ => None,
+        };
+        // The sentence itself names that node.
+        let others = |status: NodeStatus| {
+            let nodes = view.nodes.iter().filter(|n| n.status == status && Some(n.id) != node);
+            nodes.map(|node| node.id).collect()
+        };
+        let emptied = emptied_nodes(view);
+        let leaderless = view.shards.iter().filter(|shard| shard.leader.is_none());
+        let lasting = view.incidents.iter().filter(|incident| incident.ended_ns.is_none());
+        Self {
+            has_keys: view.has_keys(),
+            writes,
+            leaderless: leaderless.map(|shard| shard.name.clone()).collect(),
+            down: others(NodeStatus::Down),
+            paused: others(NodeStatus::Paused),
+            faults: lasting.map(|incident| incident.what.clone()).collect(),
+            is_everything_kept: view.safety.holds
+                && emptied.is_empty()
+                && view.shards.iter().all(|shard| shard.voters.len() > 1),
+            emptied,
+            is_awaited: node.is_some() && node == awaited,
+            is_asked: node.is_some() && view.clients.iter().any(|client| client.asks == node),
+            is_measured: recent.iter().any(Interruption::is_measured),
+            is_one_range: recent
+                .windows(2)
+                .all(|two| (two[0].first, two[0].last) == (two[1].first, two[1].last)),
+        }
+    }
+}
+
+/// The nodes that have lost their disk in this run.
+pub(super) fn emptied_nodes(view: &View) -> Vec<u16> {
+    view.nodes.iter().map(|node| node.id).filter(|node| has_lost_disk(view, *node)).collect()
+}

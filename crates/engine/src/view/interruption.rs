@@ -1,0 +1,132 @@
+//! What clients observed: the times in which keys were not written, and those in which throughput was low.
+
+use serde::{Deserialize, Serialize};
+
+use super::Outage;
+
+/// Writes that wait for this long without any acknowledgement are an outage. A shorter wait is latency.
+pub const OUTAGE_MIN_NS: u64 = 250_000_000;
+
+/// A time in which some keys were not written.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[serde(rename_all = "camelCase")]
+pub struct Interruption {
+    /// How it is known.
+    pub kind: InterruptionKind,
+    /// First key.
+    pub first: u64,
+    /// Last key, inclusive.
+    pub last: u64,
+    /// When it began.
+    pub from_ns: u64,
+    /// When it ended; `None` while it lasts.
+    pub to_ns: Option<u64>,
+    /// Whether it ended without an acknowledgement, because no write was waiting any more.
+    #[serde(skip)]
+    pub is_abandoned: bool,
+    /// When these keys had no working leader meanwhile; `None` if they always had one. It has its own times.
+    #[serde(skip)]
+    pub explanation: Option<Outage>,
+}
+
+/// How an [`Interruption`] is known.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[serde(rename_all = "camelCase")]
+pub enum InterruptionKind {
+    /// Measured: a write was waiting, and none was acknowledged.
+    Outage,
+    /// Inferred from roles, links and disks, where no measured outage covers it: no leader could commit a write.
+    NoLeader,
+    /// Inferred likewise: the short pause of a split, a leader transfer or an ordered election.
+    Pause,
+}
+
+impl Interruption {
+    /// The time in which a leader was missing, as seen at `now_ns`.
+    #[must_use]
+    pub fn inferred(state: Outage, now_ns: u64) -> Self {
+        let is_pause = state.is_handover(now_ns) || state.is_ordered_election(now_ns);
+        let kind = if is_pause { InterruptionKind::Pause } else { InterruptionKind::NoLeader };
+        let Outage { first, last, from_ns, to_ns, .. } = state;
+        Self { kind, first, last, from_ns, to_ns, is_abandoned: false, explanation: Some(state) }
+    }
+
+    /// The one whose length stands for all: the longest outage, or without one, the longest inferred interruption.
+    pub fn worst<'a>(all: impl IntoIterator<Item = &'a Self>, now_ns: u64) -> Option<&'a Self> {
+        all.into_iter().max_by_key(|one| (one.is_measured(), one.lasted_ns(now_ns)))
+    }
+
+    /// Whether clients observed it.
+    #[must_use]
+    pub fn is_measured(&self) -> bool {
+        self.kind == InterruptionKind::Outage
+    }
+
+    /// Whether it is more than a pause.
+    #[must_use]
+    pub fn is_failure(&self) -> bool {
+        self.kind != InterruptionKind::Pause
+    }
+
+    /// Whether it still lasts.
+    #[must_use]
+    pub fn is_open(&self) -> bool {
+        self.to_ns.is_none()
+    }
+
+    /// How long it lasted, or has lasted until `now_ns`.
+    #[must_use]
+    pub fn lasted_ns(&self, now_ns: u64) -> u64 {
+        self.to_ns.unwrap_or(now_ns).saturating_sub(self.from_ns)
+    }
+
+    /// Whether it concerns one of the keys from `first` to `last`.
+    #[must_use]
+    pub fn touches(&self, first: u64, last: u64) -> bool {
+        self.first <= last && first <= self.last
+    }
+
+    /// How much of the time from `from_ns` to `to_ns` it covers.
+    pub(crate) fn overlap_ns(&self, from_ns: u64, to_ns: u64) -> u64 {
+        self.to_ns.unwrap_or(to_ns).min(to_ns).saturating_sub(self.from_ns.max(from_ns))
+    }
+
+    /// Its explanation, if that also explains its beginning.
+    pub(crate) fn onset(&self) -> Option<Outage> {
+        self.explanation.filter(|state| state.from_ns <= self.from_ns + OUTAGE_MIN_NS)
+    }
+
+    /// The same times with their explanation, in one record.
+    #[must_use]
+    pub fn to_outage(&self) -> Outage {
+        let Self { first, last, from_ns, to_ns, .. } = *self;
+        Outage { first, last, from_ns, to_ns, ..self.explanation.unwrap_or_default() }
+    }
+}
+
+/// Two seconds or more in which waiting clients got less than half of the throughput that they had before.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Slowdown {
+    /// When it began. Throughput is counted in steps of half a second.
+    pub from_ns: u64,
+    /// When it ended, or the end of the last whole step.
+    pub to_ns: u64,
+    /// Whether it has ended.
+    pub is_over: bool,
+    /// The operations that succeeded in it.
+    pub operations: u64,
+    /// The operations that succeeded in a second before it.
+    pub rate_before: u64,
+}
+
+impl Slowdown {
+    /// Its throughput in percent of that before.
+    #[must_use]
+    pub fn percent(&self) -> u64 {
+        let expected = self.rate_before * ((self.to_ns - self.from_ns) / 1_000_000) / 1_000;
+        (self.operations * 100 + expected / 2) / expected.max(1)
+    }
+}

@@ -1,0 +1,148 @@
+//! Outages are those that clients observed, and a report says only what it knows.
+
+mod random;
+mod reports;
+
+use std::time::Duration;
+
+use shardscope_engine::cluster::SimulatedCluster as _;
+use shardscope_sim::view::{Interruption, InterruptionKind};
+use shardscope_sim::{Options, ReplayFindings, ReplayPlan, Report, ScriptFile, Simulation};
+use shardscope_tests::sentences::{check_interruptions, check_sentences};
+
+const MS: u64 = 1_000_000;
+
+pub(crate) fn script(name: &str) -> String {
+    let path = format!("{}/native/outages/scripts/{name}.txt", env!("CARGO_MANIFEST_DIR"));
+    std::fs::read_to_string(path).expect("it is part of the repository")
+}
+
+fn try_run(script: &str) -> Option<Simulation> {
+    let file = ScriptFile::parse(script).expect(script);
+    let options = file.options_from(&Options::default()).expect("they are in range");
+    let mut run = Simulation::new(&options).expect("they are in range");
+    file.script.run(&mut run, Duration::from_secs(30)).ok().map(|()| run)
+}
+
+/// Runs a script, and compares all that is said about it with the oracle.
+fn run(script: &str) -> Simulation {
+    let run = try_run(script).expect("no command is refused");
+    check_sentences(&run.recording(), 20).assert_passed(200, script);
+    run
+}
+
+/// The length of each interruption of a kind, in milliseconds.
+fn lengths_ms(run: &Simulation, kind: InterruptionKind) -> Vec<u64> {
+    let own = run.interruptions().into_iter().filter(|one| one.kind == kind);
+    own.map(|one| one.lasted_ns(run.time().as_nanos()) / MS).collect()
+}
+
+fn title(run: &Simulation) -> String {
+    Report::of(run, &ReplayFindings::default(), None).title.replace('\u{a0}', " ")
+}
+
+/// In each of these runs a leader seems to work, at least for a while, and no write succeeds.
+#[test]
+fn outages_that_roles_and_links_do_not_show_are_measured() {
+    for (name, least_ms) in
+        [("lossy-link-and-stuck-disk", 1_000), ("no-commit-for-six-seconds", 2_000)]
+    {
+        let scripts = (0..6).map(|seed| {
+            format!("{}\n", script(name).replace("option seed = 271916", ""))
+                + &format!("option seed = {seed}")
+        });
+        let is_hidden = |run: &Simulation| {
+            let inferred_ms = run.history().availability.longest_gap(run.time()) / MS;
+            run.outcome().outage_ns / MS > least_ms.max(inferred_ms + 300)
+        };
+        let runs: Vec<Simulation> =
+            [script(name)].into_iter().chain(scripts).map(|s| run(&s)).collect();
+        assert!(runs.iter().any(is_hidden), "{name}");
+    }
+}
+
+/// The oracle tells the inferred state from the outages.
+#[test]
+fn the_oracle_rejects_inferred_outages() {
+    for name in ["lossy-link-and-stuck-disk", "no-commit-for-six-seconds", "isolated-and-frozen"] {
+        let inferred = |run: &Simulation| {
+            let states = run.history().availability.outages().into_iter();
+            let states = states.map(|state| Interruption::inferred(state, 0));
+            states.map(|one| Interruption { kind: InterruptionKind::Outage, ..one }).collect()
+        };
+        let recording = run(&script(name)).recording();
+        assert!(!check_interruptions(&recording, inferred).failures.is_empty(), "{name}");
+    }
+}
+
+#[test]
+fn a_leader_that_returns_in_vain_does_not_divide_an_outage() {
+    for name in ["isolated-and-frozen", "one-outage-told-as-two"] {
+        let run = run(&script(name));
+        assert_eq!(run.summary().outages.len(), 1, "{name}: {:?}", run.interruptions());
+    }
+    let run = run(&script("leader-that-never-led"));
+    // Clients that have backed off can add short ones.
+    let long = lengths_ms(&run, InterruptionKind::Outage).into_iter().filter(|ms| *ms > 1_000);
+    assert_eq!(long.count(), 2);
+    let states = run.history().availability.outages();
+    assert!(
+        states.iter().rev().take(2).all(|state| state.length_ns() > Some(1_800 * MS)),
+        "{states:?}"
+    );
+}
+
+/// Given a leader that was frozen for longer than its lease, but is back before anyone campaigns, then it goes on leading.
+#[test]
+fn a_leader_that_wakes_in_time_costs_no_election() {
+    for seed in 1..=5 {
+        let load = format!("option seed = {seed}\noption write_percent = 100\nload on");
+        let run = run(&format!("{load}\nafter 1 s pause n1 for 1500 ms\nwait 4 s"));
+        assert!(run.outcome().outage_ns < 2_200 * MS, "seed {seed}: {:?}", run.interruptions());
+        assert!(run.major_events_since(0).iter().all(|event| event.kind.name() != "stepped_down"));
+    }
+}
+
+/// All clients wait for the upper keys, so the lower ones lose their leader unobserved.
+#[test]
+fn each_range_has_its_own_interruption_and_every_replay_recovers() {
+    let run = run(&script("two-ranges"));
+    let failures: Vec<_> =
+        run.interruptions().into_iter().filter(|one| one.lasted_ns(0) > 1_000 * MS).collect();
+    let found: Vec<_> = failures.iter().map(|one| (one.kind, one.first, one.last)).collect();
+    assert_eq!(found, [(InterruptionKind::Outage, 101, 200), (InterruptionKind::NoLeader, 1, 100)]);
+    assert!(failures[0].lasted_ns(0) > 5_000 * MS && failures[1].lasted_ns(0) < 4_000 * MS);
+    let plan = ReplayPlan::from_run(&run);
+    assert!((1..=8).all(|seed| plan.replay(seed).expect("it starts").is_over));
+}
+
+#[test]
+fn without_writes_a_missing_leader_is_no_outage() {
+    let run = run("wait 1 s\ncrash n1\nwait 5 s");
+    assert!(lengths_ms(&run, InterruptionKind::Outage).is_empty());
+    assert!(title(&run).starts_with("Keys 1 to 200 had no working leader for "), "{}", title(&run));
+    assert_eq!(title(&self::run("wait 1 s")), "No violation; no writes were attempted");
+}
+
+#[test]
+fn low_throughput_is_an_incident() {
+    let slow = "slow_link n1 n2 by_ns=100ms\nslow_link n1 n3 by_ns=100ms";
+    let run = run(&format!("phase 1\nwait 2 s\n{slow}\nwait 8 s\nheal\nwait 2 s"));
+    let slowdowns = run.history().slowdowns(&run.interruptions(), run.time());
+    let [slowdown] = slowdowns[..] else { panic!("{slowdowns:?}") };
+    assert!((7_500 * MS..=8_500 * MS).contains(&(slowdown.to_ns - slowdown.from_ns)));
+    assert!(title(&run).starts_with("Throughput fell to "), "{}", title(&run));
+    let idle = self::run("phase 1\nwait 2 s\nload off\nwait 4 s");
+    assert_eq!(title(&idle), "No outage and no violation");
+}
+
+/// Clients give up after half a minute, and try again at once.
+#[test]
+fn an_outage_outlasts_the_patience_of_its_clients_only_if_they_go_on() {
+    let down = "crash n2\ncrash n3\nwait 70 s";
+    let busy = run(&format!("option write_percent = 100\nload on\nwait 1 s\n{down}"));
+    assert!(matches!(lengths_ms(&busy, InterruptionKind::Outage)[..], [69_900..70_100]));
+    let once = run(&format!("write 1 1\n{down}"));
+    let [outage, state] = once.interruptions()[..] else { panic!("{:?}", once.interruptions()) };
+    assert!(outage.is_abandoned && state.is_open() && !state.is_measured());
+}

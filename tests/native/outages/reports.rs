@@ -1,0 +1,78 @@
+//! No limit changes the answer of a report, and it claims no more than its replays show.
+
+use shardscope::replay_study::ReplayStudy;
+use shardscope_sim::{ReplayPlan, Report};
+
+use super::{MS, run, script};
+
+fn report(script: &str) -> Report {
+    let study = ReplayStudy::of(&run(script).recording(), 6).expect("it can be run");
+    study.report().expect("all replays run")
+}
+
+fn text(script: &str) -> String {
+    report(script).to_markdown().replace('\u{a0}', " ")
+}
+
+#[track_caller]
+fn assert_has(text: &str, parts: &[&str]) {
+    parts.iter().for_each(|part| assert!(text.contains(part), "{part:?} is not in\n{text}"));
+}
+
+#[test]
+fn an_early_cause_is_found_among_many_commands() {
+    assert_has(&text(&script("many-commands")), &["The cause is \"crash n1\" at 0.5"]);
+}
+
+#[test]
+fn many_faults_do_not_push_out_one_that_lasts() {
+    let run = run(&script("thirteen-faults"));
+    let report = Report::of(&run, &Default::default(), None);
+    assert_has(&report.to_markdown(), &["| n2 crashed", "| n3 crashed"]);
+    assert_has(&report.sections[1].picture, &["n2 crashed"]);
+}
+
+#[test]
+fn lost_disks_are_causes_and_stay_lost() {
+    let text = text(&script("lost-disks"));
+    let expected = [
+        "\"lose_disk n2\" at 1.0",
+        "are both needed.",
+        "lost all its data, for good",
+        "n2 and n3 have lost their data",
+        "It has only \"crash n2\" in place of \"lose_disk n2\"",
+        "did not end within 1",
+    ];
+    assert_has(&text, &expected);
+    let view = run(&script("lost-disks")).view();
+    let headline = view.captions.last().expect("there is a headline");
+    assert_has(&headline.more, &["cannot recover by itself"]);
+}
+
+#[test]
+fn a_leader_hands_over_to_a_healthy_follower() {
+    let plan = ReplayPlan::from_run(&run(&script("transfer-to-a-sick-follower")));
+    let outcome = plan.with_change("drain").and_then(|plan| plan.replay(8)).expect("it runs");
+    assert!((1..50 * MS).contains(&outcome.outage_ns), "{outcome:?}");
+}
+
+#[test]
+fn an_option_can_be_a_cause_and_a_repair_cannot() {
+    let script = "option pre_vote = off\nwait 1 s\ncut n1 n3\nafter 5 s heal\nwait 4 s";
+    let expected = [
+        "\"option pre_vote = off\" and \"cut n1 n3\" at 1.000 s are both needed.",
+        "It leaves out: option pre_vote",
+    ];
+    assert_has(&text(script), &expected);
+}
+
+#[test]
+fn other_timing_is_no_cure_for_a_stale_read() {
+    let run = super::try_run(&script("clock-jump")).expect("no command is refused");
+    let study = ReplayStudy::of(&run.recording(), 10);
+    let text = study.and_then(|study| study.report()).expect("all replays run").to_markdown();
+    assert_has(
+        &text,
+        &["\"reads that ask a majority\" helps most", "hide a violation without curing it"],
+    );
+}
