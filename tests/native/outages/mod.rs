@@ -92,6 +92,15 @@ fn a_leader_that_returns_in_vain_does_not_divide_an_outage() {
     );
 }
 
+/// Given a leader that commits but applies nothing, when followers answer the clients' retries, then only outages are listed.
+#[test]
+fn a_write_that_succeeds_refutes_an_inferred_interruption() {
+    let run = run("option write_percent = 100\nload on\nafter 1 s hold_apply n1 shard_a\nwait 6 s");
+    assert!(run.history().availability.longest_gap(run.time()) > 1_000 * MS);
+    assert!(lengths_ms(&run, InterruptionKind::Outage).len() > 1, "{:?}", run.interruptions());
+    assert_eq!(lengths_ms(&run, InterruptionKind::NoLeader), [0; 0]);
+}
+
 /// Given a leader that was frozen for longer than its lease, but is back before anyone campaigns, then it goes on leading.
 #[test]
 fn a_leader_that_wakes_in_time_costs_no_election() {

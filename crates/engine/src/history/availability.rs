@@ -12,7 +12,7 @@ use litemap::LiteMap;
 use super::kept::Kept;
 use crate::event::{Event, EventKind, Role};
 use crate::id::{NodeId, ShardId};
-use crate::key::KeyRange;
+use crate::key::{Key, KeyRange};
 use crate::runtime::Time;
 use crate::view::{self, AvailabilityChange, Handover, Outage};
 
@@ -37,6 +37,8 @@ pub struct Availability {
     /// How many older changes are no longer kept.
     dropped: u64,
     pub(super) ended: Kept<Outage>,
+    /// The times without a working leader in which a write succeeded all the same, each until the first such write.
+    refuted: Kept<Outage>,
     /// The highest term in which each shard has had a leader. A leader that was away may not have heard of it yet.
     newest_terms: LiteMap<ShardId, u64>,
     first_false_election: Option<Time>,
@@ -170,6 +172,7 @@ impl Availability {
             changes: VecDeque::new(),
             dropped: 0,
             ended: Kept::default(),
+            refuted: Kept::default(),
             newest_terms: LiteMap::new(),
             first_false_election: None,
         }
@@ -295,6 +298,21 @@ impl Availability {
             self.ready.insert((node, shard), term);
         }
         self.is_outdated = true;
+    }
+
+    /// A write to this key that began at `began_ns` has been acknowledged. That can happen without a working leader: if the
+    /// leader commits but applies nothing, a follower answers the client's next attempt.
+    pub(super) fn note_written(&mut self, key: Key, began_ns: u64, now_ns: u64) {
+        let segment = self.segments.iter().find(|s| s.range.contains(key) && s.handover.is_none());
+        let state = segment.and_then(Segment::outage).filter(|state| state.from_ns < began_ns);
+        let new = state.filter(|state| !self.is_refuted(state.first, state.from_ns));
+        self.refuted.extend(new.map(|state| Outage { to_ns: Some(now_ns), ..state }));
+    }
+
+    /// Whether a write to this key's range succeeded within the time without a working leader that began at `from_ns`.
+    pub(super) fn is_refuted(&self, key: u64, from_ns: u64) -> bool {
+        let is_it = |one: &Outage| one.from_ns == from_ns && (one.first..=one.last).contains(&key);
+        self.refuted.items.iter().any(is_it)
     }
 
     /// Makes the next `update` compute everything again.

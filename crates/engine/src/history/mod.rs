@@ -63,6 +63,9 @@ impl OutageHistory {
     /// Adds the next event.
     pub fn note(&mut self, event: &Event) {
         self.clients.note(event);
+        if let Some((key, began_ns)) = self.clients.just_written.take() {
+            self.availability.note_written(key, began_ns, event.time.as_nanos());
+        }
         self.availability.note(event);
         self.activities.note(event);
         self.work.note(event);
@@ -90,7 +93,7 @@ impl OutageHistory {
         !self.availability.has_started() && self.faults.is_empty()
     }
 
-    /// The measured outages, and then the inferred interruptions that these do not cover.
+    /// The measured outages, and then the inferred interruptions that these do not cover and no write refutes.
     #[must_use]
     pub fn interruptions(&self, now: Time) -> Vec<Interruption> {
         let now_ns = now.as_nanos();
@@ -119,7 +122,8 @@ impl OutageHistory {
                 && inferred.is_open() <= is_still_measured
                 && covered_ns > 0
                 && inferred.lasted_ns(now_ns) < covered_ns + OUTAGE_MIN_NS;
-            all.extend((!is_covered).then_some(inferred));
+            let is_refuted = self.availability.is_refuted(state.first, state.from_ns);
+            all.extend((!is_covered && !is_refuted).then_some(inferred));
         }
         all
     }
@@ -170,8 +174,12 @@ impl OutageHistory {
         let own = all.iter().filter(|one| one.touches(first, last));
         let measured = own.clone().filter(|one| one.is_measured());
         let segment = self.availability.of(range);
-        let inferred = segment.map_or(view::Availability::Unavailable, Segment::availability);
         let inferred_ns = segment.map_or(now_ns, |segment| segment.since.as_nanos());
+        let inferred = match segment {
+            _ if self.availability.is_refuted(first, inferred_ns) => view::Availability::Writable,
+            Some(segment) => segment.availability(),
+            None => view::Availability::Unavailable,
+        };
         let (availability, since_ns) = match (measured.clone().find(|one| one.is_open()), inferred)
         {
             (Some(open), view::Availability::Readable) => (inferred, open.from_ns),

@@ -37,7 +37,7 @@ pub struct Interruption {
 pub enum InterruptionKind {
     /// Measured: a write was waiting, and none was acknowledged.
     Outage,
-    /// Inferred from roles, links and disks, where no measured outage covers it: no leader could commit a write.
+    /// Inferred from roles, links and disks, where no measured outage covers it: no leader could commit and apply a write.
     NoLeader,
     /// Inferred likewise: the short pause of a split, a leader transfer or an ordered election.
     Pause,
