@@ -11,6 +11,7 @@ use litemap::LiteMap;
 
 use crate::cluster::Cluster;
 use shardscope_core::id::NodeId;
+use shardscope_core::insertion_sort::collect;
 use shardscope_core::node::{Node, NodeStatus, status};
 use shardscope_core::placement::hot::AutoSplit;
 use shardscope_core::probe::{ClusterState, Fact, ShardFact};
@@ -70,16 +71,16 @@ impl StateReporter {
         };
         let down = cluster.nodes.iter().filter(is_down);
         let nodes = cluster.nodes.iter().map(Node::id);
-        let sick: BTreeSet<NodeId> = nodes.filter(|node| !healthy.contains(node)).collect();
+        let sick: BTreeSet<NodeId> = collect(nodes.filter(|node| !healthy.contains(node)));
         self.sick_at.extend(sick.iter().map(|node| (*node, at)));
         let is_trusted = |node: &&NodeId| {
             self.sick_at.get(*node).is_none_or(|sick_at| at.since(*sick_at) > AVOIDED_FOR)
         };
         ClusterState {
             at,
-            trusted: healthy.iter().filter(is_trusted).copied().collect(),
+            trusted: collect(healthy.iter().filter(is_trusted).copied()),
             sick,
-            down: down.map(Node::id).collect(),
+            down: collect(down.map(Node::id)),
             has_placement: cluster.placement.is_up(),
             shards: shards.collect(),
             healthy,
@@ -105,7 +106,7 @@ fn healthy_nodes(cluster: &Cluster, replicas: &[ReplicaStatus]) -> BTreeSet<Node
             && is_reached(ExternalPeer::Placement)
             && applies()
     };
-    let mut healthy: BTreeSet<NodeId> = cluster.nodes.iter().filter(works).map(Node::id).collect();
+    let mut healthy: BTreeSet<NodeId> = collect(cluster.nodes.iter().filter(works).map(Node::id));
     // If two nodes do not reach each other, the one that reaches fewer nodes counts as sick.
     let is_linked = |one: NodeId, other: NodeId| {
         one == other || cluster.wire.is_healthy(one, other) && cluster.wire.is_healthy(other, one)

@@ -253,7 +253,7 @@ impl CaptionTimes {
             .map(|(i, caption)| {
                 let mut leaders: Vec<u16> =
                     self.leaders[i].into_iter().filter(|node| *node > 0).collect();
-                leaders.sort_unstable();
+                shardscope_core::insertion_sort::by_key(&mut leaders, |node| *node);
                 leaders.dedup();
                 caption.view_with(self.times[i], &leaders, self.space)
             })

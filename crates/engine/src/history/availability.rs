@@ -5,7 +5,7 @@
 //! not applied. Writes can fail all the same, for example on lossy links. Everything is computed again only after an event
 //! that may change it.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 use litemap::LiteMap;
 
@@ -27,8 +27,8 @@ pub struct Availability {
     candidates: LiteMap<ShardId, Candidate>,
     /// The node that was last ordered to ask for votes in each shard, and when, until it does.
     ordered: LiteMap<ShardId, (NodeId, Time)>,
-    splitting: BTreeSet<(NodeId, ShardId)>,
-    transferring: BTreeSet<(NodeId, ShardId)>,
+    splitting: LiteMap<(NodeId, ShardId), ()>,
+    transferring: LiteMap<(NodeId, ShardId), ()>,
     /// The term of leaders that were never elected, if there are such.
     pub(super) initial_term: Option<u64>,
     is_outdated: bool,
@@ -165,8 +165,8 @@ impl Availability {
             leaders: LiteMap::new(),
             candidates: LiteMap::new(),
             ordered: LiteMap::new(),
-            splitting: BTreeSet::new(),
-            transferring: BTreeSet::new(),
+            splitting: LiteMap::new(),
+            transferring: LiteMap::new(),
             initial_term,
             is_outdated: true,
             changes: VecDeque::new(),
@@ -206,7 +206,7 @@ impl Availability {
                 self.ready.insert(at, term);
             }
             EventKind::SplitProposed { node, shard, .. } => {
-                self.splitting.insert((node, shard));
+                self.splitting.insert((node, shard), ());
             }
             EventKind::SplitApplied { node, ref parent, .. } => {
                 self.splitting.remove(&(node, parent.shard));
@@ -216,7 +216,7 @@ impl Availability {
                 self.splitting.remove(&(node, shard));
             }
             EventKind::TransferStarted { node, shard, .. } => {
-                self.transferring.insert((node, shard));
+                self.transferring.insert((node, shard), ());
             }
             EventKind::ElectionForced { node, shard, .. } => {
                 self.ordered.insert(shard, (node, event.time));
@@ -329,8 +329,8 @@ impl Availability {
         let ready =
             self.ready.iter().filter(|(at, term)| self.newest_terms.get(&at.1) == Some(term));
         let leaders = ready.filter_map(|(at, _)| {
-            let split = self.splitting.contains(at).then_some(Handover::Split);
-            let transfer = self.transferring.contains(at).then_some(Handover::Transfer);
+            let split = self.splitting.contains_key(at).then_some(Handover::Split);
+            let transfer = self.transferring.contains_key(at).then_some(Handover::Transfer);
             let (node, shard) = *at;
             Some(ReadyLeader {
                 range: range(node, shard)?,

@@ -7,6 +7,8 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
+use litemap::LiteMap;
+
 use super::Availability;
 use crate::event::{Event, EventKind};
 use crate::id::{NodeId, ShardId};
@@ -31,7 +33,7 @@ pub struct Incidents {
     /// All nodes.
     nodes: BTreeSet<NodeId>,
     /// The nodes with a copy of each shard.
-    copies: BTreeSet<(ShardId, NodeId)>,
+    copies: LiteMap<(ShardId, NodeId), ()>,
     /// The links that are slow, and those that lose, repeat or reorder messages. The incident of a link ends when the link is in neither set.
     slow: BTreeSet<Traffic>,
     lossy: BTreeSet<Traffic>,
@@ -45,9 +47,9 @@ struct Incident {
     at: Time,
     ended: Option<Time>,
     /// The shards with a copy where it happened. It can stop only their writes.
-    shards: BTreeSet<ShardId>,
+    shards: Vec<ShardId>,
     /// Those of them that had no majority left once it had happened.
-    stranded: BTreeSet<ShardId>,
+    stranded: Vec<ShardId>,
 }
 
 impl Incidents {
@@ -109,7 +111,7 @@ impl Incidents {
             }
             EventKind::ReplicaStarted { node, shard, .. }
             | EventKind::RoleChanged { node, shard, .. } => {
-                self.copies.insert((shard, node));
+                self.copies.insert((shard, node), ());
             }
             EventKind::ReplicaDestroyed { node, shard, .. } => {
                 self.copies.remove(&(shard, node));
@@ -160,14 +162,14 @@ impl Incidents {
     }
 
     /// The shards that the last fault, with others that still last, has left without a majority.
-    fn stranded(&self) -> BTreeSet<ShardId> {
+    fn stranded(&self) -> Vec<ShardId> {
         let Some(last) = self.last.back().filter(|last| last.fault.stops_node()) else {
-            return BTreeSet::new();
+            return Vec::new();
         };
         let is_stopped =
             |node: &NodeId| self.last.iter().any(|i| i.stops_at(last.at) && i.fault.is_at(node.0));
         let is_stranded = |shard: &&ShardId| {
-            let copies = self.copies.iter().filter(|(of, _)| of == *shard).map(|(_, node)| node);
+            let copies = self.copies.keys().filter(|(of, _)| of == *shard).map(|(_, node)| node);
             let (all, stopped) = (copies.clone().count(), copies.filter(|n| is_stopped(n)).count());
             stopped * 2 >= all
         };
@@ -212,7 +214,7 @@ impl Incidents {
         let fault = if links.is_empty() { fault } else { link_fault(&links, &self.nodes) };
         let what = event.kind.to_string();
         let shards = shards_hit(&fault, &self.copies);
-        let (at, ended, stranded) = (event.time, None, BTreeSet::new());
+        let (at, ended, stranded) = (event.time, None, Vec::new());
         self.last.push_back(Incident { what, fault, links, at, ended, shards, stranded });
     }
 
@@ -354,7 +356,7 @@ impl Incident {
         let worst = Interruption::worst(caused.iter().copied(), 0).filter(|_| is_over);
         let states = caused.iter().filter_map(|outage| outage.explanation);
         let mut elected: Vec<u16> = states.clone().filter_map(|state| state.leader_after).collect();
-        elected.sort_unstable();
+        crate::insertion_sort::by_key(&mut elected, |node| *node);
         elected.dedup();
         IncidentView {
             what: self.what.clone(),
@@ -374,8 +376,8 @@ impl Incident {
 }
 
 /// The shards whose writes a fault can stop.
-fn shards_hit(fault: &Fault, copies: &BTreeSet<(ShardId, NodeId)>) -> BTreeSet<ShardId> {
-    let has_copy = |shard: ShardId, node: u16| copies.contains(&(shard, NodeId(node)));
+fn shards_hit(fault: &Fault, copies: &LiteMap<(ShardId, NodeId), ()>) -> Vec<ShardId> {
+    let has_copy = |shard: ShardId, node: u16| copies.contains_key(&(shard, NodeId(node)));
     let is_hit = |shard: ShardId, node: u16| match fault {
         // A link matters to a shard with copies at both ends.
         Fault::Links { links } => {
@@ -386,7 +388,10 @@ fn shards_hit(fault: &Fault, copies: &BTreeSet<(ShardId, NodeId)>) -> BTreeSet<S
         Fault::NoClients { node: hidden } => *hidden == node,
         _ => fault.is_at(node),
     };
-    copies.iter().filter(|(shard, node)| is_hit(*shard, node.0)).map(|(shard, _)| *shard).collect()
+    let hit = copies.keys().filter(|(shard, node)| is_hit(*shard, node.0));
+    let mut shards: Vec<ShardId> = hit.map(|(shard, _)| *shard).collect();
+    shards.dedup();
+    shards
 }
 
 /// The fault of broken links: an isolated node, if they are all links of one.

@@ -216,7 +216,7 @@ pub(crate) fn option_text(options: &impl RunOptions, name: &str) -> Option<Strin
 
 /// The text after the keyword if the line sets an option.
 fn split_option(line: &str) -> Option<String> {
-    let line = to_plain(line).to_lowercase();
+    let line = to_plain(line).to_ascii_lowercase();
     let line = line.trim_start_matches(|c: char| c.is_whitespace() || c == '-');
     let end = line.find(|c: char| !c.is_alphabetic()).unwrap_or(line.len());
     let (keyword, rest) = line.split_at(end);

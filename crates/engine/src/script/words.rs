@@ -19,7 +19,7 @@ const PUNCTUATION: [char; 5] = [',', ';', '.', ':', '!'];
 /// The words of a line, without its comment and its number in a list.
 pub(super) fn split(line: &str) -> Vec<String> {
     let comment = [line.find('#'), line.find("//")].into_iter().flatten().min();
-    let line = line[..comment.unwrap_or(line.len())].to_lowercase();
+    let line = line[..comment.unwrap_or(line.len())].to_ascii_lowercase();
     // Shells and spreadsheets save quotes with the text.
     let line = line.replace(['"', '\'', '`'], "").replace("->", " ").replace('→', " ");
     let mut words: Vec<String> = Vec::new();
