@@ -996,7 +996,7 @@ export type ReplayFrom = {
   outcome: ReplayOutcome, };
 
 export type ReplayOutcome = {
-  /** The length of the [worst](Interruption::worst) interruption. If `is_over` is false, this is how long the one that did not
+  /** The length of the longest [`Interruption`]. If `is_over` is false, this is how long the one that did not
  * end had lasted when the replay stopped. */
   outageNs: number,
   /** Whether every key can be written again. */

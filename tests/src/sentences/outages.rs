@@ -170,9 +170,15 @@ impl<'a> Outages<'a> {
         let is_right = (ended_ns.is_none() || result.longest_outage_ns == ended_ns)
             && (since_ns.is_none() || result.unwritable_since_ns == since_ns);
         self.expect(is_right, || format!("{result:?}"));
+        // In a replay, a longer time without a leader takes its place. `check_list` has checked that no write succeeded in it.
+        let at_least = |ns: u64, is_open: bool| {
+            let all = run.interruptions().into_iter();
+            let inferred = all.filter(|one| !one.is_measured() && one.is_open() == is_open);
+            inferred.map(|one| one.lasted_ns(run.time().as_nanos())).fold(ns, u64::max)
+        };
         let is_right = match self.longest_ns(&open) {
-            Some(ns) => (replay.is_over, replay.outage_ns) == (false, ns),
-            None => !replay.is_over || replay.outage_ns == longest_ns,
+            Some(ns) => (replay.is_over, replay.outage_ns) == (false, at_least(ns, true)),
+            None => !replay.is_over || replay.outage_ns == at_least(longest_ns, false),
         };
         self.expect(is_right, || format!("Futures have {} ns", replay.outage_ns));
         let summary = run.summary();

@@ -92,9 +92,7 @@ impl Question {
         match self {
             Self::Outage { least_ns } => {
                 let (all, now_ns) = (run.interruptions(), run.log().time().as_nanos());
-                let is_measured = all.iter().any(Interruption::is_measured);
                 let long = all.iter().filter(|one| one.lasted_ns(now_ns) >= *least_ns);
-                let long = long.filter(|one| one.is_measured() == is_measured);
                 long.map(|one| one.from_ns + least_ns).min()
             }
             Self::Unrecovered => {

@@ -12,7 +12,7 @@ use crate::view::Interruption;
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
 pub struct ReplayOutcome {
-    /// The length of the [worst](Interruption::worst) interruption. If `is_over` is false, this is how long the one that did not
+    /// The length of the longest [`Interruption`]. If `is_over` is false, this is how long the one that did not
     /// end had lasted when the replay stopped.
     pub outage_ns: u64,
     /// Whether every key can be written again.
@@ -57,8 +57,8 @@ impl ReplayOutcome {
         let mut all = run.interruptions();
         all.retain(|one| one.from_ns <= until_ns && one.to_ns.is_none_or(|ns| ns > from.time_ns));
         let open = all.iter().filter(|one| one.is_open() && one.is_failure());
-        let open = Interruption::worst(open, now_ns);
-        let worst = open.or(Interruption::worst(&all, now_ns));
+        let open = Interruption::longest(open, now_ns);
+        let worst = open.or(Interruption::longest(&all, now_ns));
         let event = |event: &Event| ReplayEvent {
             time_ns: event.time.as_nanos(),
             text: format!("{:#}", event.kind),

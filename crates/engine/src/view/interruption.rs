@@ -58,6 +58,15 @@ impl Interruption {
         all.into_iter().max_by_key(|one| (one.is_measured(), one.lasted_ns(now_ns)))
     }
 
+    /// The longest one, whether it was measured or inferred. Replays are compared by it, because a change can take away
+    /// a short outage and leave a long time without a leader.
+    pub(crate) fn longest<'a>(
+        all: impl IntoIterator<Item = &'a Self>,
+        now_ns: u64,
+    ) -> Option<&'a Self> {
+        all.into_iter().max_by_key(|one| one.lasted_ns(now_ns))
+    }
+
     /// Whether clients observed it.
     #[must_use]
     pub fn is_measured(&self) -> bool {
