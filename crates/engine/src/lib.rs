@@ -15,6 +15,7 @@ pub mod export;
 pub mod film_page;
 pub mod group;
 pub mod history;
+mod json;
 pub mod link_commands;
 pub mod moment;
 pub mod replay;

@@ -11,6 +11,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Error, Map, Value};
 
 use super::Command;
+use crate::json::from_value;
 
 /// The field with the command's name.
 const TAG: &str = "type";
@@ -22,8 +23,8 @@ impl Fields {
     /// Takes a required field. An `Option` may be missing.
     pub(super) fn take<T: DeserializeOwned>(&mut self, name: &'static str) -> Result<T, Error> {
         match self.0.remove(name) {
-            Some(value) => parse(name, value),
-            None => T::deserialize(Value::Null).map_err(|_| Error::missing_field(name)),
+            Some(value) => parse(name, &value),
+            None => from_value(&Value::Null).map_err(|_| Error::missing_field(name)),
         }
     }
 
@@ -32,17 +33,17 @@ impl Fields {
         &mut self,
         name: &'static str,
     ) -> Result<T, Error> {
-        self.0.remove(name).map_or_else(|| Ok(T::default()), |value| parse(name, value))
+        self.0.remove(name).map_or_else(|| Ok(T::default()), |value| parse(name, &value))
     }
 
     /// Takes all remaining fields as one value.
     pub(super) fn rest<T: DeserializeOwned>(&mut self) -> Result<T, Error> {
-        T::deserialize(Value::Object(std::mem::take(&mut self.0)))
+        from_value(&Value::Object(std::mem::take(&mut self.0)))
     }
 }
 
-fn parse<T: DeserializeOwned>(name: &str, value: Value) -> Result<T, Error> {
-    T::deserialize(value).map_err(|error| de::Error::custom(format_args!("{name}: {error}")))
+fn parse<T: DeserializeOwned>(name: &str, value: &Value) -> Result<T, Error> {
+    from_value(value).map_err(|error| de::Error::custom(format_args!("{name}: {error}")))
 }
 
 impl<'de> Deserialize<'de> for Command {

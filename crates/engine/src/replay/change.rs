@@ -162,7 +162,7 @@ impl<O: RunOptions> Change<O> {
             change.add(line, text, &mut fields).map_err(|reason| ScriptError { line, reason })?;
         }
         change.options =
-            serde_json::from_str(&fields.to_string()).map_err(|e| Error::Options(e.to_string()))?;
+            crate::json::from_value(&fields).map_err(|e| Error::Options(e.to_string()))?;
         change.options.validate()?;
         Ok(change)
     }

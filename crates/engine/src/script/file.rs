@@ -190,19 +190,18 @@ pub(crate) fn check_option_name<O: RunOptions>(name: &str) -> Result<(), String>
 fn fields_of(options: &impl Serialize) -> Map<String, Value> {
     // Recordings hold options as text. Reading them the same way here keeps the page's module small.
     let text = serde_json::to_string(options).expect("options are plain data");
-    serde_json::from_str(&text).expect("it was just written")
+    crate::json::from_str(&text).expect("it was just written")
 }
 
 fn read_fields<O: DeserializeOwned>(fields: &Map<String, Value>) -> Result<O, String> {
-    let text = serde_json::to_string(fields).expect("a JSON value has a text");
-    serde_json::from_str(&text).map_err(|error| error.to_string())
+    crate::json::from_value(&Value::Object(fields.clone())).map_err(|error| error.to_string())
 }
 
 /// The names of all options, in their order.
 fn names<O: DeserializeOwned>() -> Vec<String> {
     // Serde lists them in its error for an unknown one.
     let error =
-        serde_json::from_str::<O>("{\"\":0}").map_or_else(|e| e.to_string(), |_| String::new());
+        crate::json::from_str::<O>("{\"\":0}").map_or_else(|e| e.to_string(), |_| String::new());
     error.split('`').skip(3).step_by(2).map(Into::into).collect()
 }
 
@@ -266,9 +265,8 @@ pub(crate) fn parse_value<O: RunOptions>(name: &str, text: &str) -> Result<Value
             Err(_) => {}
         }
     }
-    // Serde lists the words that it knows, and then says where in the JSON text it stopped.
+    // Serde lists the words that it knows.
     let known = reason.split_once("expected ").map(|(_, known)| known);
-    let known = known.and_then(|known| known.rsplit_once(" at line")).map(|(known, _)| known);
     Err(match known {
         Some(known) => format!("{name} cannot be \"{text}\": write {}", known.replace('`', "\"")),
         None => format!("{name} cannot be \"{text}\"; {}", example()),
