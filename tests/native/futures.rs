@@ -23,7 +23,7 @@ fn replays_show_how_likely_an_outage_was_and_what_shortens_it() {
     let other = "transfer_leader shard_a follower of shard_a";
     let changed = study.what_if(other).expect("the study succeeds");
     assert!(
-        changed.contains("of 8 seeds, 0 recover more slowly with the change, and 8 faster"),
+        changed.contains("the longest outage is longer in 0 of 8 seeds, and shorter in 8"),
         "{changed}"
     );
     let wrong = study.what_if("crush n1").expect_err("there is no such command");

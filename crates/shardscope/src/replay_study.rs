@@ -20,8 +20,7 @@ use shardscope_sim::{
 };
 
 /// What the lengths in a summary of replays mean.
-const BASIS: &str =
-    "where no write was waiting, the time without a working leader counts as the outage\n";
+const BASIS: &str = "each run counts with its longest outage, or with a longer time without a working leader in which no write was waiting for a while\n";
 
 /// Where `shardscope` and `cargo xtask serve` show the page.
 pub const LOCAL_PAGE: &str = "http://127.0.0.1:8080/";
@@ -69,6 +68,9 @@ impl ReplayStudy {
     }
 
     pub(crate) fn check_change(&self, change: &str) -> Result<(), String> {
+        if change.trim_matches([' ', ';']).is_empty() {
+            return Err("the change is missing, for example: pre_vote = off".into());
+        }
         self.plan.with_change(change).map(drop).map_err(|e| e.to_string())
     }
 
@@ -149,7 +151,10 @@ impl ReplayStudy {
             false => format!("this run: an outage has lasted {outage} at the end\n"),
         };
         text += &format!("{}: {}\n", describe(question), share(similar, total));
-        if let Some(event) = DistinguishingEvent::find(outcomes, is_similar) {
+        // Among very few runs, some event always stands out.
+        if let Some(event) =
+            DistinguishingEvent::find(outcomes, is_similar).filter(|e| e.matching.0 > 2)
+        {
             let DistinguishingEvent { text: name, times, matching, others } = event;
             let repeated = if times > 1 { format!(", occurrence {times}") } else { String::new() };
             text += &format!(
@@ -270,19 +275,32 @@ impl ReplayStudy {
     pub fn what_if(&self, change: &str) -> Result<String, String> {
         let changed_plan = self.plan.with_change(change).map_err(|e| e.to_string())?;
         let (unchanged, changed) =
-            (self.outcomes()?, self.replay_from_start(&changed_plan, 0..self.times)?);
-        let both = unchanged.iter().zip(&changed).filter(|(a, b)| !a.is_refused && !b.is_refused);
-        let (before, after): (Vec<&ReplayOutcome>, Vec<&ReplayOutcome>) = both.unzip();
+            (self.measure("", 0..self.times)?, self.measure(change, 0..self.times)?);
+        let both = unchanged.iter().zip(&changed);
+        let both = both.filter(|(a, b)| !a.outcome.is_refused && !b.outcome.is_refused);
+        let measured: (Vec<&MeasuredReplay>, Vec<&MeasuredReplay>) = both.unzip();
+        let [before, after] = [&measured.0, &measured.1]
+            .map(|all| all.iter().map(|one| &one.outcome).collect::<Vec<_>>());
+        if before.is_empty() {
+            let reason = changed_plan.refusal(self.recording.options.seed).unwrap_or_default();
+            return Err(format!("with this change, every seed refuses a command: {reason}"));
+        }
         let slower = |a: &[&ReplayOutcome], b: &[&ReplayOutcome]| {
             a.iter().zip(b).filter(|(a, b)| b.is_slower_than(a)).count()
         };
         let mut text = summary("without the change", &before) + &summary(change, &after) + BASIS;
         text += &format!(
-            "of {} seeds, {} recover more slowly with the change, and {} faster\n",
+            "with the change, the longest outage is longer in {1} of {0} seeds, and shorter in {2}\n",
             before.len(),
             slower(&before, &after),
             slower(&after, &before)
         );
+        let [usual, other] = [&measured.0, &measured.1].map(|all| {
+            let mut waits: Vec<u64> = all.iter().map(|one| one.longest_wait_ns).collect();
+            waits.sort_unstable();
+            Time::from_nanos(waits[waits.len() / 2])
+        });
+        text += &format!("the longest wait of a client, as a median: {other} instead of {usual}\n");
         match unchanged.len() - before.len() {
             0 => {}
             refused => text += &format!("{refused} seeds do not count: a command was refused\n"),
@@ -331,10 +349,10 @@ fn count(outcomes: &[&ReplayOutcome], matches: impl Fn(&ReplayOutcome) -> bool) 
     u32::try_from(outcomes.iter().filter(|outcome| matches(outcome)).count()).unwrap_or(u32::MAX)
 }
 
-/// Formats a share with its confidence interval: `5 of 200 (1 to 5 % of all seeds)`.
+/// Formats a share with its confidence interval: `5 of 200 (probably 1 to 5 % of all seeds)`.
 fn share(part: u32, total: u32) -> String {
     let ConfidenceInterval { low, high } = ConfidenceInterval::of(part, total);
-    format!("{part} of {total} ({} to {} % of all seeds)", low / 10, high.div_ceil(10))
+    format!("{part} of {total} (probably {} to {} % of all seeds)", low / 10, high.div_ceil(10))
 }
 
 fn describe(question: Question) -> String {

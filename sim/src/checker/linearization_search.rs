@@ -100,8 +100,12 @@ impl LinearizationSearch {
         if explained.is_empty() {
             let before = self.describe_values();
             self.give_up();
+            let answer = match answer {
+                Answer::Value(value) => display_value(value),
+                other => format!("{other:?}"),
+            };
             return Err(format!(
-                "returned {answer:?}, which no order explains: before, the key held {before}"
+                "returned {answer}, which no order explains: before, the key held {before}"
             ));
         }
         self.configurations = explained;
@@ -237,7 +241,7 @@ impl LinearizationSearch {
     fn describe_values(&self) -> String {
         let values: BTreeSet<Option<u64>> = self.configurations.iter().map(|c| c.value).collect();
         let values: Vec<String> = values.into_iter().map(display_value).collect();
-        format!("{}, with {} operations pending", values.join(" or "), self.pending.len())
+        format!("{} (pending operations: {})", values.join(" or "), self.pending.len())
     }
 }
 

@@ -73,6 +73,37 @@ fn other_timing_is_no_cure_for_a_stale_read() {
     let text = study.and_then(|study| study.report()).expect("all replays run").to_markdown();
     assert_has(
         &text,
-        &["\"reads that ask a majority\" helps most", "hide a violation without curing it"],
+        &[
+            "\"reads that ask a majority\" helps most",
+            "Only reads that ask a majority rule out stale reads",
+        ],
     );
+}
+
+/// Given an idle cluster that has no leader for seconds, when a later write waits briefly, then replays count the longer time.
+#[test]
+fn a_short_outage_does_not_hide_a_long_time_without_a_leader() {
+    let script = "phase 2\nload off\nafter 1 s crash n1\nafter 500 ms crash n2\nafter 4 s restart n2\nafter 4 s write 17 4\nwait 2 s";
+    let expected = [
+        "Roles and links do not explain it",
+        "The longest time without a leader began",
+        "are both needed",
+        "| as it was | 4.",
+        "\"five replicas\" helps most",
+    ];
+    assert_has(&text(script), &expected);
+}
+
+#[test]
+fn refused_work_and_new_leaders_are_among_the_events() {
+    let script = "phase 1\nafter 1 s slow_link n1 n3 by_ns=400ms\nafter 1 s transfer_leader shard_a n3\nafter 3 s crash n1\nwait 5 s";
+    let text = Report::of(&run(script), &Default::default(), None).to_markdown();
+    assert_has(&text, &["refused to transfer leadership to n3", "leads shard_a in term 7"]);
+}
+
+#[test]
+fn a_change_that_no_seed_can_run_is_refused_with_the_reason() {
+    let study = ReplayStudy::of(&run("load on\nafter 1 s crash n1\nwait 3 s").recording(), 2);
+    let error = study.expect("it can be run").what_if("crash n9").expect_err("there is no n9");
+    assert_has(&error, &["every seed refuses a command", "n9"]);
 }

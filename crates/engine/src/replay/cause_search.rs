@@ -121,7 +121,7 @@ impl CauseSearch {
     /// # Errors
     /// If the text is damaged.
     pub fn from_text(text: &str) -> serde_json::Result<Self> {
-        serde_json::from_str(text)
+        crate::json::from_str(text)
     }
 
     /// What the search calls a failure like that of the run.
@@ -167,10 +167,12 @@ impl CauseSearch {
         commands.filter(|removal| !left_out.contains(&removal.command)).collect()
     }
 
-    /// How many commands are not among those that are [`enough`](Self::enough), and the replays without all of them.
-    pub(crate) fn without_others(&self) -> Option<(usize, ReplayCount)> {
-        let left_out = self.search().ok()??;
-        Some((left_out.len(), self.replays(&Removal::change_for(&left_out))))
+    /// The commands that are not among those that are [`enough`](Self::enough), and the replays without all of them.
+    pub(crate) fn without_others(&self) -> (Vec<&Removal>, ReplayCount) {
+        let left_out = self.search().ok().flatten().unwrap_or_default();
+        let all = self.removals.iter().map(|removed| &removed.removal);
+        let others = all.filter(|removal| left_out.contains(&removal.command));
+        (others.collect(), self.replays(&Removal::change_for(&left_out)))
     }
 
     /// Counts the outcome of a replay with this change.

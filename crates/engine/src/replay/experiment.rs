@@ -12,6 +12,7 @@ use crate::script::option_text;
 
 const TRANSFER: &str = "a leader transfer first";
 const CAPACITY: &str = "twice the capacity";
+const NEW_COPIES: &str = "new copies after 3 s";
 const READ_INDEX: &str = "read_policy = read_index";
 
 /// A change that the page offers.
@@ -81,6 +82,7 @@ impl<O: RunOptions> ReplayPlan<O> {
         let can_help = |tried: &Experiment| match &*tried.name {
             TRANSFER => stops_leader,
             CAPACITY => !self.has_lost_leader,
+            NEW_COPIES => !matches!(number(&self.options, "replace_after_ms"), Some(1..=3_000)),
             _ => true,
         };
         self.candidates()
@@ -145,13 +147,12 @@ impl<O: RunOptions> ReplayPlan<O> {
             );
         }
         all.add(
-            "new copies after 3 s",
+            NEW_COPIES,
             "placement replaced the copies on a dead machine after three seconds?",
             "replace_after_ms = 3000",
             "much data is sent when a machine is down for a moment",
         );
-        let capacity = option_text(&self.options, "node_capacity");
-        if let Some(capacity) = capacity.and_then(|text| text.parse::<u64>().ok()) {
+        if let Some(capacity) = number(&self.options, "node_capacity") {
             all.add(
                 CAPACITY,
                 "each machine could serve twice as many operations?",
@@ -160,6 +161,10 @@ impl<O: RunOptions> ReplayPlan<O> {
             );
         }
     }
+}
+
+fn number(options: &impl RunOptions, name: &str) -> Option<u64> {
+    option_text(options, name)?.parse().ok()
 }
 
 fn add_elections(all: &mut Candidates, settings: ElectionSettings) {

@@ -153,7 +153,7 @@ impl<O: RunOptions> ReplayPlan<O> {
     /// # Errors
     /// [`Error::Recording`] says where the text is damaged.
     pub fn from_text(text: &str) -> Result<Self, Error> {
-        serde_json::from_str(text).map_err(|e| Error::Recording(e.to_string()))
+        crate::json::from_str(text).map_err(|e| Error::Recording(e.to_string()))
     }
 
     /// The commands after a moment of the run, as a script that starts there.
@@ -242,6 +242,18 @@ impl<O: RunOptions> ReplayPlan<O> {
         let mut run = options.start()?;
         let outcome = self.finish(&mut run, &script, Moment::default());
         Ok(MeasuredReplay::of(&run, outcome))
+    }
+
+    /// Why a command is refused in a replay with this seed; `None` if all are accepted.
+    #[must_use]
+    pub fn refusal(&self, seed: u64) -> Option<String> {
+        let (options, script) = self.for_seed(seed);
+        let refused =
+            script.run_skipping(&mut options.start().ok()?, WAIT_LIMIT, self.skips_repairs);
+        match refused.err()? {
+            Error::Script(error) => Some(error.reason),
+            other => Some(other.to_string()),
+        }
     }
 
     /// Replays the rest of the plan in `run`, which stands at a moment of the original run. Each

@@ -36,6 +36,14 @@ fn names(removals: &[&Removal]) -> String {
     list(&removals.iter().copied().map(name).collect::<Vec<_>>(), "and")
 }
 
+/// What was left out at once.
+fn group(removals: &[&Removal]) -> String {
+    match removals.len() {
+        0..=4 => names(removals),
+        count => format!("the {count} commands and options that are not needed"),
+    }
+}
+
 impl ReportSection {
     /// The commands and options without which a failure stays away.
     #[must_use]
@@ -55,9 +63,9 @@ impl ReportSection {
         let mut table = vec![vec!["without".to_owned(), format!("seeds with {found}")]];
         let tried = search.removals().iter().filter(|tried| tried.replays.all > 0);
         table.extend(tried.map(|tried| vec![name(&tried.removal), of(tried.replays)]));
-        if let Some((others @ 2.., replays)) = search.without_others() {
-            let all = if search.enough().is_empty() { "all" } else { "the other" };
-            table.push(vec![format!("{all} {others} together"), of(replays)]);
+        let (others, replays) = search.without_others();
+        if others.len() > 1 {
+            table.push(vec![group(&others) + " together", of(replays)]);
         }
         Self { heading, text: vec![answer(search), likely], table, ..Self::default() }
     }
@@ -75,13 +83,11 @@ fn answer(search: &CauseSearch) -> String {
         _ => format!("{} are all needed.", names(&needed)),
     };
     let are_enough = match &enough[..] {
-        [] => "It also happens if all faults and other commands are left out.".into(),
+        [] => "It also happens if everything in the table is left out.".into(),
         _ if enough == needed => String::new(),
         _ if !needed.iter().all(|one| enough.contains(one)) => {
-            format!(
-                "That holds for this script. If the other commands are left out, this is enough: {}.",
-                names(&enough)
-            )
+            let others = group(&search.without_others().0);
+            format!("But without {others}, this is enough: {}.", names(&enough))
         }
         _ => format!("A minimal set that reproduces it: {}.", names(&enough)),
     };

@@ -4,7 +4,7 @@ use super::timeline::Timeline;
 use super::{ReportSection, steps};
 use crate::checker::Violation;
 use crate::cluster::{EVENTS_MAX, RunOptions as _, SimulatedCluster};
-use crate::event::{EventKind, PlacementStep};
+use crate::event::{Event, EventKind, PlacementStep, Role};
 use crate::history::OperationCounts;
 use crate::insertion_sort;
 use crate::replay::SLOW_OPERATION_NS;
@@ -14,6 +14,9 @@ use crate::view::{IncidentView, Interruption, OUTAGE_MIN_NS, Slowdown};
 
 /// Most rows of a table. A sentence says how many are left out.
 const ROWS_MAX: usize = 24;
+/// Most violations that are named. The later ones mostly repeat them.
+const VIOLATIONS_MAX: usize = 3;
+const START_NS: u64 = 100_000_000;
 
 /// What a run tells about its failures.
 #[derive(Default)]
@@ -62,13 +65,20 @@ impl Facts {
                 if id.is_empty() { text } else { format!("Violated: {name} ({id}). {text}") };
             (event.time.as_nanos(), text)
         };
-        let since_ns = view.incidents.first().map_or(0, |fault| fault.at_ns);
+        // At the start, all shards get their first leaders.
+        let since_ns = view.incidents.first().map_or(0, |fault| fault.at_ns).max(START_NS);
         let mut work = run.log().major_events_since(0);
         let first_kept = work.first().filter(|_| work.len() == EVENTS_MAX).map(|event| event.time);
+        let is_spurious = |event: &Event| {
+            Some(event.time) == history.availability.first_false_election()
+                && matches!(event.kind, EventKind::RoleChanged { role: Role::Candidate, .. })
+        };
+        let tell = |event: &Event| {
+            let why = if is_spurious(event) { ", although a leader is working" } else { "" };
+            (event.time.as_nanos(), format!("{}{why}", event.kind))
+        };
         work.retain(|event| {
-            let is_spurious = Some(event.time) == history.availability.first_false_election()
-                && matches!(event.kind, EventKind::RoleChanged { .. });
-            event.time.as_nanos() >= since_ns && is_work(&event.kind) || is_spurious
+            event.time.as_nanos() >= since_ns && is_work(&event.kind) || is_spurious(event)
         });
         // Placement repeats an order until it is carried out.
         work.dedup_by(|next, event| next.kind == event.kind && event.kind.node().is_none());
@@ -94,7 +104,7 @@ impl Facts {
         Self {
             has_keys: view.has_keys(),
             slowdowns: history.slowdowns(&all, run.log().time()),
-            work: work.iter().map(|e| (e.time.as_nanos(), e.kind.to_string())).collect(),
+            work: work.iter().map(tell).collect(),
             violations: violations.into_iter().map(describe).collect(),
             clients: Some(Clients {
                 counts: history.clients.counts,
@@ -116,7 +126,11 @@ impl Facts {
         let longest = Interruption::worst(all.iter().copied(), self.now_ns)?;
         let keys = self.keys(all.iter().map(|one| (one.first, one.last)).collect());
         let (since, length) = (clock(longest.from_ns), span(longest.lasted_ns(self.now_ns)));
-        let some = if all.iter().all(|one| one.from_ns == longest.from_ns) { "" } else { ", some" };
+        let some = if all.iter().all(|one| one.from_ns == longest.from_ns) {
+            ""
+        } else {
+            ", some of them"
+        };
         let own = self.keys(vec![(longest.first, longest.last)]);
         let place =
             if own == keys { String::new() } else { format!(", on {}", own.to_ascii_lowercase()) };
@@ -154,8 +168,8 @@ impl Facts {
         let lost_ns = |one: &&Slowdown| (one.to_ns - one.from_ns) / 100 * (100 - one.percent());
         if let Some(slow) = self.slowdowns.iter().max_by_key(lost_ns) {
             let (percent, length) = (slow.percent(), span(slow.to_ns - slow.from_ns));
-            let more = if slow.is_over { "" } else { " and longer" };
-            let text = format!("Throughput fell to {percent} % for {length}{more}");
+            let more = if slow.is_over { "" } else { "at least " };
+            let text = format!("Throughput fell to {percent} % for {more}{length}");
             findings.push(((!slow.is_over, true, lost_ns(&slow)), text));
         }
         insertion_sort::by_key(&mut findings, |(severity, _)| *severity);
@@ -188,12 +202,12 @@ impl Facts {
         let slowdown = |one: &Slowdown| {
             let length_ns = one.to_ns - one.from_ns;
             let text = format!(
-                "Throughput fell to {} % for {}{}: {} succeeded, after {} a second before",
+                "Throughput fell to {} % for {}{}: from {} to {} operations a second",
                 one.percent(),
                 span(length_ns),
                 if one.is_over { "" } else { " so far" },
-                counted(one.operations, "operation"),
-                one.rate_before
+                one.rate_before,
+                (one.operations * 1_000_000_000 + length_ns / 2) / length_ns
             );
             (one.from_ns, text)
         };
@@ -205,9 +219,10 @@ impl Facts {
 
     /// What clients observed.
     pub(super) fn impact(&self) -> ReportSection {
-        let violations = self.violations.iter().take(3).map(|(_, text)| format!("{text}."));
+        let violations =
+            self.violations.iter().take(VIOLATIONS_MAX).map(|(_, text)| format!("{text}."));
         let mut text: Vec<String> = violations.collect();
-        text.extend(left_out(self.violations.len().saturating_sub(3), "violation"));
+        text.extend(left_out(self.violations.len().saturating_sub(VIOLATIONS_MAX), "violation"));
         text.push(match &self.clients {
             None => "The results of clients were not recorded.".into(),
             Some(Clients { counts: OperationCounts { succeeded, failed, unknown }, longest_wait_ns, .. }) => format!(
@@ -286,10 +301,15 @@ impl Facts {
         }
         let rank = |at_ns| if longest.is_some_and(|one| one.from_ns == at_ns) { 0 } else { 3 };
         events.extend(self.observations().into_iter().map(|(ns, text)| (ns, rank(ns), text)));
-        let violations = self.violations.iter().enumerate();
+        let violations = self.violations.iter().take(VIOLATIONS_MAX).enumerate();
         events.extend(violations.map(|(i, (ns, text))| (*ns, 3 * u8::from(i > 0), text.clone())));
         events.extend(self.work.iter().map(|(ns, text)| (*ns, 4, text.clone())));
         let mut text = longest.map_or_else(Vec::new, |outage| steps::describe(outage, self));
+        // The worst outage can be a small matter beside a time without writes.
+        let other = Interruption::longest(&self.failures, self.now_ns).zip(longest);
+        let other = other
+            .filter(|(one, worst)| one.lasted_ns(self.now_ns) > 2 * worst.lasted_ns(self.now_ns));
+        text.extend(other.into_iter().flat_map(|(one, _)| steps::describe(one, self)));
         text.extend(self.remarks.clone());
         text.extend(left_out(events.len().saturating_sub(ROWS_MAX), "event"));
         for rank in (0..=4).rev() {
@@ -338,16 +358,22 @@ fn capitalized(word: &str) -> String {
 
 /// Whether an event is a step of an operator, of placement or of a leader that can matter to an outage.
 fn is_work(event: &EventKind) -> bool {
-    use PlacementStep::{AddLearner, Promote, RollBack};
+    use PlacementStep::{AddLearner, Promote, RollBack, Split, Transfer};
     matches!(
         event,
         EventKind::SplitProposed { .. }
+            | EventKind::StepRefused { .. }
+            | EventKind::RoleChanged { role: Role::Leader, .. }
             | EventKind::ElectionForced { .. }
             | EventKind::SteppedDown { .. }
             | EventKind::TransferStarted { .. }
             | EventKind::BalanceMoves { .. }
             | EventKind::PlacementStep {
-                step: AddLearner { .. } | Promote { .. } | RollBack { .. },
+                step: Split { .. }
+                    | Transfer { .. }
+                    | AddLearner { .. }
+                    | Promote { .. }
+                    | RollBack { .. },
                 ..
             }
     )

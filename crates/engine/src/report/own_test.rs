@@ -87,6 +87,7 @@ pub(super) fn section(
             Some(_) => {}
         }
     }
+    let is_same = left_out.is_empty() && text.len() == 1;
     if !left_out.is_empty() {
         let more = left_out.len().saturating_sub(NAMED_MAX);
         let more = if more > 0 { format!("; and {more} more") } else { String::new() };
@@ -95,6 +96,8 @@ pub(super) fn section(
     }
     if !facts.violations.is_empty() {
         text.push("It may not reproduce the violation of this run.".into());
+    } else if !is_same {
+        text.push("So it may not show the failure of this run.".into());
     }
     Some(ReportSection {
         heading: "Test your own application".into(),
@@ -126,6 +129,7 @@ fn script(commands: &[(u64, Command)], facts: &Facts) -> Vec<String> {
         let next = next.min_by_key(|o| o.from_ns).filter(|o| o.from_ns >= *time_ns || last_ns == 0);
         let led = next.and_then(|outage| outage.leader_before).map(NodeId);
         if let Some(node) = led.filter(|_| led != leader && at_ns >= last_ns + CALM_NS) {
+            lines.push(format!("# {node} led when the next fault came"));
             lines.push(line(
                 at_ns - TRANSFER_NS,
                 &Command::TransferLeader { shard: ShardId::GROUP, node },
@@ -163,7 +167,7 @@ fn for_one_group(command: &Command) -> Option<Command> {
         | C::HoldDisk { .. }
         | C::ReleaseDisk { .. }
         | C::SetClock { .. }
-        | C::Move { .. } => Some(command.clone()),
+        | C::Move { shard: ShardId::GROUP, .. } => Some(command.clone()),
         _ => command.is_about_links().then(|| command.clone()),
     }
 }

@@ -8,6 +8,8 @@ use crate::replay::{
 use crate::statements::list;
 use crate::time_text::{seconds, span};
 
+const NOTHING: &str = "Nothing that was tried helps much.";
+
 const HEADS: [&str; 10] = [
     "tried",
     "median outage",
@@ -87,7 +89,9 @@ pub(super) fn section(tried: &[Prevention], search: Option<&CauseSearch>) -> Opt
     let before = tried.iter().map(|one| one.before).max_by_key(|before| before.summary.counted)?;
     let mut sorted: Vec<&Trial> = tried.iter().collect();
     let mut text = Vec::new();
-    if let Some(symptom) = search.filter(|search| !search.is_too_rare()).map(CauseSearch::symptom) {
+    if search.is_some_and(CauseSearch::is_too_rare) {
+        text.push("The failure is so rare that a row without it can be chance.".into());
+    } else if let Some(symptom) = search.map(CauseSearch::symptom) {
         // A change with which most seeds cannot be run has not shown much.
         let helps = |one: &Trial| {
             2 * one.after.summary.counted > before.summary.counted && helps(symptom, one)
@@ -97,14 +101,23 @@ pub(super) fn section(tried: &[Prevention], search: Option<&CauseSearch>) -> Opt
         });
         text = advice(symptom, &sorted[..sorted.partition_point(|one| helps(one))]);
     }
+    if before.stale > 0 {
+        text.push(
+            "Only reads that ask a majority rule out stale reads. Other changes can hide them."
+                .into(),
+        );
+    }
     text.push(format!(
-        "Each row has the same {} seeds, and counts are runs. Where no write was waiting, the time without a working leader counts \
-         as the outage. Wait and latency are medians of the runs; a run's latency is the median of all its operations. An election \
+        "Each row has the same {} seeds, and counts are runs. A run's outage is its longest one. If it had no working leader for longer, \
+         and no write was waiting for part of that time, that time counts instead. Wait and latency are medians of the runs; a run's latency is the median of all its operations. An election \
          is spurious if the leader was still accepting writes.",
         before.summary.counted + before.summary.refused
     ));
     let mut table = vec![HEADS.map(Into::into).into(), row("as it was", &before, "")];
-    table.extend(sorted.iter().map(|one| row(&one.measure.name, &one.after, &one.measure.cost)));
+    table.extend(sorted.iter().map(|Trial { measure, after, .. }| {
+        let only = if measure.needs_planned_work() { " (only for planned work)" } else { "" };
+        row(&(measure.name.clone() + only), after, &measure.cost)
+    }));
     Some(ReportSection {
         heading: "What would have helped".into(),
         text,
@@ -155,13 +168,13 @@ fn advice(symptom: Symptom, helpful: &[&Trial]) -> Vec<String> {
             helpful.iter().copied().partition(is_cure);
         let names: Vec<String> =
             others.iter().map(|one| format!("\"{}\"", one.measure.name)).collect();
-        let hidden = (!names.is_empty()).then(|| {
-            format!("It is also rarer with {}, but other timing can hide a violation without curing it.", list(&names, "or"))
+        let rarer = (!names.is_empty()).then(|| {
+            let names = list(&names, "or");
+            format!("The violation is rarer with {names}. That can be a cure, but other timing can also hide a violation.")
         });
-        let cure = cures
-            .first()
-            .map_or("Nothing that was tried is known to cure it.".into(), |one| describe(one));
-        return [cure].into_iter().chain(hidden).collect();
+        let all: Vec<String> =
+            cures.first().map(|one| describe(one)).into_iter().chain(rarer).collect();
+        return if all.is_empty() { vec![NOTHING.into()] } else { all };
     }
     let always =
         helpful.iter().find(|one| !one.measure.needs_planned_work()).map(|one| describe(one));
@@ -173,7 +186,7 @@ fn advice(symptom: Symptom, helpful: &[&Trial]) -> Vec<String> {
                 always.as_deref().unwrap_or("nothing that was tried helps much.")
             ),
         ],
-        None => vec![always.unwrap_or_else(|| "Nothing that was tried helps much.".into())],
+        None => vec![always.unwrap_or_else(|| NOTHING.into())],
     }
 }
 
@@ -181,7 +194,7 @@ fn effect(symptom: Symptom, Trial { before, after, .. }: &Trial) -> String {
     let all = after.summary.counted;
     let runs = |what: &str, count: fn(&ReplaySummary) -> u32| {
         let [after, before] = [after, before].map(|runs| count(&runs.summary));
-        format!("{after} of {all} runs {what}; without it, {before}")
+        format!("{after} of {all} runs {what}, compared with {before} of {all} as it was")
     };
     match symptom {
         Symptom::Failure(Question::Violation) => runs("violate a property", |runs| runs.violated),

@@ -8,20 +8,27 @@ use crate::view::{Fault, IncidentView, Interruption, OUTAGE_MIN_NS, Outage};
 pub(super) fn describe(outage: &Interruption, facts: &Facts) -> Vec<String> {
     let (from_ns, to_ns) = (outage.from_ns, outage.to_ns.unwrap_or(facts.now_ns));
     let name = if outage.is_measured() { "outage" } else { "time without a leader" };
-    let name = if facts.failures.len() > 1 { format!("longest {name}") } else { name.into() };
-    let Some(state) = outage.explanation else {
-        return vec![format!(
-            "The events do not show the cause of the {name}: a leader had a path to a majority all the time. Messages, \
-             disks or queues may have been slow, or clients may have been waiting for another node."
-        )];
-    };
+    let alike = facts.failures.iter().filter(|one| one.kind == outage.kind).count();
+    let name = if alike > 1 { format!("longest {name}") } else { name.into() };
     let lasts =
         |fault: &&IncidentView| fault.at_ns < to_ns && fault.ended_ns.is_none_or(|ns| ns > from_ns);
     let lasting: Vec<&IncidentView> = facts.faults.iter().filter(lasts).collect();
+    let Some(state) = outage.explanation else {
+        let faults: Vec<&str> = lasting.iter().map(|fault| fault.what.as_str()).collect();
+        let suspects = match faults.len() {
+            0 => "No fault lasted then. Clients may have been waiting for another node, or in a queue.".into(),
+            1..=4 => format!("Faults at that time: {}.", faults.join("; ")),
+            count => format!("{count} faults lasted at that time."),
+        };
+        return vec![format!(
+            "The {name} began at {}. Roles and links do not explain it: its keys had a leader with a path to a majority. {suspects}",
+            clock(from_ns)
+        )];
+    };
     let lost_ns = Some(state.from_ns).filter(|ns| *ns > from_ns + OUTAGE_MIN_NS);
     let deposed =
         state.deposed_by.map(|node| format!("n{node} deposed the leader with a higher term"));
-    let lost = lost_ns.map(|ns| (ns, "no leader could commit any more".into()));
+    let lost = lost_ns.map(|ns| (ns, "no leader was working any more".into()));
     let campaign = state.campaign_ns.map(|ns| (ns, "a node started an election".into()));
     let led = state.to_ns.zip(state.leader_after);
     let led = led.map(|(ns, node)| (ns, format!("n{node} could commit")));
@@ -31,13 +38,20 @@ pub(super) fn describe(outage: &Interruption, facts: &Facts) -> Vec<String> {
             .iter()
             .filter(|fault| fault.hit.is_some() && !fault.fault.is_lost_disk())
             .filter_map(|fault| {
-                Some((fault.ended_ns?, format!("the fault \"{}\" ended", fault.what)))
+                let text = match fault.fault {
+                    Fault::Crash { node } => format!("n{node} restarted"),
+                    Fault::Pause { node } => format!("n{node} resumed"),
+                    _ => format!("the fault \"{}\" ended", fault.what),
+                };
+                Some((fault.ended_ns?, text))
             }),
     );
     steps.retain(|(ns, _)| (from_ns..=to_ns).contains(ns));
     crate::insertion_sort::by_key(&mut steps, |(ns, _)| *ns);
     if outage.is_measured() && !outage.is_open() && !outage.is_abandoned {
-        steps.push((to_ns, "a write was acknowledged".into()));
+        let is_early = state.to_ns.is_none_or(|ns| ns > to_ns + OUTAGE_MIN_NS);
+        let although = if is_early { ", although there was no working leader" } else { "" };
+        steps.push((to_ns, format!("a write was acknowledged{although}")));
     }
     let after = |(ns, text): &(u64, String)| format!("after {}, {text}", span(ns - from_ns));
     let steps: Vec<String> = steps.iter().map(after).collect();

@@ -336,7 +336,7 @@ fn name_fields(words: &[&str], example: &str) -> Vec<String> {
 }
 
 fn from_json(command: Map<String, Value>) -> Result<Command, String> {
-    serde_json::from_value(Value::Object(command)).map_err(|error| error.to_string())
+    crate::json::from_value(&Value::Object(command)).map_err(|error| error.to_string())
 }
 
 /// Adds fields that are written with their names, such as `by_ns=5ms`. Calls `other` with all other words.
@@ -425,11 +425,22 @@ pub(super) fn format(command: &Command) -> String {
     let mut written: Vec<&str> = fields.iter().map(|(field, _)| *field).chain(["type"]).collect();
     if fields.is_empty() {
         // Nodes and shards are clear without their names.
-        for name in ["from", "to", "node", "shard"] {
+        let last = if verb == "elect" { ["shard", "node"] } else { ["node", "shard"] };
+        for name in ["from", "to"].into_iter().chain(last) {
             let Some(id) = value[name].as_u64() else { continue };
             text += &if name == "shard" { format!(" {}", ShardId(id)) } else { format!(" n{id}") };
             written.push(name);
         }
+    }
+    if let Command::Separate { groups, one_way } = command
+        && groups.len() > 1
+        && groups.iter().all(|group| !group.is_empty())
+    {
+        let group = |nodes: &Vec<NodeId>| {
+            nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(",")
+        };
+        text += &format!(" groups={}", groups.iter().map(group).collect::<Vec<_>>().join("/"));
+        written.extend(["groups"].into_iter().chain((!one_way).then_some("one_way")));
     }
     for (name, value) in value.as_object().into_iter().flatten() {
         if !written.contains(&name.as_str()) && !value.is_null() {
@@ -542,13 +553,15 @@ mod tests {
         assert_eq!(infer_value("n1,n4,"), json!([1, 4]));
         assert_eq!(infer_value("n1/n2,n3"), json!([[1], [2, 3]]));
         for text in [
-            "separate groups=1,/2,3,/ one_way=true",
+            "separate groups=n1/n2,n3 one_way=true",
+            "separate groups=n1/n2",
             "cut_off n1 from=clients",
             "slow_link n1 n2 by_ns=5ms",
             "hold_apply n2 shard_a",
         ] {
             assert_eq!(format(&parse(text).expect(text)), text);
         }
+        assert_eq!(parse("separate groups=1,/2,/ one_way=false"), parse("separate groups=n1/n2"));
         assert_eq!(parse("crash node=n1"), parse("crash n1"));
         assert_eq!(parse("lose_disk n1"), parse("lose_disk node=n1"));
         assert_eq!(parse("slow_link n1 n2 by_ns=5ms"), parse("slow_link from=1 to=2 by_ns=5ms"));

@@ -57,10 +57,7 @@ fn unwritable_shard(view: &View, shard: &ShardView) -> Option<ExplanationView> {
                 [] => "no voter is left that can".into(),
                 left => format!("only {} can", list(&node_names(left), "and")),
             };
-            format!(
-                "A write needs {needed} voters that store it together, and {left}: {}.",
-                troubles(missing)
-            )
+            format!("A write must be stored by {needed} voters, and {left}: {}.", troubles(missing))
         }
         Obstacle::StuckLeader { leader } => {
             format!(

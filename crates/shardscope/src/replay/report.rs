@@ -3,7 +3,7 @@
 use serde::Serialize;
 use shardscope_engine::cluster::SimulatedCluster as _;
 use shardscope_engine::history::OperationCounts;
-use shardscope_runtime::time_text::{milliseconds, seconds};
+use shardscope_runtime::time_text::{milliseconds, seconds, span};
 use shardscope_sim::view::{Interruption, InterruptionKind, OUTAGE_MIN_NS, Slowdown, View};
 use shardscope_sim::{Report, Simulation, Violation};
 
@@ -106,7 +106,7 @@ pub(super) fn print_observations(run: &Simulation) {
     match Interruption::worst(outages.clone(), now_ns) {
         Some(worst) => {
             let so_far = if worst.is_open() { " so far" } else { "" };
-            let longest = seconds(worst.lasted_ns(now_ns), 3);
+            let longest = span(worst.lasted_ns(now_ns)).replace('\u{a0}', " ");
             println!("  write outages: {}, longest {longest}{so_far}", outages.count());
         }
         None if run.history().has_writes() => {
