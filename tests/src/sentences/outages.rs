@@ -174,6 +174,7 @@ impl<'a> Outages<'a> {
         let at_least = |ns: u64, is_open: bool| {
             let all = run.interruptions().into_iter();
             let inferred = all.filter(|one| !one.is_measured() && one.is_open() == is_open);
+            let inferred = inferred.filter(|one| one.is_failure() || !is_open);
             inferred.map(|one| one.lasted_ns(run.time().as_nanos())).fold(ns, u64::max)
         };
         let is_right = match self.longest_ns(&open) {
