@@ -279,11 +279,12 @@ impl Incidents {
                 && incident.ended.is_none_or(|ended| ended.as_nanos() > outage.from_ns)
                 && incident.shards.contains(&shard)
         };
-        let first = match outage.onset() {
+        let mut first = match outage.onset() {
             Some(state) => self.first_causes(&state),
             None => self.last.iter().enumerate().filter(lasts).map(|(i, _)| i).collect(),
         };
         let during = outage.from_ns..outage.to_ns.unwrap_or(u64::MAX);
+        first.retain(|at| self.last[*at].at.as_nanos() < during.end);
         let strands = |(i, incident): &(usize, &Incident)| {
             let is_cause = first.contains(i) || during.contains(&incident.at.as_nanos());
             is_cause && incident.stranded.contains(&shard)
