@@ -38,7 +38,7 @@ test('a run without a failure has nothing to explain', async ({ page }) => {
   await expect(report.getByRole('heading', { level: 2 })).toHaveText('No outage and no violation');
   await button(page, 'Find the cause').click();
   await expect(button(page, 'Cancel')).toBeHidden({ timeout: 60_000 });
-  await expect(report.getByRole('status')).toContainText('Nothing failed for long in this run');
+  await expect(report.getByRole('status')).toContainText('This run has no outage, long wait');
   await expect(report).not.toContainText('The cause');
 });
 

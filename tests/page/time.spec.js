@@ -180,7 +180,7 @@ test('the Compare panel shows how two branches differ', async ({ page }) => {
   await clickAndMove(page, 'Step forward');
   await page.keyboard.press('Control+z');
   await expect(page.getByTestId('branches').getByRole('listitem')).toHaveCount(2);
-  const first = compare.locator('tbody tr').first();
+  const first = compare.getByRole('table', { name: 'Differences' }).locator('tbody tr').first();
   await expect(first).toContainText('n1 crashed');
   await expect(first.getByRole('cell').first()).toHaveText('–');
   await expect(compare).toContainText(/There: not writable since [\d.]+ s/);

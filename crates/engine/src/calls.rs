@@ -271,7 +271,7 @@ macro_rules! declare_calls {
 
             /// Starts the search for the commands that caused the outcome of a plan; `null` if nothing went wrong.
             fn startCauseSearch(plan: String, outcome: MeasuredReplay) -> Option<CauseSearchView> {
-                CauseSearchView::start(&outcome, ReplayPlan::from_text(&plan)?.removals())
+                CauseSearchView::of(&ReplayPlan::from_text(&plan)?, &outcome)
             }
 
             /// Continues the search with the outcomes of the replays that it needed.

@@ -42,7 +42,7 @@ pub enum Error {
     #[error("{0}")]
     Script(#[from] ScriptError),
     /// A condition did not become true in time.
-    #[error("{what} did not happen within {limit_ms} ms of virtual time: {state}")]
+    #[error("{what} did not happen within {limit_ms} ms of virtual time{}{state}", if state.is_empty() { "" } else { ": " })]
     TimedOut {
         /// The condition.
         what: String,

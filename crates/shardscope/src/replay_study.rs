@@ -150,6 +150,9 @@ impl ReplayStudy {
             true => format!("this run: longest outage {outage}\n"),
             false => format!("this run: an outage has lasted {outage} at the end\n"),
         };
+        if self.original.outage_ns == 0 && similar == 0 {
+            return Ok(text);
+        }
         text += &format!("{}: {}\n", describe(question), share(similar, total));
         // Among very few runs, some event always stands out.
         if let Some(event) =
@@ -210,7 +213,7 @@ impl ReplayStudy {
     /// If a replay fails.
     pub fn search_causes(&self) -> Result<Option<CauseSearch>, String> {
         // The run may have been stopped before an outage ended. A replay goes on until then.
-        let search = CauseSearch::new(&self.measure("", 0..1)?[0], self.plan.removals());
+        let search = CauseSearch::of(&self.plan, &self.measure("", 0..1)?[0]);
         let Some(mut search) = search else { return Ok(None) };
         loop {
             let requests = search.next_requests();
@@ -283,7 +286,7 @@ impl ReplayStudy {
             .map(|all| all.iter().map(|one| &one.outcome).collect::<Vec<_>>());
         if before.is_empty() {
             let reason = changed_plan.refusal(self.recording.options.seed).unwrap_or_default();
-            return Err(format!("with this change, every seed refuses a command: {reason}"));
+            return Err(format!("with this change, no seed gets through the script: {reason}"));
         }
         let slower = |a: &[&ReplayOutcome], b: &[&ReplayOutcome]| {
             a.iter().zip(b).filter(|(a, b)| b.is_slower_than(a)).count()

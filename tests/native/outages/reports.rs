@@ -85,7 +85,7 @@ fn other_timing_is_no_cure_for_a_stale_read() {
 fn a_short_outage_does_not_hide_a_long_time_without_a_leader() {
     let script = "phase 2\nload off\nafter 1 s crash n1\nafter 500 ms crash n2\nafter 4 s restart n2\nafter 4 s write 17 4\nwait 2 s";
     let expected = [
-        "Roles and links do not explain it",
+        "Its keys had a leader all the time",
         "The longest time without a leader began",
         "are both needed",
         "| as it was | 4.",
@@ -105,5 +105,38 @@ fn refused_work_and_new_leaders_are_among_the_events() {
 fn a_change_that_no_seed_can_run_is_refused_with_the_reason() {
     let study = ReplayStudy::of(&run("load on\nafter 1 s crash n1\nwait 3 s").recording(), 2);
     let error = study.expect("it can be run").what_if("crash n9").expect_err("there is no n9");
-    assert_has(&error, &["every seed refuses a command", "n9"]);
+    assert_has(&error, &["no seed gets through the script", "n9"]);
+}
+
+/// Given a cluster that would replace a lost replica, if only placement were running.
+#[test]
+fn an_option_that_protects_does_not_hide_a_cause() {
+    let script = "option read_from = follower\noption replace_after_ms = 2000\nload on\nat 1 s crash_placement\nat 1500 ms lose_disk n3\nat 7 s crash n1\nwait 3 s";
+    assert_has(
+        &text(script),
+        &["\"crash_placement\" at 1.000 s, \"lose_disk n3\"", "are all needed"],
+    );
+}
+
+#[test]
+fn a_fault_after_the_failure_is_not_its_cause() {
+    let script = "load on\nat 1 s crash n1\nat 1200 ms crash n2\nat 3500 ms restart n2\nat 7 s restart n1\nat 8 s pause leader for 3 s\nwait 1 s";
+    let text = text(script);
+    assert_has(&text, &["the outage that began at 0.9", "only the later faults left out"]);
+    assert!(!text.contains("| \"pause"), "{text}");
+}
+
+/// In a rolling restart, a node also leads the shards that it has taken over.
+#[test]
+fn each_node_hands_over_what_it_leads_in_the_replay() {
+    let stops =
+        "after 1 s crash n1 for 1 s\nafter 2 s crash n2 for 1 s\nafter 2 s crash n3 for 1 s";
+    let plan = ReplayPlan::from_run(&run(&format!(
+        "option initial_shards = 3\nload on\n{stops}\nwait 3 s"
+    )));
+    for seed in 7..10 {
+        let outcome =
+            plan.with_change("drain").and_then(|plan| plan.replay(seed)).expect("it runs");
+        assert!(!outcome.is_refused && outcome.outage_ns < 1_000 * MS, "{outcome:?}");
+    }
 }

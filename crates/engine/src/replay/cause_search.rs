@@ -2,12 +2,15 @@
 //!
 //! The search leaves out more and more commands, halving each group without which the outcome stays away. What remains is enough
 //! for the outcome. Each of these is then left out alone: if the outcome stays away, it is a cause, however long before it was given.
+//! Options are only reset one at a time: an option that protects against a fault would otherwise hide that the fault is needed.
 //!
 //! The search only holds data, as a [`DecisionSearch`](super::DecisionSearch) does: the caller runs the replays.
 
 use serde::{Deserialize, Serialize};
 
-use super::{ConfidenceInterval, MeasuredReplay, Removal, Symptom};
+use super::{ConfidenceInterval, MeasuredReplay, Removal, ReplayPlan, Subject, Symptom};
+use crate::cluster::RunOptions;
+use crate::view::OUTAGE_MIN_NS;
 
 /// Replays of the run itself, if most of them have the outcome.
 const FIRST_SAMPLE: u32 = 12;
@@ -30,6 +33,11 @@ pub struct CauseSearch {
     removals: Vec<RemovedCommand>,
     /// The replays without several commands, by their change.
     groups: Vec<(String, ReplayCount)>,
+    #[serde(default)]
+    pub(crate) subject: Option<Subject>,
+    /// The numbers of the commands that came after the failure. All replays leave them out.
+    #[serde(default)]
+    pub(crate) later: Vec<u32>,
 }
 
 /// What becomes of the outcome if some commands are left out.
@@ -105,9 +113,29 @@ impl CauseSearch {
         let symptom = Symptom::of(outcome)?;
         let removed = |removal| RemovedCommand { removal, replays: ReplayCount::default() };
         let removals: Vec<RemovedCommand> = removals.into_iter().map(removed).collect();
-        let search =
-            Self { symptom, unchanged: ReplayCount::default(), removals, groups: Vec::new() };
+        let (unchanged, groups, later) = (ReplayCount::default(), Vec::new(), Vec::new());
+        let search = Self { symptom, unchanged, removals, groups, subject: None, later };
         Some(search).filter(|search| !search.removals.is_empty())
+    }
+
+    /// Starts a search among the commands of a plan that came before the end of its failure. `outcome` is that of its own seed.
+    #[must_use]
+    pub fn of<O: RunOptions>(plan: &ReplayPlan<O>, outcome: &MeasuredReplay) -> Option<Self> {
+        let has_time = |_: &Subject| {
+            let outcome = &outcome.outcome;
+            outcome.violations > 0 || !outcome.is_over || outcome.outage_ns >= OUTAGE_MIN_NS
+        };
+        let subject = plan.subject.filter(has_time);
+        let end_ns = subject.and_then(|subject| subject.to_ns).unwrap_or(u64::MAX);
+        let (earlier, later): (Vec<Removal>, Vec<Removal>) =
+            plan.removals().into_iter().partition(|removal| removal.time_ns <= end_ns);
+        let later = later.iter().map(|removal| removal.command).collect();
+        Some(Self { subject, later, ..Self::new(outcome, earlier)? })
+    }
+
+    /// What the change of each replay begins with.
+    fn common_change(&self) -> String {
+        if self.later.is_empty() { String::new() } else { Removal::change_for(&self.later) + ";" }
     }
 
     /// The search as text.
@@ -163,8 +191,11 @@ impl CauseSearch {
     #[must_use]
     pub fn enough(&self) -> Vec<&Removal> {
         let Ok(Some(left_out)) = self.search() else { return Vec::new() };
-        let commands = self.removals.iter().map(|removed| &removed.removal);
-        commands.filter(|removal| !left_out.contains(&removal.command)).collect()
+        let is_kept = |removal: &&Removal| match removal.is_option() {
+            true => self.judge(&[removal.command]) != Ok(Verdict::Stays),
+            false => !left_out.contains(&removal.command),
+        };
+        self.removals.iter().map(|removed| &removed.removal).filter(is_kept).collect()
     }
 
     /// The commands that are not among those that are [`enough`](Self::enough), and the replays without all of them.
@@ -177,6 +208,7 @@ impl CauseSearch {
 
     /// Counts the outcome of a replay with this change.
     pub fn record(&mut self, change: &str, replay: &MeasuredReplay) {
+        let change = change.strip_prefix(&self.common_change()).unwrap_or(change);
         let is_match = (!replay.outcome.is_refused).then(|| self.symptom.is_true_of(replay));
         let mut count = self.replays(change);
         count.add(is_match);
@@ -192,7 +224,11 @@ impl CauseSearch {
 
     /// The replays that the search needs next; none once it is finished.
     pub fn next_requests(&mut self) -> Vec<ChangedReplays> {
-        self.search().err().into_iter().collect()
+        let whole = |next: ChangedReplays| ChangedReplays {
+            change: self.common_change() + &next.change,
+            ..next
+        };
+        self.search().err().map(whole).into_iter().collect()
     }
 
     /// Whether so few seeds have the outcome that its absence proves nothing. The search names no cause then.
@@ -223,7 +259,14 @@ impl CauseSearch {
         if self.is_too_rare() {
             return Ok(None);
         }
-        let all: Vec<u32> = self.removals.iter().map(|removed| removed.removal.command).collect();
+        let mut all = Vec::new();
+        for RemovedCommand { removal, .. } in &self.removals {
+            if removal.is_option() {
+                self.judge(&[removal.command])?;
+            } else {
+                all.push(removal.command);
+            }
+        }
         let mut left_out = Vec::new();
         if all.len() > FEW {
             self.leave_out(&all, &mut left_out)?;
@@ -299,6 +342,12 @@ impl CauseSearchView {
     #[must_use]
     pub fn start(outcome: &MeasuredReplay, removals: Vec<Removal>) -> Option<Self> {
         CauseSearch::new(outcome, removals).map(Self::new)
+    }
+
+    /// Like [`CauseSearch::of`].
+    #[must_use]
+    pub fn of<O: RunOptions>(plan: &ReplayPlan<O>, outcome: &MeasuredReplay) -> Option<Self> {
+        CauseSearch::of(plan, outcome).map(Self::new)
     }
 
     /// Continues a search from its [`state`](Self::state), with the outcomes of the replays that it needed.

@@ -44,22 +44,16 @@ impl<O: RunOptions> ReplayPlan<O> {
         changed.options = change.options;
         changed.leave_out(&change.left_out)?;
         if let Some(at) = self.last_faults() {
-            changed.insert_before(at, change.commands);
+            changed.insert_before(at, planned(change.commands));
         }
         if let Some(at) = self.first_fault() {
-            changed.insert_before(at, change.first_commands);
+            changed.insert_before(at, planned(change.first_commands));
         }
         if change.catches_up {
             changed.wait_before_crashes();
         }
         if change.drains {
-            for at in (0..changed.commands.len()).rev() {
-                let led = changed.commands[at].led.iter();
-                let lines =
-                    led.map(|shard| format!("transfer_leader {shard} follower of {shard}\n"));
-                let transfers = Script::parse(&lines.collect::<String>())?;
-                changed.insert_before(at, transfers.steps);
-            }
+            changed.hand_over_before_stops();
         }
         Ok(changed)
     }
@@ -81,6 +75,21 @@ impl<O: RunOptions> ReplayPlan<O> {
         let since_ns = self.commands[last].time_ns.saturating_sub(LEAD_TIME_NS);
         let mut earlier = self.commands[..last].iter();
         earlier.position(|planned| planned.time_ns >= since_ns && is_fault(planned)).or(Some(last))
+    }
+
+    /// A node may lead other shards than in the run, because it has taken them over from a node that stopped before.
+    fn hand_over_before_stops(&mut self) {
+        let Some(first) = self.commands.iter().position(|planned| !planned.led.is_empty()) else {
+            return;
+        };
+        for at in (first..self.commands.len()).rev() {
+            let PlannedCommand { command, led, .. } = &self.commands[at];
+            let stops = matches!(command, Some(Command::Crash { .. } | Command::Pause { .. }));
+            let hands_over = command.as_ref().and_then(Command::harmed_node);
+            if hands_over.is_some() && (stops || !led.is_empty()) {
+                self.insert_before(at, vec![PlannedCommand { hands_over, ..Default::default() }]);
+            }
+        }
     }
 
     fn wait_before_crashes(&mut self) {
@@ -110,7 +119,7 @@ impl<O: RunOptions> ReplayPlan<O> {
     }
 
     /// Inserts commands one second before another one. If there is less room, that one and all later ones are delayed.
-    fn insert_before(&mut self, at: usize, added: Vec<ScriptStep>) {
+    fn insert_before(&mut self, at: usize, added: Vec<PlannedCommand>) {
         if added.is_empty() {
             return;
         }
@@ -126,13 +135,19 @@ impl<O: RunOptions> ReplayPlan<O> {
         let later = self.commands[at..].iter_mut().map(|planned| &mut planned.time_ns);
         let ends = self.phase_ends.iter_mut().filter(|end| **end > due_ns);
         later.chain(ends).for_each(|time_ns| *time_ns += delay_ns);
-        let plan = |step: ScriptStep| {
-            let ScriptStep { cast: binding, message, command, .. } = step;
-            PlannedCommand { time_ns, binding, message, command, ..Default::default() }
-        };
-        let added = added.into_iter().map(plan);
+        let added = added.into_iter().map(|planned| PlannedCommand { time_ns, ..planned });
         self.commands.splice(at..at, std::iter::once(binding).chain(added));
     }
+}
+
+fn planned(steps: Vec<ScriptStep>) -> Vec<PlannedCommand> {
+    let plan = |ScriptStep { cast: binding, message, command, .. }| PlannedCommand {
+        binding,
+        message,
+        command,
+        ..Default::default()
+    };
+    steps.into_iter().map(plan).collect()
 }
 
 /// The lines of a change.

@@ -81,7 +81,10 @@ impl<O: RunOptions> ReplayPlan<O> {
         });
         let can_help = |tried: &Experiment| match &*tried.name {
             TRANSFER => stops_leader,
-            CAPACITY => !self.has_lost_leader,
+            CAPACITY => {
+                let capacity = |options: &O| number(options, "node_capacity");
+                !self.has_lost_leader || capacity(&self.options) < capacity(&O::default())
+            }
             NEW_COPIES => !matches!(number(&self.options, "replace_after_ms"), Some(1..=3_000)),
             _ => true,
         };

@@ -62,7 +62,7 @@ pub enum Symptom {
 }
 
 impl Symptom {
-    /// The worst symptom of a replay; `None` if nothing went wrong. In others, an outage or a wait need only be half as long.
+    /// The worst symptom of a replay; `None` if nothing went wrong. In others, an outage need only be two thirds as long, and a wait half.
     pub(super) fn of(
         MeasuredReplay { outcome, longest_wait_ns, .. }: &MeasuredReplay,
     ) -> Option<Self> {
@@ -72,7 +72,7 @@ impl Symptom {
             (
                 outcome.outage_ns >= OUTAGE_MIN_NS,
                 Self::Failure(Question::Outage {
-                    least_ns: OUTAGE_MIN_NS.max(outcome.outage_ns / 2),
+                    least_ns: OUTAGE_MIN_NS.max(outcome.outage_ns / 3 * 2),
                 }),
             ),
             (outcome.not_done > 0, Self::Failure(Question::FaultError)),

@@ -20,6 +20,7 @@ mod plan;
 mod removal;
 mod settings;
 mod statistics;
+mod subject;
 mod summary;
 
 pub use cause_search::{
@@ -38,6 +39,7 @@ pub(crate) use plan::message_by_id;
 pub use removal::Removal;
 pub use settings::{ForeignSetting, Setting};
 pub use statistics::ReplayStatistics;
+pub(crate) use subject::Subject;
 pub use summary::{ReplayComparison, ReplaySummary};
 
 use serde::{Deserialize, Serialize};

@@ -10,6 +10,7 @@ use std::time::Duration;
 use litemap::LiteMap;
 use serde::{Deserialize, Serialize};
 
+use super::subject::Subject;
 use super::{MeasuredReplay, ReplayOutcome};
 use crate::cluster::{RunOptions, SimulatedCluster, TimedCommand};
 use crate::command::Command;
@@ -20,7 +21,8 @@ use crate::id::{NodeId, ShardId};
 use crate::moment::Moment;
 use crate::runtime::Time;
 use crate::script::{
-    CAUGHT_UP, EventMatcher, MessageMatcher, NodeBinding, RoleSelector, Script, ScriptStep,
+    CAUGHT_UP, EventMatcher, HANDS_OVER, MessageMatcher, NodeBinding, RoleSelector, Script,
+    ScriptStep,
 };
 use crate::view::{Fault, IncidentView, Interruption};
 
@@ -67,6 +69,9 @@ pub struct ReplayPlan<O> {
     pub(super) has_violation: bool,
     #[serde(default)]
     pub(super) has_lost_leader: bool,
+    /// The failure that a search for causes is about.
+    #[serde(default)]
+    pub(super) subject: Option<Subject>,
     /// Whether faults were left out, so that some commands have nothing to repair.
     #[serde(default)]
     pub(super) skips_repairs: bool,
@@ -88,6 +93,9 @@ pub(super) struct PlannedCommand {
     /// Whether the next command waits until all copies have caught up.
     #[serde(default)]
     pub(super) waits: bool,
+    /// The node that then hands over the shards that it leads.
+    #[serde(default)]
+    pub(super) hands_over: Option<NodeId>,
 }
 
 /// A leader that a fault hit.
@@ -117,7 +125,14 @@ impl<O: RunOptions> ReplayPlan<O> {
             failed_leader = failed.or(failed_leader.take());
             let (time_ns, mut command) = (timed.time_ns, timed.command.clone());
             let message = command.message_mut().and_then(|id| message_by_id(run, *id, time_ns));
-            PlannedCommand { time_ns, binding, message, command: Some(command), led, waits: false }
+            PlannedCommand {
+                time_ns,
+                binding,
+                message,
+                command: Some(command),
+                led,
+                ..Default::default()
+            }
         };
         let commands: Vec<PlannedCommand> = run.log().commands().iter().map(plan).collect();
         let last = commands.last().map_or(0, |command| command.time_ns);
@@ -138,6 +153,7 @@ impl<O: RunOptions> ReplayPlan<O> {
             small_shards,
             has_violation: !run.violations().is_empty(),
             has_lost_leader: run.interruptions().iter().any(has_lost_leader),
+            subject: Subject::of(run),
             skips_repairs: false,
         }
     }
@@ -196,9 +212,11 @@ impl<O: RunOptions> ReplayPlan<O> {
             is_phase = matches!(planned.command, Some(Command::NextPhase | Command::Phase { .. }));
             (before, done) = (now, end.or(done));
             steps.push(step.clone());
-            if planned.waits {
-                let when = Some(EventMatcher { name: CAUGHT_UP.into(), node: None });
-                steps.push(ScriptStep { after_ns: 0, at_ns: None, when, ..step });
+            let waits = planned.waits.then_some((CAUGHT_UP, None));
+            if let Some((name, node)) = waits.or(planned.hands_over.map(|n| (HANDS_OVER, Some(n))))
+            {
+                let when = Some(EventMatcher { name: name.into(), node });
+                steps.push(ScriptStep { after_ns: 0, at_ns: None, when, cast: None, ..step });
             }
         }
         Script { steps }

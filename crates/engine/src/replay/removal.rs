@@ -40,6 +40,11 @@ pub struct Removal {
 }
 
 impl Removal {
+    /// Whether it resets an option.
+    pub(super) fn is_option(&self) -> bool {
+        self.text.starts_with(OPTION)
+    }
+
     /// The change that leaves out these commands.
     #[must_use]
     pub fn change_for<'a>(commands: impl IntoIterator<Item = &'a u32>) -> String {
@@ -50,6 +55,8 @@ impl Removal {
 
 /// A line of a change that leaves out commands begins with this.
 const WITHOUT: &str = "without ";
+/// A line of a script that sets an option begins with this.
+const OPTION: &str = "option ";
 
 /// The numbers of the commands that a line of a change leaves out; `None` if it is another line.
 pub(super) fn parse(line: &str) -> Option<Result<Vec<u32>, String>> {
@@ -77,7 +84,7 @@ impl<O: RunOptions> ReplayPlan<O> {
         let reset = |(name, value): (String, String)| {
             let default = format!("{name} = {}", option_text(&O::default(), &name)?);
             let fits = BEHAVIOURS.contains(&&*name) && self.with_change(&default).is_ok();
-            fits.then(|| [format!("option {name} = {value}"), default])
+            fits.then(|| [format!("{OPTION}{name} = {value}"), default])
         };
         changed_options(&self.options).into_iter().filter_map(reset).collect()
     }

@@ -1,7 +1,7 @@
 //! The section of a report that names what caused a failure.
 
 use super::ReportSection;
-use crate::replay::{CauseSearch, Question, Removal, ReplayCount, Symptom};
+use crate::replay::{CauseSearch, Question, Removal, ReplayCount, Subject, Symptom};
 use crate::statements::list;
 use crate::time_text::{clock, span};
 
@@ -40,7 +40,7 @@ fn names(removals: &[&Removal]) -> String {
 fn group(removals: &[&Removal]) -> String {
     match removals.len() {
         0..=4 => names(removals),
-        count => format!("the {count} commands and options that are not needed"),
+        count => format!("the {count} commands that are not needed"),
     }
 }
 
@@ -49,13 +49,14 @@ impl ReportSection {
     #[must_use]
     pub fn of_causes(search: &CauseSearch) -> Self {
         let found = outcome(search.symptom());
+        let left_out = if search.later.is_empty() { "nothing" } else { "only the later faults" };
         let likely = match search.unchanged() {
             ReplayCount { counted: 0, .. } => {
                 "With other seeds, a command of this run is refused.".into()
             }
-            count => format!("With nothing left out, {} seeds had {found}.", of(count)),
+            count => format!("With {left_out} left out, {} seeds had {found}.", of(count)),
         };
-        let heading = "The cause".into();
+        let (heading, likely) = ("The cause".into(), subject(search) + &likely);
         if search.is_too_rare() {
             let text = vec![likely, "That is too few to show which commands matter.".into()];
             return Self { heading, text, ..Self::default() };
@@ -71,11 +72,31 @@ impl ReportSection {
     }
 }
 
+/// Which failure of the run the search is about, and a space.
+fn subject(search: &CauseSearch) -> String {
+    match (search.subject, search.symptom()) {
+        (_, Symptom::SlowOperation { .. }) => "This is about the longest wait of a client. ".into(),
+        (None, _) => String::new(),
+        (Some(Subject { from_ns, .. }), Symptom::Failure(Question::Violation)) => {
+            format!("This is about the violation at {}. ", clock(from_ns))
+        }
+        (Some(Subject { from_ns, is_inferred: true, .. }), _) => format!(
+            "This is about the time without a working leader that began at {}. Here, such a time counts as an outage. ",
+            clock(from_ns)
+        ),
+        (Some(Subject { from_ns, .. }), _) => {
+            format!("This is about the outage that began at {}. ", clock(from_ns))
+        }
+    }
+}
+
 fn answer(search: &CauseSearch) -> String {
     let needed: Vec<&Removal> = search.causes().into_iter().map(|cause| &cause.removal).collect();
     let (enough, untested) = (search.enough(), search.untestable());
     let are_needed = match &needed[..] {
-        [] if untested.is_empty() && !enough.is_empty() => "No single command is needed.".into(),
+        [] if untested.is_empty() && !enough.is_empty() => {
+            "No single command is needed: several can lead to such a failure.".into()
+        }
         [] => String::new(),
         [only] if enough == needed => format!("The cause is {}.", name(only)),
         [only] => format!("{} is needed.", name(only)),
@@ -83,13 +104,13 @@ fn answer(search: &CauseSearch) -> String {
         _ => format!("{} are all needed.", names(&needed)),
     };
     let are_enough = match &enough[..] {
-        [] => "It also happens if everything in the table is left out.".into(),
+        [] => "It also happens if all of these commands are left out.".into(),
         _ if enough == needed => String::new(),
         _ if !needed.iter().all(|one| enough.contains(one)) => {
             let others = group(&search.without_others().0);
             format!("But without {others}, this is enough: {}.", names(&enough))
         }
-        _ => format!("A minimal set that reproduces it: {}.", names(&enough)),
+        _ => format!("This is enough for {}: {}.", outcome(search.symptom()), names(&enough)),
     };
     let are_unknown = match &untested[..] {
         [] => String::new(),

@@ -146,7 +146,7 @@ impl Facts {
             (false, true, _) => format!("{keys} without a working leader{some} since {since}"),
             (false, false, 1) => format!("{keys} had no working leader for {length}"),
             (false, false, _) => {
-                format!("{keys} had no working leader, for up to {length} at a time")
+                format!("{keys} had no working leader for up to {length} at a time")
             }
         })
     }
@@ -202,10 +202,10 @@ impl Facts {
         let slowdown = |one: &Slowdown| {
             let length_ns = one.to_ns - one.from_ns;
             let text = format!(
-                "Throughput fell to {} % for {}{}: from {} to {} operations a second",
+                "Throughput fell to {} % for {}{}, from {} to {} operations a second",
                 one.percent(),
+                if one.is_over { "" } else { "at least " },
                 span(length_ns),
-                if one.is_over { "" } else { " so far" },
                 one.rate_before,
                 (one.operations * 1_000_000_000 + length_ns / 2) / length_ns
             );

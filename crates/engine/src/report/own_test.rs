@@ -30,6 +30,7 @@ pub(super) fn of_run(run: &impl SimulatedCluster, facts: &Facts) -> Option<Repor
         commands.map(|timed| (timed.time_ns, timed.command.clone())).collect();
     let first = commands.iter().position(|(_, command)| command.is_fault())?;
     let options = changed_options(run.options()).into_iter();
+    let options = options.filter(|(name, value)| (&**name, &**value) != ("write_percent", "100"));
     let options = options.map(|(name, value)| format!("option {name} = {value}"));
     let earlier = commands.drain(..first).map(|(_, command)| Script::format_command(&command));
     let left_out = options.chain(earlier).collect();
@@ -74,7 +75,8 @@ pub(super) fn section(
         script(commands, facts).iter().map(|line| format!("        {line}\n")).collect();
     let mut text = vec![
         "With the crate openraft-simulator, this test injects these faults into an application of your own, with clients that only \
-         write. Give kv() the same voters as here. The test fails if the application loses something, or does not recover."
+         write. Give kv() the same voters as here. At most five seconds after the last command, all faults end. The \
+         test fails if the application loses something, or does not recover."
             .into(),
     ];
     for (_, command) in commands {

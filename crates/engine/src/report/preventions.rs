@@ -1,5 +1,6 @@
 //! The section of a report that compares what could have prevented a failure.
 
+use super::facts::counted;
 use super::{Prevention, ReportSection};
 use crate::replay::{
     CauseSearch, ConfidenceInterval, Countermeasure, MeasuredReplay, Question, ReplaySummary,
@@ -8,7 +9,7 @@ use crate::replay::{
 use crate::statements::list;
 use crate::time_text::{seconds, span};
 
-const NOTHING: &str = "Nothing that was tried helps much.";
+const NOTHING: &str = "Nothing that was tried clearly helps.";
 
 const HEADS: [&str; 10] = [
     "tried",
@@ -100,6 +101,18 @@ pub(super) fn section(tried: &[Prevention], search: Option<&CauseSearch>) -> Opt
             if helps(one) { harm(symptom, &one.after) } else { u64::MAX }
         });
         text = advice(symptom, &sorted[..sorted.partition_point(|one| helps(one))]);
+        let unsure = sorted.iter().filter(|one| !helps(one) && seems_to_help(symptom, one));
+        let unsure: Vec<String> = unsure.map(|one| format!("\"{}\"", one.measure.name)).collect();
+        text.extend(
+            (!unsure.is_empty()).then(|| {
+                format!("There are too few runs to be sure about {}.", list(&unsure, "and"))
+            }),
+        );
+    }
+    if tried.iter().any(|one| one.after.summary.violated > one.after.stale) {
+        text.push(
+            "A violation need not be damage to data: it can also be a missed time limit.".into(),
+        );
     }
     if before.stale > 0 {
         text.push(
@@ -146,15 +159,19 @@ fn failures(symptom: Symptom, runs: &Runs) -> Option<u32> {
 }
 
 /// Whether a change takes away more than a quarter of the harm, and adds no worse one.
-fn helps(symptom: Symptom, Trial { before, after, .. }: &Trial) -> bool {
+fn seems_to_help(symptom: Symptom, Trial { before, after, .. }: &Trial) -> bool {
     let is_safe = (after.summary.violated, after.summary.unrecovered)
         <= (before.summary.violated, before.summary.unrecovered);
+    after.summary.counted > 0 && is_safe && harm(symptom, after) < harm(symptom, before) / 4 * 3
+}
+
+fn helps(symptom: Symptom, trial @ Trial { before, after, .. }: &Trial) -> bool {
     // With few seeds, a few failures more or less are chance.
     let interval =
         |runs: &Runs| Some(ConfidenceInterval::of(failures(symptom, runs)?, runs.summary.counted));
     let is_clear =
         interval(after).zip(interval(before)).is_none_or(|(after, before)| after.high < before.low);
-    is_safe && is_clear && harm(symptom, after) < harm(symptom, before) / 4 * 3
+    is_clear && seems_to_help(symptom, trial)
 }
 
 /// `helpful` has the best change first.
@@ -183,7 +200,7 @@ fn advice(symptom: Symptom, helpful: &[&Trial]) -> Vec<String> {
             format!("If machines were stopped on purpose, {}", describe(best)),
             format!(
                 "Otherwise, {}",
-                always.as_deref().unwrap_or("nothing that was tried helps much.")
+                always.as_deref().unwrap_or("nothing that was tried clearly helps.")
             ),
         ],
         None => vec![always.unwrap_or_else(|| NOTHING.into())],
@@ -237,7 +254,9 @@ fn outage(ns: Option<u64>, runs: &Runs) -> String {
 fn row(name: &str, runs: &Runs, cost: &str) -> Vec<String> {
     let mut cells = vec![match runs.summary.refused {
         0 => name.to_owned(),
-        refused => format!("{name} (not counted: {refused} in which a command was refused)"),
+        refused => {
+            format!("{name}; in {} the script could not go on", counted(refused.into(), "seed"))
+        }
     }];
     if runs.summary.counted > 0 {
         let longest = match runs.summary.unrecovered {

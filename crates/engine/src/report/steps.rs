@@ -21,7 +21,7 @@ pub(super) fn describe(outage: &Interruption, facts: &Facts) -> Vec<String> {
             count => format!("{count} faults lasted at that time."),
         };
         return vec![format!(
-            "The {name} began at {}. Roles and links do not explain it: its keys had a leader with a path to a majority. {suspects}",
+            "The {name} began at {}. Its keys had a leader all the time, and no cut link separated that leader from a majority. {suspects}",
             clock(from_ns)
         )];
     };
@@ -32,7 +32,8 @@ pub(super) fn describe(outage: &Interruption, facts: &Facts) -> Vec<String> {
     let campaign = state.campaign_ns.map(|ns| (ns, "a node started an election".into()));
     let led = state.to_ns.zip(state.leader_after);
     let led = led.map(|(ns, node)| (ns, format!("n{node} could commit")));
-    let mut steps: Vec<(u64, String)> = [lost, campaign, led].into_iter().flatten().collect();
+    // At the same moment, the end of a fault comes before its effect.
+    let mut steps: Vec<(u64, String)> = Vec::new();
     steps.extend(
         lasting
             .iter()
@@ -46,6 +47,7 @@ pub(super) fn describe(outage: &Interruption, facts: &Facts) -> Vec<String> {
                 Some((fault.ended_ns?, text))
             }),
     );
+    steps.extend([lost, campaign, led].into_iter().flatten());
     steps.retain(|(ns, _)| (from_ns..=to_ns).contains(ns));
     crate::insertion_sort::by_key(&mut steps, |(ns, _)| *ns);
     if outage.is_measured() && !outage.is_open() && !outage.is_abandoned {

@@ -15,6 +15,8 @@ use crate::view::View;
 /// In place of an event's name: the step waits until every copy of every shard has caught up. If that takes longer than
 /// [`CATCH_UP_MAX`], the script crashes no more nodes, as an operator would stop the work.
 pub(crate) const CAUGHT_UP: &str = "caught_up";
+/// In place of an event's name: the node hands over each shard that it leads now, if that has a healthy follower.
+pub(crate) const HANDS_OVER: &str = "hands_over";
 const CATCH_UP_MAX: Duration = Duration::from_secs(10);
 const CATCH_UP_INTERVAL: Duration = Duration::from_millis(100);
 /// A copy has caught up if it lacks at most so many entries. Under load, some are always on their way.
@@ -74,6 +76,9 @@ impl ScriptRunner {
             {
                 format!("{} (line {line})", event.name)
             }
+            Some(ScriptStep { line, .. }) if !self.is_in_phase => {
+                format!("the election or the message that line {line} needs")
+            }
             _ => "the end of a phase".into(),
         }
     }
@@ -92,6 +97,7 @@ impl ScriptRunner {
         if let Some(waits) = self.wait_for_copies(simulation) {
             return waits;
         }
+        self.hand_over(simulation);
         let Some(step) = self.steps.front() else { return NextStep::Finished };
         if let Some(matcher) = step.when.as_ref().filter(|_| !self.has_matched) {
             let mut happened = false;
@@ -177,6 +183,25 @@ impl ScriptRunner {
         }
         (self.since, self.waited) = (simulation.log().time(), Duration::ZERO);
         None
+    }
+
+    /// Replaces a next step that names [`HANDS_OVER`] by leader transfers.
+    fn hand_over(&mut self, simulation: &impl SimulatedCluster) {
+        let event = self.steps.front().and_then(|step| step.when.as_ref());
+        let Some(node) = event.filter(|event| event.name == HANDS_OVER).and_then(|e| e.node) else {
+            return;
+        };
+        let (node, blank) = (self.resolve(node), self.steps.pop_front().expect("it was just seen"));
+        for shard in simulation.shards() {
+            let is = RoleSelector::Follows(shard);
+            if find_node(RoleSelector::Leads(shard), simulation) == Some(node)
+                && healthy_follower(is, simulation).is_some()
+            {
+                let command = Some(Command::TransferLeader { shard, node: ROLE_ONLY });
+                let cast = Some(NodeBinding { node: ROLE_ONLY, is });
+                self.steps.push_front(ScriptStep { command, cast, when: None, ..blank.clone() });
+            }
+        }
     }
 
     /// Finds the node that has a role now, and exchanges it for the one that the script names. Returns what to do

@@ -134,6 +134,10 @@ pub(super) fn print_end(run: &Simulation) {
         let range = shard.map(|s| format!("[{}..{}] v{}", s.first, s.last, s.version));
         println!("  {} {}: {}", row.name, range.unwrap_or_default(), row.cells.join(" "));
     }
+    let stopped: Vec<&str> = view.nodes.iter().filter(|n| !n.is_up()).map(|n| &*n.name).collect();
+    if !stopped.is_empty() {
+        println!("  not running: {}", stopped.join(" "));
+    }
     let waiting: Vec<_> = view.clients.iter().filter(|client| !client.pending.is_empty()).collect();
     for client in &waiting {
         let (id, pending, attempts) = (client.id, &client.pending, client.attempts);

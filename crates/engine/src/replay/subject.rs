@@ -1,0 +1,29 @@
+//! The failure of a run that a search for causes is about.
+
+use serde::{Deserialize, Serialize};
+
+use crate::cluster::SimulatedCluster;
+
+/// The worst failure of a run, if it has a time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Subject {
+    pub(crate) from_ns: u64,
+    /// When it ended. Later commands cannot have caused it.
+    pub(crate) to_ns: Option<u64>,
+    /// Whether it is a time without a working leader, and no outage or violation.
+    pub(crate) is_inferred: bool,
+}
+
+impl Subject {
+    /// The first violation, or else the longest interruption that lasts, or else the longest one.
+    pub(super) fn of(run: &impl SimulatedCluster) -> Option<Self> {
+        if let Some(violation) = run.violations().first() {
+            let at_ns = violation.event.time.as_nanos();
+            return Some(Self { from_ns: at_ns, to_ns: Some(at_ns), is_inferred: false });
+        }
+        let (all, now_ns) = (run.interruptions(), run.log().time().as_nanos());
+        let failures = all.iter().filter(|one| one.is_failure());
+        let worst = failures.max_by_key(|one| (one.is_open(), one.lasted_ns(now_ns)))?;
+        Some(Self { from_ns: worst.from_ns, to_ns: worst.to_ns, is_inferred: !worst.is_measured() })
+    }
+}
