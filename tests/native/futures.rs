@@ -19,7 +19,7 @@ fn replays_show_how_likely_an_outage_was_and_what_shortens_it() {
     let study = ReplayStudy::of(&record_crash(), 8).expect("it can be run");
     let likely = study.likely().expect("the study succeeds");
     assert!(likely.contains("without changes, 8 seeds: median outage"), "{likely}");
-    assert!(likely.contains("all recovered; 0 with a violation"), "{likely}");
+    assert!(likely.contains("every outage ended; 0 with a violation"), "{likely}");
     let other = "transfer_leader shard_a follower of shard_a";
     let changed = study.what_if(other).expect("the study succeeds");
     assert!(

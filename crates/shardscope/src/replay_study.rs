@@ -382,7 +382,7 @@ fn summary(name: &str, outcomes: &[&ReplayOutcome]) -> String {
         (Some(ns), _) => Time::from_nanos(ns).to_string(),
         (None, open) => format!("over {}", open.as_deref().unwrap_or_default()),
     };
-    let recovered = open.as_ref().map_or("all recovered".into(), |open| {
+    let recovered = open.as_ref().map_or("every outage ended".into(), |open| {
         format!("{unrecovered} not recovered within {open}")
     });
     format!(

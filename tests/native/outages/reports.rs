@@ -122,7 +122,7 @@ fn an_option_that_protects_does_not_hide_a_cause() {
 fn a_fault_after_the_failure_is_not_its_cause() {
     let script = "load on\nat 1 s crash n1\nat 1200 ms crash n2\nat 3500 ms restart n2\nat 7 s restart n1\nat 8 s pause leader for 3 s\nwait 1 s";
     let text = text(script);
-    assert_has(&text, &["the outage that began at 0.9", "only the later faults left out"]);
+    assert_has(&text, &["the outage that began at 0.9", "Faults that came after it are left out"]);
     assert!(!text.contains("| \"pause"), "{text}");
 }
 
@@ -139,4 +139,12 @@ fn each_node_hands_over_what_it_leads_in_the_replay() {
             plan.with_change("drain").and_then(|plan| plan.replay(seed)).expect("it runs");
         assert!(!outcome.is_refused && outcome.outage_ns < 1_000 * MS, "{outcome:?}");
     }
+}
+
+#[test]
+fn an_earlier_outage_does_not_stand_in_for_the_longest_one() {
+    let script = "load on\nat 1 s crash n1\nat 4 s restart n1\nat 5 s pause leader\nwait 4 s";
+    let text = text(&format!("option write_percent = 100\n{script}"));
+    // Either outage can be the longer one.
+    assert_has(&text, &["The cause is \""]);
 }

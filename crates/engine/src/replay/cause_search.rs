@@ -8,6 +8,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::change::SINCE;
 use super::{ConfidenceInterval, MeasuredReplay, Removal, ReplayPlan, Subject, Symptom};
 use crate::cluster::RunOptions;
 use crate::view::OUTAGE_MIN_NS;
@@ -38,6 +39,9 @@ pub struct CauseSearch {
     /// The numbers of the commands that came after the failure. All replays leave them out.
     #[serde(default)]
     pub(crate) later: Vec<u32>,
+    /// When the last command before the failure was given, if earlier outages have to be told apart from it; otherwise 0.
+    #[serde(default)]
+    since_ns: u64,
 }
 
 /// What becomes of the outcome if some commands are left out.
@@ -114,7 +118,8 @@ impl CauseSearch {
         let removed = |removal| RemovedCommand { removal, replays: ReplayCount::default() };
         let removals: Vec<RemovedCommand> = removals.into_iter().map(removed).collect();
         let (unchanged, groups, later) = (ReplayCount::default(), Vec::new(), Vec::new());
-        let search = Self { symptom, unchanged, removals, groups, subject: None, later };
+        let search =
+            Self { symptom, unchanged, removals, groups, subject: None, later, since_ns: 0 };
         Some(search).filter(|search| !search.removals.is_empty())
     }
 
@@ -130,12 +135,19 @@ impl CauseSearch {
         let (earlier, later): (Vec<Removal>, Vec<Removal>) =
             plan.removals().into_iter().partition(|removal| removal.time_ns <= end_ns);
         let later = later.iter().map(|removal| removal.command).collect();
-        Some(Self { subject, later, ..Self::new(outcome, earlier)? })
+        // A fault can come shortly after the last acknowledgement.
+        let latest_ns =
+            subject.filter(|one| one.is_preceded).map_or(0, |one| one.from_ns + OUTAGE_MIN_NS);
+        let times = earlier.iter().map(|removal| removal.time_ns);
+        let since_ns = times.filter(|ns| *ns <= latest_ns).max().unwrap_or(0);
+        Some(Self { subject, later, since_ns, ..Self::new(outcome, earlier)? })
     }
 
     /// What the change of each replay begins with.
     fn common_change(&self) -> String {
-        if self.later.is_empty() { String::new() } else { Removal::change_for(&self.later) + ";" }
+        let later = (!self.later.is_empty()).then(|| Removal::change_for(&self.later) + ";");
+        let since = (self.since_ns > 0).then(|| format!("{SINCE}{};", self.since_ns));
+        later.into_iter().chain(since).collect()
     }
 
     /// The search as text.

@@ -22,6 +22,8 @@ const LEAD_TIME_NS: u64 = 1_000_000_000;
 pub(super) const DRAIN: &str = "drain";
 /// Before another node stops, all copies catch up.
 pub(super) const CATCH_UP: &str = "catch_up";
+/// Begins a time in nanoseconds. Outages that end before it do not count.
+pub(super) const SINCE: &str = "since ";
 /// Begins a command that is given before all faults.
 pub(super) const FIRST: &str = "first ";
 
@@ -33,6 +35,7 @@ impl<O: RunOptions> ReplayPlan<O> {
     ///   that follow each other within a second. After the word `first`, it comes before all faults.
     /// * `drain`: each leader hands over its shards one second before it is stopped.
     /// * `catch_up`: after a crash or a move, no node is stopped until all copies have caught up.
+    /// * `since 5000000000`: outages that end before this time of the run, in nanoseconds, do not count.
     /// * `without 3 5` leaves out commands of the run: see [`removals`](Self::removals).
     ///
     /// # Errors
@@ -42,6 +45,7 @@ impl<O: RunOptions> ReplayPlan<O> {
         let change = Change::parse(change, &self.options)?;
         let mut changed = self.clone();
         changed.options = change.options;
+        changed.since_ns = change.since_ns.max(self.since_ns);
         changed.leave_out(&change.left_out)?;
         if let Some(at) = self.last_faults() {
             changed.insert_before(at, planned(change.commands));
@@ -159,6 +163,7 @@ struct Change<O> {
     commands: Vec<ScriptStep>,
     /// Commands to give before all faults.
     first_commands: Vec<ScriptStep>,
+    since_ns: u64,
     drains: bool,
     catches_up: bool,
     /// The numbers of commands to leave out, each with its line.
@@ -193,6 +198,8 @@ impl<O: RunOptions> Change<O> {
                 let example = example.map(|text| format!(": {name} can be {text}, for example"));
                 format!("\"{value}\" is not a valid option value{}", example.unwrap_or_default())
             })?;
+        } else if let Some(ns) = text.strip_prefix(SINCE).and_then(|ns| ns.parse().ok()) {
+            self.since_ns = ns;
         } else if text == DRAIN {
             self.drains = true;
         } else if text == CATCH_UP {

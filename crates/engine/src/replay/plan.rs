@@ -72,6 +72,9 @@ pub struct ReplayPlan<O> {
     /// The failure that a search for causes is about.
     #[serde(default)]
     pub(super) subject: Option<Subject>,
+    /// Outages that end before this time of the run do not count.
+    #[serde(default)]
+    pub(super) since_ns: u64,
     /// Whether faults were left out, so that some commands have nothing to repair.
     #[serde(default)]
     pub(super) skips_repairs: bool,
@@ -113,8 +116,7 @@ impl<O: RunOptions> ReplayPlan<O> {
     #[must_use]
     pub fn from_run(run: &O::Cluster) -> Self {
         let events = run.log().major_events_since(0);
-        let ends = events.iter().filter(|event| event.kind.name() == PHASE_END);
-        let phase_ends: Vec<u64> = ends.map(|event| event.time.as_nanos()).collect();
+        let phase_ends = phase_ends(&events);
         let mut failed_leader = None;
         let plan = |timed: &TimedCommand| {
             let failed = leader_hit_by(&timed.command, timed.time_ns, &events);
@@ -154,6 +156,7 @@ impl<O: RunOptions> ReplayPlan<O> {
             has_violation: !run.violations().is_empty(),
             has_lost_leader: run.interruptions().iter().any(has_lost_leader),
             subject: Subject::of(run),
+            since_ns: 0,
             skips_repairs: false,
         }
     }
@@ -320,8 +323,23 @@ impl<O: RunOptions> ReplayPlan<O> {
         while now_ns(run) < end_ns + patience_ns && run.interruptions().iter().any(lasts) {
             advance(run, end_ns + patience_ns);
         }
+        let from = Moment { time_ns: from.time_ns.max(self.since_in(run)), ..from };
         ReplayOutcome { is_refused, ..ReplayOutcome::between(run, from, end_ns) }
     }
+
+    /// The time of a replay that stands for `since_ns`: phases take other times there.
+    fn since_in(&self, replay: &O::Cluster) -> u64 {
+        let Some(last) = self.phase_ends.iter().rposition(|end| *end < self.since_ns) else {
+            return self.since_ns;
+        };
+        let own = phase_ends(&replay.log().major_events_since(0)).get(last).copied();
+        own.map_or(self.since_ns, |end_ns| end_ns + self.since_ns - self.phase_ends[last])
+    }
+}
+
+fn phase_ends(events: &[Event]) -> Vec<u64> {
+    let ends = events.iter().filter(|event| event.kind.name() == PHASE_END);
+    ends.map(|event| event.time.as_nanos()).collect()
 }
 
 /// When the last failure ended, or the last violation was found; now if a failure lasts.

@@ -12,6 +12,8 @@ pub(crate) struct Subject {
     pub(crate) to_ns: Option<u64>,
     /// Whether it is a time without a working leader, and no outage or violation.
     pub(crate) is_inferred: bool,
+    /// Whether another interruption had ended before it began.
+    pub(crate) is_preceded: bool,
 }
 
 impl Subject {
@@ -19,11 +21,23 @@ impl Subject {
     pub(super) fn of(run: &impl SimulatedCluster) -> Option<Self> {
         if let Some(violation) = run.violations().first() {
             let at_ns = violation.event.time.as_nanos();
-            return Some(Self { from_ns: at_ns, to_ns: Some(at_ns), is_inferred: false });
+            return Some(Self {
+                from_ns: at_ns,
+                to_ns: Some(at_ns),
+                is_inferred: false,
+                is_preceded: false,
+            });
         }
         let (all, now_ns) = (run.interruptions(), run.log().time().as_nanos());
         let failures = all.iter().filter(|one| one.is_failure());
-        let worst = failures.max_by_key(|one| (one.is_open(), one.lasted_ns(now_ns)))?;
-        Some(Self { from_ns: worst.from_ns, to_ns: worst.to_ns, is_inferred: !worst.is_measured() })
+        let worst = failures.clone().max_by_key(|one| (one.is_open(), one.lasted_ns(now_ns)))?;
+        Some(Self {
+            from_ns: worst.from_ns,
+            to_ns: worst.to_ns,
+            is_inferred: !worst.is_measured(),
+            is_preceded: failures
+                .clone()
+                .any(|one| one.to_ns.is_some_and(|ns| ns <= worst.from_ns)),
+        })
     }
 }

@@ -49,12 +49,15 @@ impl ReportSection {
     #[must_use]
     pub fn of_causes(search: &CauseSearch) -> Self {
         let found = outcome(search.symptom());
-        let left_out = if search.later.is_empty() { "nothing" } else { "only the later faults" };
+        let all = match search.later.len() {
+            0 => "With nothing left out",
+            _ => "Faults that came after it are left out. With all others",
+        };
         let likely = match search.unchanged() {
             ReplayCount { counted: 0, .. } => {
                 "With other seeds, a command of this run is refused.".into()
             }
-            count => format!("With {left_out} left out, {} seeds had {found}.", of(count)),
+            count => format!("{all}, {} seeds had {found}.", of(count)),
         };
         let (heading, likely) = ("The cause".into(), subject(search) + &likely);
         if search.is_too_rare() {

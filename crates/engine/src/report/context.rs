@@ -17,7 +17,7 @@ pub(super) fn section(run: &impl SimulatedCluster) -> Option<ReportSection> {
     let counts = [
         (work.campaigns, "election campaign"),
         (work.transfers, "leader transfer"),
-        (work.balancer_moves, "balancer move"),
+        (work.balancer_moves, "balancer order"),
     ];
     let counts = counts.into_iter().filter(|(count, _)| *count > 0);
     let counts: Vec<String> = counts.map(|(count, noun)| counted(count, noun)).collect();
@@ -34,6 +34,8 @@ pub(super) fn section(run: &impl SimulatedCluster) -> Option<ReportSection> {
             format!("At the end, {} works at its capacity of {capacity} requests/s.", node.name)
         }));
     }
+    let note = run.view_with(false).placement_note;
+    text.extend((!note.is_empty()).then(|| format!("At the end, placement reports: {note}.")));
     let heading = "The system".into();
     (!text.is_empty()).then(|| ReportSection { heading, text, ..ReportSection::default() })
 }

@@ -16,6 +16,7 @@ use crate::view::{IncidentView, Interruption, OUTAGE_MIN_NS, Slowdown};
 const ROWS_MAX: usize = 24;
 /// Most violations that are named. The later ones mostly repeat them.
 const VIOLATIONS_MAX: usize = 3;
+/// Until then, all shards get their first leaders.
 const START_NS: u64 = 100_000_000;
 
 /// What a run tells about its failures.
@@ -27,7 +28,7 @@ pub(super) struct Facts {
     pub(super) failures: Vec<Interruption>,
     pub(super) slowdowns: Vec<Slowdown>,
     pub(super) faults: Vec<IncidentView>,
-    /// What placement and leaders did since the first fault, and the first spurious election, each with its time.
+    /// What placement and leaders did, and the first spurious election, each with its time.
     work: Vec<(u64, String)>,
     /// The names of the violated properties, and what is wrong.
     pub(super) violations: Vec<(u64, String)>,
@@ -65,8 +66,6 @@ impl Facts {
                 if id.is_empty() { text } else { format!("Violated: {name} ({id}). {text}") };
             (event.time.as_nanos(), text)
         };
-        // At the start, all shards get their first leaders.
-        let since_ns = view.incidents.first().map_or(0, |fault| fault.at_ns).max(START_NS);
         let mut work = run.log().major_events_since(0);
         let first_kept = work.first().filter(|_| work.len() == EVENTS_MAX).map(|event| event.time);
         let is_spurious = |event: &Event| {
@@ -78,7 +77,7 @@ impl Facts {
             (event.time.as_nanos(), format!("{}{why}", event.kind))
         };
         work.retain(|event| {
-            event.time.as_nanos() >= since_ns && is_work(&event.kind) || is_spurious(event)
+            event.time.as_nanos() >= START_NS && is_work(&event.kind) || is_spurious(event)
         });
         // Placement repeats an order until it is carried out.
         work.dedup_by(|next, event| next.kind == event.kind && event.kind.node().is_none());
@@ -202,12 +201,11 @@ impl Facts {
         let slowdown = |one: &Slowdown| {
             let length_ns = one.to_ns - one.from_ns;
             let text = format!(
-                "Throughput fell to {} % for {}{}, from {} to {} operations a second",
+                "Throughput fell to {} % for {}{}; before, it was {} operations a second",
                 one.percent(),
                 if one.is_over { "" } else { "at least " },
                 span(length_ns),
-                one.rate_before,
-                (one.operations * 1_000_000_000 + length_ns / 2) / length_ns
+                one.rate_before
             );
             (one.from_ns, text)
         };
@@ -287,7 +285,10 @@ impl Facts {
     pub(super) fn events(&self) -> Option<ReportSection> {
         let longest = Interruption::worst(&self.failures, self.now_ns);
         // Each with its time and its rank. Of too many, those with the lowest rank are kept.
-        let mut events: Vec<(u64, u8, String)> = Vec::new();
+        let first_ns = self.faults.first().map_or(0, |fault| fault.at_ns);
+        let work =
+            self.work.iter().map(|(ns, text)| (*ns, 4 + u8::from(*ns < first_ns), text.clone()));
+        let mut events: Vec<(u64, u8, String)> = work.collect();
         for fault in &self.faults {
             let end = match fault.ended_ns {
                 Some(ns) if fault.fault.is_lost_disk() => {
@@ -303,7 +304,6 @@ impl Facts {
         events.extend(self.observations().into_iter().map(|(ns, text)| (ns, rank(ns), text)));
         let violations = self.violations.iter().take(VIOLATIONS_MAX).enumerate();
         events.extend(violations.map(|(i, (ns, text))| (*ns, 3 * u8::from(i > 0), text.clone())));
-        events.extend(self.work.iter().map(|(ns, text)| (*ns, 4, text.clone())));
         let mut text = longest.map_or_else(Vec::new, |outage| steps::describe(outage, self));
         // The worst outage can be a small matter beside a time without writes.
         let other = Interruption::longest(&self.failures, self.now_ns).zip(longest);
@@ -312,7 +312,7 @@ impl Facts {
         text.extend(other.into_iter().flat_map(|(one, _)| steps::describe(one, self)));
         text.extend(self.remarks.clone());
         text.extend(left_out(events.len().saturating_sub(ROWS_MAX), "event"));
-        for rank in (0..=4).rev() {
+        for rank in (0..=5).rev() {
             let mut excess = events.len().saturating_sub(ROWS_MAX);
             while let Some(at) = events.iter().rposition(|event| event.1 == rank && excess > 0) {
                 events.remove(at);
@@ -324,7 +324,8 @@ impl Facts {
         let timeline = Timeline::new(self);
         text.extend(left_out(timeline.omitted_rows, "timeline row"));
         let rows = events.iter().map(|(at_ns, _, text)| vec![clock(*at_ns), text.clone()]);
-        (!events.is_empty()).then(|| ReportSection {
+        let has_failure = events.iter().any(|event| event.1 < 4);
+        has_failure.then(|| ReportSection {
             heading: "What happened".into(),
             text,
             table: table(&["at", "what happened"], rows),

@@ -99,7 +99,10 @@ pub(super) fn section(
     if !facts.violations.is_empty() {
         text.push("It may not reproduce the violation of this run.".into());
     } else if !is_same {
-        text.push("So it may not show the failure of this run.".into());
+        text.push("So it may behave differently from this run.".into());
+    }
+    if facts.failures.iter().all(|one| one.explanation.is_none()) {
+        text.push("It does not choose the leader, so its faults may hit other roles.".into());
     }
     Some(ReportSection {
         heading: "Test your own application".into(),

@@ -8,6 +8,7 @@ use crate::replay::{
 };
 use crate::statements::list;
 use crate::time_text::{seconds, span};
+use crate::view::OUTAGE_MIN_NS;
 
 const NOTHING: &str = "Nothing that was tried clearly helps.";
 
@@ -109,7 +110,9 @@ pub(super) fn section(tried: &[Prevention], search: Option<&CauseSearch>) -> Opt
             }),
         );
     }
-    if tried.iter().any(|one| one.after.summary.violated > one.after.stale) {
+    let is_about_violation =
+        search.is_some_and(|s| s.symptom() == Symptom::Failure(Question::Violation));
+    if !is_about_violation && tried.iter().any(|one| one.after.summary.violated > one.after.stale) {
         text.push(
             "A violation need not be damage to data: it can also be a missed time limit.".into(),
         );
@@ -121,7 +124,7 @@ pub(super) fn section(tried: &[Prevention], search: Option<&CauseSearch>) -> Opt
         );
     }
     text.push(format!(
-        "Each row has the same {} seeds, and counts are runs. A run's outage is its longest one. If it had no working leader for longer, \
+        "Each row replays the whole script with the same {} seeds, and counts are runs. A run's outage is its longest one. If it had no working leader for longer, \
          and no write was waiting for part of that time, that time counts instead. Wait and latency are medians of the runs; a run's latency is the median of all its operations. An election \
          is spurious if the leader was still accepting writes.",
         before.summary.counted + before.summary.refused
@@ -221,6 +224,13 @@ fn effect(symptom: Symptom, Trial { before, after, .. }: &Trial) -> String {
         Symptom::Failure(Question::FaultError) => {
             runs("have failed operations", |runs| runs.failed)
         }
+        Symptom::Failure(Question::Outage { .. })
+            if matches!(after.summary.median_ns, Some(1..OUTAGE_MIN_NS)) =>
+        {
+            let [after, before] =
+                [time(after.summary.median_ns), outage(before.summary.median_ns, before)];
+            format!("the median run has a pause of {after} instead of an outage of {before}")
+        }
         Symptom::Failure(Question::Outage { .. }) if after.summary.median_ns == Some(0) => {
             runs("have no outage", |runs| runs.counted - runs.with_outage)
         }
@@ -247,6 +257,7 @@ fn outage(ns: Option<u64>, runs: &Runs) -> String {
     match ns {
         None => format!("over {}", seconds(runs.open_ns, 0)),
         Some(0) => "none".into(),
+        Some(ns @ ..OUTAGE_MIN_NS) => format!("a pause of {}", span(ns)),
         Some(ns) => span(ns),
     }
 }

@@ -15,8 +15,8 @@ const FAULTS_MAX: usize = 3;
 const MAJORITY: &str = "A write needs a majority of the copies, not all of them.";
 const LEASE: &str =
     "The others wait until the old leader's lease has expired, and then elect one of them.";
-pub(super) const UNCONFIRMED: &str = "The cause is not known: it may be new and not yet found by \
-    clients, or links, disks or queues may be too slow.";
+pub(super) const UNCONFIRMED: &str =
+    "Links, disks or queues may be too slow, or clients may not have found the leader yet.";
 const NOTHING_LOST: &str = "No confirmed write is lost: another disk has it as well.";
 
 /// Who leads, in a sentence.

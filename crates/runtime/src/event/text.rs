@@ -59,7 +59,10 @@ fn world(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
         ),
         E::BalanceMoves { shard, from, to, replica } => {
             let what = if *replica { "a replica" } else { "leadership" };
-            write!(f, "placement balances the nodes: moves {what} of {shard} from {from} to {to}")
+            write!(
+                f,
+                "placement balances the nodes: wants to move {what} of {shard} from {from} to {to}"
+            )
         }
         E::PlacementReached { shard } => write!(f, "placement, {shard}: target reached"),
         E::StepRefused { shard, step, why } => {
@@ -199,24 +202,32 @@ fn fault(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
         E::LinkHeld { traffic } => write!(f, "link {traffic} held"),
         E::LinkReleased { traffic } => write!(f, "link {traffic} released"),
         E::LinkSlowed { from, to, by_ns } => {
-            write!(f, "link {from} → {to} slower by {}", milliseconds(*by_ns, 3))
+            write!(f, "link {from} → {to} slower by {}", exact(*by_ns))
         }
         E::LinkSpoiled { from, to, lossy } => {
             let LinkFaults { loss_permille, duplicate_permille, reorder_ns } = lossy;
-            write!(
-                f,
-                "link {from} → {to} loses {loss_permille} ‰, duplicates {duplicate_permille} ‰, \
-                 reorders within {}",
-                milliseconds(*reorder_ns, 3)
-            )
+            let share = |verb: &str, permille: u16| match (permille / 10, permille % 10) {
+                (0, 0) => None,
+                (whole, 0) => Some(format!("{verb} {whole} %")),
+                (whole, tenth) => Some(format!("{verb} {whole}.{tenth} %")),
+            };
+            let reorders =
+                (*reorder_ns > 0).then(|| format!("reorders within {}", exact(*reorder_ns)));
+            let all = [
+                share("loses", *loss_permille),
+                share("duplicates", *duplicate_permille),
+                reorders,
+            ];
+            let all = all.into_iter().flatten().collect::<Vec<_>>().join(", ");
+            write!(f, "link {from} → {to} {}", if all.is_empty() { "is reliable" } else { &all })
         }
         E::MessageDelayed { id, by_ns } => {
-            write!(f, "message {id} delayed by {}", milliseconds(*by_ns, 3))
+            write!(f, "message {id} delayed by {}", exact(*by_ns))
         }
         E::MessageDuplicated { id, copy } => write!(f, "message {id} duplicated as {copy}"),
         E::MessageReleased { id } => write!(f, "message {id} released"),
         E::DiskSlowed { node, flush_latency_ns } => {
-            write!(f, "{node} now takes {} to flush its disk", milliseconds(*flush_latency_ns, 3))
+            write!(f, "{node} takes {} to flush its disk", exact(*flush_latency_ns))
         }
         E::DiskHeld { node } => write!(f, "{node}'s disk held: nothing becomes durable"),
         E::DiskReleased { node } => write!(f, "{node}'s disk released"),
@@ -233,7 +244,7 @@ fn fault(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
         E::ClockSet { node, offset_ns: 0, drift_ppm: 0 } => write!(f, "{node}'s clock set right"),
         E::ClockSet { node, offset_ns, drift_ppm } => {
             let side = if *offset_ns < 0 { "behind" } else { "ahead" };
-            let offset = milliseconds(offset_ns.unsigned_abs(), 3);
+            let offset = exact(offset_ns.unsigned_abs());
             match (offset_ns, drift_ppm) {
                 (_, 0) => write!(f, "{node}'s clock set {offset} {side}"),
                 (0, _) => write!(f, "{node}'s clock drifts by {drift_ppm} ppm"),
@@ -327,6 +338,11 @@ impl Display for Refusal {
             Self::ChangePending => write!(f, "a membership change is in progress"),
         }
     }
+}
+
+/// Milliseconds with up to three decimals.
+fn exact(ns: u64) -> String {
+    milliseconds(ns, if ns.is_multiple_of(1_000_000) { 0 } else { 3 })
 }
 
 fn value(value: Option<u64>) -> String {
