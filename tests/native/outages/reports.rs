@@ -40,7 +40,7 @@ fn lost_disks_are_causes_and_stay_lost() {
         "are both needed.",
         "lost all its data, for good",
         "n2 and n3 have lost their data",
-        "It has only \"crash n2\" in place of \"lose_disk n2\"",
+        "It uses \"crash n2\" instead of \"lose_disk n2\"",
         "did not end within 1",
     ];
     assert_has(&text, &expected);
@@ -122,22 +122,25 @@ fn an_option_that_protects_does_not_hide_a_cause() {
 fn a_fault_after_the_failure_is_not_its_cause() {
     let script = "load on\nat 1 s crash n1\nat 1200 ms crash n2\nat 3500 ms restart n2\nat 7 s restart n1\nat 8 s pause leader for 3 s\nwait 1 s";
     let text = text(script);
-    assert_has(&text, &["the outage that began at 0.9", "Faults that came after it are left out"]);
+    assert_has(&text, &["the outage that began at 0.9", "Faults after its end are left out"]);
     assert!(!text.contains("| \"pause"), "{text}");
 }
 
 /// In a rolling restart, a node also leads the shards that it has taken over.
 #[test]
 fn each_node_hands_over_what_it_leads_in_the_replay() {
-    let stops =
-        "after 1 s crash n1 for 1 s\nafter 2 s crash n2 for 1 s\nafter 2 s crash n3 for 1 s";
-    let plan = ReplayPlan::from_run(&run(&format!(
-        "option initial_shards = 3\nload on\n{stops}\nwait 3 s"
-    )));
-    for seed in 7..10 {
-        let outcome =
-            plan.with_change("drain").and_then(|plan| plan.replay(seed)).expect("it runs");
-        assert!(!outcome.is_refused && outcome.outage_ns < 1_000 * MS, "{outcome:?}");
+    for (shards, gap) in [(3, "2 s"), (1, "300 ms")] {
+        let stops = format!(
+            "after 1 s crash n1 for 1 s\nafter {gap} crash n2 for 1 s\nafter {gap} crash n3 for 1 s"
+        );
+        let plan = ReplayPlan::from_run(&run(&format!(
+            "option initial_shards = {shards}\nload on\n{stops}\nwait 3 s"
+        )));
+        for seed in 7..10 {
+            let outcome =
+                plan.with_change("drain").and_then(|plan| plan.replay(seed)).expect("it runs");
+            assert!(!outcome.is_refused && outcome.outage_ns < 1_000 * MS, "{gap}: {outcome:?}");
+        }
     }
 }
 

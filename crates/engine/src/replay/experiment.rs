@@ -146,7 +146,7 @@ impl<O: RunOptions> ReplayPlan<O> {
                 "five replicas",
                 "there had been five replicas before the first fault?",
                 &moves.collect::<Vec<_>>().join("; "),
-                "more copies to send and to store",
+                "more copies to send and to store; the shards get them before the first fault",
             );
         }
         all.add(

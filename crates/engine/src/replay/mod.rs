@@ -36,6 +36,7 @@ pub use measured::{MeasuredReplay, Symptom};
 pub use outcome::{ReplayEvent, ReplayOutcome};
 pub use plan::ReplayPlan;
 pub(crate) use plan::message_by_id;
+pub(crate) use removal::BEHAVIOURS;
 pub use removal::Removal;
 pub use settings::{ForeignSetting, Setting};
 pub use statistics::ReplayStatistics;

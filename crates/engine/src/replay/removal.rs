@@ -8,8 +8,11 @@ use crate::command::Command;
 use crate::error::{Error, ScriptError};
 use crate::script::{changed_options, command_text, option_text};
 
-/// The options that change how the cluster behaves. The others describe the cluster or its load.
-const BEHAVIOURS: [&str; 12] = [
+/// The options that change how the cluster behaves, or how fast it is. The others describe its size or its load.
+pub(crate) const BEHAVIOURS: [&str; 15] = [
+    "link_latency_ns",
+    "far_latency_ns",
+    "flush_latency_ns",
     "heartbeat_ms",
     "election_timeout_ms",
     "pre_vote",

@@ -51,7 +51,7 @@ impl ReportSection {
         let found = outcome(search.symptom());
         let all = match search.later.len() {
             0 => "With nothing left out",
-            _ => "Faults that came after it are left out. With all others",
+            _ => "Faults after its end are left out everywhere. With all earlier ones",
         };
         let likely = match search.unchanged() {
             ReplayCount { counted: 0, .. } => {

@@ -3,6 +3,7 @@
 use super::ReportSection;
 use super::facts::counted;
 use crate::cluster::SimulatedCluster;
+use crate::replay::BEHAVIOURS;
 use crate::script::{changed_options, option_text};
 use crate::statements::list;
 
@@ -12,6 +13,12 @@ pub(super) fn section(run: &impl SimulatedCluster) -> Option<ReportSection> {
     let options: Vec<String> = options.map(|(name, value)| format!("{name} = {value}")).collect();
     if !options.is_empty() {
         text.push(format!("Options that differ from the default: {}.", options.join("; ")));
+    }
+    let kept = changed_options(run.options()).into_iter().map(|(name, _)| name);
+    let kept: Vec<String> =
+        kept.filter(|name| name != "seed" && !BEHAVIOURS.contains(&&**name)).collect();
+    if !kept.is_empty() {
+        text.push(format!("The search for causes does not test {}.", list(&kept, "or")));
     }
     let work = &run.history().work;
     let counts = [
@@ -35,7 +42,7 @@ pub(super) fn section(run: &impl SimulatedCluster) -> Option<ReportSection> {
         }));
     }
     let note = run.view_with(false).placement_note;
-    text.extend((!note.is_empty()).then(|| format!("At the end, placement reports: {note}.")));
+    text.extend((!note.is_empty()).then(|| format!("Placement at the end: {note}.")));
     let heading = "The system".into();
     (!text.is_empty()).then(|| ReportSection { heading, text, ..ReportSection::default() })
 }

@@ -292,7 +292,7 @@ impl Facts {
         for fault in &self.faults {
             let end = match fault.ended_ns {
                 Some(ns) if fault.fault.is_lost_disk() => {
-                    format!(", for good; it restarted empty at {}", clock(ns))
+                    format!(", for good; the node restarted empty at {}", clock(ns))
                 }
                 Some(ns) => format!(", until {}", clock(ns)),
                 None => String::new(),

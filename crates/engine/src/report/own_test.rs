@@ -84,7 +84,7 @@ pub(super) fn section(
         match for_one_group(command).map(|same| Script::format_command(&same)) {
             None => left_out.push(own),
             Some(same) if same != own => {
-                text.push(format!("It has only \"{same}\" in place of \"{own}\"."));
+                text.push(format!("It uses \"{same}\" instead of \"{own}\"."));
             }
             Some(_) => {}
         }

@@ -282,7 +282,7 @@ fn missing_phase(step: &ScriptStep, simulation: &impl SimulatedCluster) -> Optio
     (next < wanted && !simulation.is_in_phase()).then_some(next)
 }
 
-/// The first follower that no lasting fault concerns. An operator would hand over to no other.
+/// The first follower that no lasting fault concerns, if possible one that has caught up. An operator would hand over to no other.
 fn healthy_follower(role: RoleSelector, simulation: &impl SimulatedCluster) -> Option<NodeId> {
     let RoleSelector::Follows(id) = role else { return None };
     let view = simulation.view_with(false);
@@ -290,7 +290,14 @@ fn healthy_follower(role: RoleSelector, simulation: &impl SimulatedCluster) -> O
     let lasting = || view.incidents.iter().filter(|incident| incident.ended_ns.is_none());
     let is_sick = |node| lasting().any(|fault| fault.node == Some(node) || fault.fault.is_at(node));
     let leader = shard.leader?;
-    shard.voters.iter().copied().find(|node| *node != leader && !is_sick(*node)).map(NodeId)
+    let on = |node| view.replicas.iter().find(|one| (one.shard, one.node) == (shard.id, node));
+    let is_behind = |node: &u16| {
+        on(*node)
+            .zip(on(leader))
+            .is_none_or(|(own, leader)| own.applied + LAG_MAX < leader.committed)
+    };
+    let healthy = shard.voters.iter().copied().filter(|node| *node != leader && !is_sick(*node));
+    healthy.min_by_key(is_behind).map(NodeId)
 }
 
 /// The node that has this role now.
