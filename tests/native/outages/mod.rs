@@ -101,6 +101,33 @@ fn a_write_that_succeeds_refutes_an_inferred_interruption() {
     assert_eq!(lengths_ms(&run, InterruptionKind::NoLeader), [0; 0]);
 }
 
+/// Given writes that a restarted node answers from its log, when the shard still has no leader, then that is listed.
+#[test]
+fn a_time_without_a_leader_goes_on_after_a_write_that_succeeded() {
+    let holds = "hold_apply n1 shard_a\nhold_apply n2 shard_a\nhold_apply n3 shard_a";
+    let ends = "restart n1\nrelease_apply n2 shard_a\nrelease_apply n3 shard_a";
+    let run = run(&format!(
+        "phase 3\nload on\nafter 1 s {holds}\nafter 300 ms crash n1\nafter 1200 ms {ends}\nwait 2 s"
+    ));
+    let states = run.history().availability.outages();
+    let state = states.iter().rfind(|state| state.first == 1).expect("shard_a lost its leader");
+    let end_ns = state.to_ns.expect("it has a new one");
+    let covers_end = |one: &Interruption| {
+        one.first == 1 && one.from_ns < end_ns - 500 * MS && one.to_ns >= Some(end_ns)
+    };
+    assert!(run.interruptions().iter().any(covers_end), "{state:?}: {:?}", run.interruptions());
+}
+
+#[test]
+fn the_time_until_an_election_counts_from_the_fault() {
+    let run = run("load on\nat 1 s crash n2\nat 1400 ms fill_disk n3\nwait 5 s");
+    let states = run.history().availability.outages();
+    let campaign_ns = states.last().and_then(|state| state.campaign_ns);
+    let told: Vec<_> =
+        run.view().incidents.iter().filter_map(|one| Some(one.at_ns + one.noticed_ns?)).collect();
+    assert!(!told.is_empty() && told.iter().all(|ns| Some(*ns) == campaign_ns), "{told:?}");
+}
+
 /// Given a leader that was frozen for longer than its lease, but is back before anyone campaigns, then it goes on leading.
 #[test]
 fn a_leader_that_wakes_in_time_costs_no_election() {

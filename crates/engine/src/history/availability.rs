@@ -37,7 +37,7 @@ pub struct Availability {
     /// How many older changes are no longer kept.
     dropped: u64,
     pub(super) ended: Kept<Outage>,
-    /// The times without a working leader in which a write succeeded all the same, each until the first such write.
+    /// The times without a working leader in which a write succeeded all the same, each until the last such write.
     refuted: Kept<Outage>,
     /// The highest term in which each shard has had a leader. A leader that was away may not have heard of it yet.
     newest_terms: LiteMap<ShardId, u64>,
@@ -305,14 +305,15 @@ impl Availability {
     pub(super) fn note_written(&mut self, key: Key, began_ns: u64, now_ns: u64) {
         let segment = self.segments.iter().find(|s| s.range.contains(key) && s.handover.is_none());
         let state = segment.and_then(Segment::outage).filter(|state| state.from_ns < began_ns);
-        let new = state.filter(|state| !self.is_refuted(state.first, state.from_ns));
-        self.refuted.extend(new.map(|state| Outage { to_ns: Some(now_ns), ..state }));
+        let Some(state) = state else { return };
+        self.refuted.items.retain(|one| (one.first, one.from_ns) != (state.first, state.from_ns));
+        self.refuted.extend(Some(Outage { to_ns: Some(now_ns), ..state }));
     }
 
-    /// Whether a write to this key's range succeeded within the time without a working leader that began at `from_ns`.
-    pub(super) fn is_refuted(&self, key: u64, from_ns: u64) -> bool {
-        let is_it = |one: &Outage| one.from_ns == from_ns && (one.first..=one.last).contains(&key);
-        self.refuted.items.iter().any(is_it)
+    /// When a write to this key's range last succeeded within the time without a working leader that began at `from_ns`.
+    pub(super) fn refuted_until(&self, key: u64, from_ns: u64) -> Option<u64> {
+        let is_it = |one: &&Outage| one.from_ns == from_ns && (one.first..=one.last).contains(&key);
+        self.refuted.items.iter().rfind(is_it)?.to_ns
     }
 
     /// Makes the next `update` compute everything again.

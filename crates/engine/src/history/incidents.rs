@@ -368,7 +368,7 @@ impl Incident {
             hit: caused.first().map(|outage| (outage.first, outage.last)),
             noticed_ns: states
                 .filter(|state| at_ns <= state.from_ns)
-                .find_map(|state| Some(state.campaign_ns? - state.from_ns)),
+                .find_map(|state| Some(state.campaign_ns? - at_ns)),
             recovered_ns: last.map(|ns| ns.saturating_sub(at_ns)),
             outage_ns: worst.map(|outage| outage.lasted_ns(0)),
             elected,

@@ -93,7 +93,8 @@ impl OutageHistory {
         !self.availability.has_started() && self.faults.is_empty()
     }
 
-    /// The measured outages, and then the inferred interruptions that these do not cover and no write refutes.
+    /// The measured outages, and then the inferred interruptions that these do not cover. One in which a write succeeded
+    /// counts from that write on.
     #[must_use]
     pub fn interruptions(&self, now: Time) -> Vec<Interruption> {
         let now_ns = now.as_nanos();
@@ -103,17 +104,20 @@ impl OutageHistory {
         }
         let measured = all.len();
         for state in self.availability.outages() {
-            let inferred = Interruption::inferred(state, now_ns);
+            let refuted_ns = self.availability.refuted_until(state.first, state.from_ns);
+            let (from_ns, to_ns) =
+                (refuted_ns.unwrap_or(state.from_ns), state.to_ns.unwrap_or(now_ns));
+            let inferred = Interruption { from_ns, ..Interruption::inferred(state, now_ns) };
             let (mut covered_ns, mut is_still_measured, mut next_key) = (0, false, state.first);
             for outage in all[..measured].iter_mut().filter(|o| o.touches(state.first, state.last))
             {
-                let overlap_ns = outage.overlap_ns(state.from_ns, state.to_ns.unwrap_or(now_ns));
+                let overlap_ns = outage.overlap_ns(state.from_ns, to_ns);
                 if overlap_ns == 0 && !(outage.is_open() && inferred.is_open()) {
                     continue;
                 }
                 outage.explanation = Some(outage.explanation.map_or(state, |e| e.continued(state)));
                 if outage.touches(state.first, state.first) {
-                    covered_ns += overlap_ns;
+                    covered_ns += outage.overlap_ns(from_ns, to_ns);
                     is_still_measured |= outage.is_open();
                 }
                 next_key = next_key.max(outage.last + 1);
@@ -122,7 +126,7 @@ impl OutageHistory {
                 && inferred.is_open() <= is_still_measured
                 && covered_ns > 0
                 && inferred.lasted_ns(now_ns) < covered_ns + OUTAGE_MIN_NS;
-            let is_refuted = self.availability.is_refuted(state.first, state.from_ns);
+            let is_refuted = refuted_ns.is_some_and(|ns| to_ns < ns + OUTAGE_MIN_NS);
             all.extend((!is_covered && !is_refuted).then_some(inferred));
         }
         all
@@ -175,8 +179,12 @@ impl OutageHistory {
         let measured = own.clone().filter(|one| one.is_measured());
         let segment = self.availability.of(range);
         let inferred_ns = segment.map_or(now_ns, |segment| segment.since.as_nanos());
+        let refuted_ns = self.availability.refuted_until(first, inferred_ns);
+        let inferred_ns = refuted_ns.unwrap_or(inferred_ns);
         let inferred = match segment {
-            _ if self.availability.is_refuted(first, inferred_ns) => view::Availability::Writable,
+            _ if refuted_ns.is_some_and(|ns| now_ns < ns + OUTAGE_MIN_NS) => {
+                view::Availability::Writable
+            }
             Some(segment) => segment.availability(),
             None => view::Availability::Unavailable,
         };

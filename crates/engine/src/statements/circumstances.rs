@@ -85,7 +85,13 @@ impl Circumstances {
             nodes.map(|node| node.id).collect()
         };
         let emptied = emptied_nodes(view);
-        let leaderless = view.shards.iter().filter(|shard| shard.leader.is_none());
+        let leaderless = view.shards.iter().filter(|shard| match statement {
+            _ if shard.leader.is_some() => false,
+            Statement::NotWritable { keys, .. } => {
+                keys.iter().any(|(first, last)| *first <= shard.last && shard.first <= *last)
+            }
+            _ => true,
+        });
         let lasting = view.incidents.iter().filter(|incident| incident.ended_ns.is_none());
         Self {
             has_keys: view.has_keys(),

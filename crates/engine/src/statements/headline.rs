@@ -199,7 +199,12 @@ impl Present<'_> {
         let last = recent.iter().max_by_key(|one| one.to_ns)?;
         let on = |key: u64| recent.iter().filter(|one| one.touches(key, key)).count();
         let times = recent.iter().map(|one| on(one.first)).max()?;
-        let explanations = || recent.iter().map(|one| one.explanation.unwrap_or_default());
+        // A leader that came only later has not ended an outage.
+        let end_of = |one: &Interruption| {
+            let latest_ns = one.to_ns.map(|ns| ns + OUTAGE_MIN_NS);
+            one.explanation.filter(|state| state.to_ns <= latest_ns).unwrap_or_default()
+        };
+        let explanations = || recent.iter().map(end_of);
         // A node may have lost its leadership since.
         let mut leaders = leaders(self.view);
         leaders.retain(|node| explanations().any(|state| state.leader_after == Some(*node)));
