@@ -565,7 +565,7 @@ export type Incident = {
   endedNs: number | null,
   /** The first keys that could not be written because of it: first, and last inclusive. */
   affectedKeys: [number, number] | null,
-  /** Time from the start of the outage that it caused until a replica asked for votes. */
+  /** Time from the fault until a replica asked for votes, in an outage that it caused. */
   noticedAfterNs: number | null,
   /** Time until every key could be written again. */
   recoveredAfterNs: number | null,

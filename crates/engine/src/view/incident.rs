@@ -22,7 +22,7 @@ pub struct IncidentView {
     /// The first keys that could not be written because of it: first, and last inclusive.
     #[serde(rename = "affectedKeys")]
     pub hit: Option<(u64, u64)>,
-    /// Time from the start of the outage that it caused until a replica asked for votes.
+    /// Time from the fault until a replica asked for votes, in an outage that it caused.
     #[serde(rename = "noticedAfterNs")]
     pub noticed_ns: Option<u64>,
     /// Time until every key could be written again.
