@@ -20,6 +20,8 @@ const KB: f64 = 1e3;
 
 /// The page as a single file. Visitors of the folder do not load it.
 const SINGLE_FILE: &str = "shardscope.html";
+/// The folder with a copy of each version. Only a link to that version loads it.
+const VERSIONS: &str = "v";
 
 /// Measures the page in this folder.
 pub(crate) fn measure(page: &Path) -> Result<Vec<Figure>, String> {
@@ -31,7 +33,9 @@ pub(crate) fn measure(page: &Path) -> Result<Vec<Figure>, String> {
         file.parent() == Some(page) && name.ends_with(".js") && !index.contains(&*name)
     };
     let files = files_below(page).map_err(|e| e.to_string())?;
-    for file in files.into_iter().filter(|file| !file.ends_with(SINGLE_FILE)) {
+    let is_loaded =
+        |file: &PathBuf| !file.ends_with(SINGLE_FILE) && !file.starts_with(page.join(VERSIONS));
+    for file in files.into_iter().filter(is_loaded) {
         let bytes = fs::read(&file).and_then(|bytes| gzipped(&bytes));
         let bytes = bytes.map_err(|e| format!("{}: {e}", file.display()))?;
         if file.extension().is_some_and(|extension| extension == "wasm") {
