@@ -214,6 +214,8 @@ fn move_over_slow_link(keys: u64, bytes_per_second: u64) -> BTreeMap<u16, u64> {
     let before = cluster.wait_until("both shards have a leader", has_leaders).leader("shard_b");
     let counters = counters::Counters::start(cluster.processes.addresses(), &[1, 5_000_001]);
 
+    // Placement refuses a move to nodes that it has not heard from since its restart.
+    cluster.wait_until("all nodes respond", cluster::Status::all_nodes_respond);
     cluster.run(&["move", "a", "2,3,4"]);
     // On a busy machine, the whole snapshot can take longer than one wait. It has more than 12 bytes for each key.
     for bytes in [3, 6, 9, 12].map(|per_key| per_key * keys) {
