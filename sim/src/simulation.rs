@@ -268,8 +268,8 @@ impl Simulation {
         }
     }
 
-    /// The times in which some keys could not be written: first those that have ended, in the order of their ends, then
-    /// those that continue. [`interruptions`](Self::interruptions) also tells which were measured.
+    /// The times in which some keys could not be written: past ones by their end time, then
+    /// ongoing ones. [`interruptions`](Self::interruptions) also tells which were measured.
     #[must_use]
     pub fn outages(&self) -> Vec<Outage> {
         self.observer.history.outages.outages(self.time())

@@ -1387,7 +1387,7 @@ export type View = {
   placementDown: boolean,
   /** The splits of hot shards that placement proposes, in a sentence each. */
   proposals: Array<string>,
-  /** The faults and their effect, oldest first. A long run keeps those that last, and the latest others. */
+  /** The faults and their effect, oldest first. A long run drops the oldest faults that have ended. */
   incidents: Array<Incident>,
   /** What was sent since the start, by kind. */
   traffic: Array<Traffic>,

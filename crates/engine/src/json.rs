@@ -1,7 +1,7 @@
 //! Reads JSON into our types, with little code for each type.
 //!
 //! `serde_json::from_str` generates a parser for each struct, and a second one that reads it from an array. Together they
-//! would be 4 % of the page's module. This parses the text once, into a tree, and reads structs only from objects.
+//! make the page's module 3 % larger. This parses the text once, into a tree, and reads structs only from objects.
 
 use serde::de::value::{BorrowedStrDeserializer, MapAccessDeserializer};
 use serde::de::{

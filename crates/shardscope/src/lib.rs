@@ -6,7 +6,7 @@
 //! replay         runs a recording or a script
 //! replay_study   replays it with many seeds, and compares the outcomes
 //! outputs        keeps outputs from replacing inputs
-//! progress       shows that long work goes on
+//! progress       shows progress during long tasks
 //! ```
 
 #[macro_use(print, println, eprintln)]

@@ -1,4 +1,4 @@
-//! Shows on a terminal that long work goes on.
+//! Shows a progress line on a terminal during long tasks.
 
 use std::io::{self, IsTerminal as _, Write as _};
 use std::sync::mpsc::{self, RecvTimeoutError};

@@ -1,4 +1,4 @@
-//! Outages are those that clients observed, and a report says only what it knows.
+//! Tests that outages match what clients observed, and that reports make only supported claims.
 
 mod random;
 mod reports;
@@ -128,7 +128,7 @@ fn the_time_until_an_election_counts_from_the_fault() {
     assert!(!told.is_empty() && told.iter().all(|ns| Some(*ns) == campaign_ns), "{told:?}");
 }
 
-/// Given a leader that was frozen for longer than its lease, but is back before anyone campaigns, then it goes on leading.
+/// A leader that was frozen for longer than its lease keeps its leadership if it resumes before anyone campaigns.
 #[test]
 fn a_leader_that_wakes_in_time_costs_no_election() {
     for seed in 1..=5 {

@@ -197,7 +197,7 @@ impl<'a> Outages<'a> {
         self.expect(is_named || is_outranked || !run.violations().is_empty(), || title.clone());
     }
 
-    /// The rows of a shard and of those that it was split from add up to its outages.
+    /// The rows of a shard and of its ancestors must add up to the shard's outages.
     fn check_table(&mut self, rows: &[&Vec<String>], is_complete: bool) {
         for (first, last) in self.oracle.ranges().into_iter().filter(|_| is_complete) {
             let has_keys = |row: &&&Vec<String>| {

@@ -132,8 +132,8 @@ impl OutageHistory {
         all
     }
 
-    /// The [`interruptions`](Self::interruptions) with their explanations: first those that have ended, in the order of their
-    /// ends, then those that continue.
+    /// The [`interruptions`](Self::interruptions) with their explanations: past ones by their end time,
+    /// then ongoing ones.
     #[must_use]
     pub fn outages(&self, now: Time) -> Vec<Outage> {
         let mut all: Vec<Outage> =

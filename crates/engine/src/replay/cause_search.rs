@@ -210,7 +210,7 @@ impl CauseSearch {
         self.removals.iter().map(|removed| &removed.removal).filter(is_kept).collect()
     }
 
-    /// The commands that are not among those that are [`enough`](Self::enough), and the replays without all of them.
+    /// The commands that the search could leave out together, and the replays without them.
     pub(crate) fn without_others(&self) -> (Vec<&Removal>, ReplayCount) {
         let left_out = self.search().ok().flatten().unwrap_or_default();
         let all = self.removals.iter().map(|removed| &removed.removal);

@@ -8,7 +8,7 @@ use super::ReplayPlan;
 use super::change::{CATCH_UP, DRAIN, FIRST};
 use crate::cluster::{ElectionSettings, RunOptions};
 use crate::command::Command;
-use crate::script::option_text;
+use crate::script::option_number;
 
 const TRANSFER: &str = "a leader transfer first";
 const CAPACITY: &str = "twice the capacity";
@@ -82,10 +82,12 @@ impl<O: RunOptions> ReplayPlan<O> {
         let can_help = |tried: &Experiment| match &*tried.name {
             TRANSFER => stops_leader,
             CAPACITY => {
-                let capacity = |options: &O| number(options, "node_capacity");
+                let capacity = |options: &O| option_number(options, "node_capacity");
                 !self.has_lost_leader || capacity(&self.options) < capacity(&O::default())
             }
-            NEW_COPIES => !matches!(number(&self.options, "replace_after_ms"), Some(1..=3_000)),
+            NEW_COPIES => {
+                !matches!(option_number(&self.options, "replace_after_ms"), Some(1..=3_000))
+            }
             _ => true,
         };
         self.candidates()
@@ -155,7 +157,7 @@ impl<O: RunOptions> ReplayPlan<O> {
             "replace_after_ms = 3000",
             "much data is sent when a machine is down for a moment",
         );
-        if let Some(capacity) = number(&self.options, "node_capacity") {
+        if let Some(capacity) = option_number(&self.options, "node_capacity") {
             all.add(
                 CAPACITY,
                 "each machine could serve twice as many operations?",
@@ -164,10 +166,6 @@ impl<O: RunOptions> ReplayPlan<O> {
             );
         }
     }
-}
-
-fn number(options: &impl RunOptions, name: &str) -> Option<u64> {
-    option_text(options, name)?.parse().ok()
 }
 
 fn add_elections(all: &mut Candidates, settings: ElectionSettings) {

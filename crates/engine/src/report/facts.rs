@@ -166,10 +166,7 @@ impl Facts {
         }
         let lost_ns = |one: &&Slowdown| (one.to_ns - one.from_ns) / 100 * (100 - one.percent());
         if let Some(slow) = self.slowdowns.iter().max_by_key(lost_ns) {
-            let (percent, length) = (slow.percent(), span(slow.to_ns - slow.from_ns));
-            let more = if slow.is_over { "" } else { "at least " };
-            let text = format!("Throughput fell to {percent} % for {more}{length}");
-            findings.push(((!slow.is_over, true, lost_ns(&slow)), text));
+            findings.push(((!slow.is_over, true, lost_ns(&slow)), describe_slowdown(slow)));
         }
         insertion_sort::by_key(&mut findings, |(severity, _)| *severity);
         let worst: Vec<String> = findings.into_iter().rev().take(2).map(|(_, text)| text).collect();
@@ -199,15 +196,8 @@ impl Facts {
             (one.from_ns, format!("{}{end}{basis}", self.describe(&[one]).unwrap_or_default()))
         };
         let slowdown = |one: &Slowdown| {
-            let length_ns = one.to_ns - one.from_ns;
-            let text = format!(
-                "Throughput fell to {} % for {}{}; before, it was {} operations a second",
-                one.percent(),
-                if one.is_over { "" } else { "at least " },
-                span(length_ns),
-                one.rate_before
-            );
-            (one.from_ns, text)
+            let (text, rate) = (describe_slowdown(one), one.rate_before);
+            (one.from_ns, format!("{text}; before, it was {rate} operations a second"))
         };
         let mut all: Vec<_> = self.failures.iter().map(interruption).collect();
         all.extend(self.slowdowns.iter().map(slowdown));
@@ -261,7 +251,7 @@ impl Facts {
             all.iter().map(|one| one.lasted_ns(self.now_ns)).collect()
         };
         insertion_sort::by_key(&mut rows, |((_, _, is_measured), all)| {
-            (!is_measured, u64::MAX - all.iter().map(|one| one.lasted_ns(self.now_ns)).sum::<u64>())
+            (!is_measured, u64::MAX - lengths(all).into_iter().sum::<u64>())
         });
         let row = |((first, last, is_measured), all): &Row<'_>| {
             let so_far = if all.iter().any(|one| one.is_open()) { " so far" } else { "" };
@@ -334,6 +324,15 @@ impl Facts {
             ..ReportSection::default()
         })
     }
+}
+
+fn describe_slowdown(slow: &Slowdown) -> String {
+    let least = if slow.is_over { "" } else { "at least " };
+    format!(
+        "Throughput fell to {} % for {least}{}",
+        slow.percent(),
+        span(slow.to_ns - slow.from_ns)
+    )
 }
 
 /// A table with its head; nothing without rows.

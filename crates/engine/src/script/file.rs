@@ -171,6 +171,11 @@ pub(crate) fn changed_options(options: &impl RunOptions) -> Vec<(String, String)
     all
 }
 
+/// The value of an option that is a number.
+pub(crate) fn option_number(options: &impl RunOptions, name: &str) -> Option<u64> {
+    option_text(options, name)?.parse().ok()
+}
+
 /// Refuses an option that does not exist, and names the closest one.
 pub(crate) fn check_option_name<O: RunOptions>(name: &str) -> Result<(), String> {
     let names = names::<O>();

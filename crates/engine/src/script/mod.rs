@@ -37,7 +37,9 @@ use std::time::Duration;
 
 pub use crate::command::CommandReference;
 pub use file::ScriptFile;
-pub(crate) use file::{changed_options, check_option_name, option_text, parse_value};
+pub(crate) use file::{
+    changed_options, check_option_name, option_number, option_text, parse_value,
+};
 pub(crate) use format::ScriptWriter;
 pub(crate) use runner::{CAUGHT_UP, HANDS_OVER, NextStep, ScriptRunner};
 use serde::{Deserialize, Serialize};

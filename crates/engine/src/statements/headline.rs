@@ -87,7 +87,7 @@ pub fn newest_caption(view: &View) -> Option<(u64, usize)> {
     view.captions.iter().enumerate().filter_map(|(i, caption)| Some((caption.told_ns?, i))).max()
 }
 
-/// The present state in one sentence, whatever happened before.
+/// The current state as one statement. It ignores earlier events.
 #[must_use]
 pub fn current_state(view: &View, interruptions: &[Interruption]) -> Statement {
     Present { view, interruptions }.state()
@@ -297,7 +297,7 @@ fn is_same_reason(one: &Obstacle, other: &Obstacle) -> bool {
     }
 }
 
-/// The ranges in order, with those that touch or overlap as one.
+/// Sorts the ranges, and merges adjacent and overlapping ones.
 pub(crate) fn joined(mut ranges: Vec<(u64, u64)>) -> Vec<(u64, u64)> {
     crate::insertion_sort::by_key(&mut ranges, |range| *range);
     ranges.dedup_by(|next, before| {

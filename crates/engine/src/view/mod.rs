@@ -87,7 +87,7 @@ pub struct View {
     pub placement_down: bool,
     /// The splits of hot shards that placement proposes, in a sentence each.
     pub proposals: Vec<String>,
-    /// The faults and their effect, oldest first. A long run keeps those that last, and the latest others.
+    /// The faults and their effect, oldest first. A long run drops the oldest faults that have ended.
     pub incidents: Vec<IncidentView>,
     /// What was sent since the start, by kind.
     pub traffic: Vec<TrafficView>,
