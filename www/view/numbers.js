@@ -3,6 +3,7 @@
 import { byId } from '../dom.js';
 import { bytes, clock, count, hue, span } from '../format.js';
 import { guard, render } from '../vendor/lit-html.js';
+import { describeGap } from './gaps.js';
 import { hasKeys } from './scale.js';
 import { table } from './table.js';
 
@@ -10,12 +11,12 @@ import { table } from './table.js';
 /** @import { Row } from './table.js' */
 
 /** The tables: caption, heads, rows, and what is shown if there are no rows. */
-/** @type {[string, string[], (view: View) => Row[], string][]} */
+/** @type {[string, string[], (view: View, state: State) => Row[], string][]} */
 const TABLES = [
   [
     'Phases',
     ['phase', 'time', 'messages', 'bytes', 'longest gap', 'throughput', 'latency'],
-    ({ phase: { costs, names } }) =>
+    ({ phase: { costs, names } }, state) =>
       costs.map((cost) => {
         const { unwritableNs, roundTripNs, operations } = cost;
         const roundTrips = roundTripNs > 0 ? unwritableNs / roundTripNs : 0;
@@ -26,7 +27,7 @@ const TABLES = [
             count(cost.messages),
             bytes(cost.bytes),
             unwritableNs > 0
-              ? `${span(unwritableNs)}, ${roundTrips.toFixed(1)} round trips`
+              ? `${describeGap(unwritableNs, state)}, ${roundTrips.toFixed(1)} round trips`
               : 'none',
             operations > 0 ? `${count(cost.operationsPerSecond)} op/s` : '–',
             cost.latencyNs > 0 ? span(cost.latencyNs) : '–',
@@ -38,14 +39,14 @@ const TABLES = [
   [
     'Shards',
     ['shard', 'now', 'for', 'longest gap', 'load', 'latency'],
-    ({ shards }) =>
+    ({ shards }, state) =>
       shards.map((shard) => ({
         hue: hue(shard.id),
         cells: [
           shard.name,
           shard.availability,
           span(shard.sinceNs),
-          shard.longestGapNs > 0 ? span(shard.longestGapNs) : 'none',
+          shard.longestGapNs > 0 ? describeGap(shard.longestGapNs, state) : 'none',
           `${count(shard.opsPerSecond)} op/s`,
           shard.latencyNs > 0 ? span(shard.latencyNs) : '–',
         ],
@@ -55,12 +56,12 @@ const TABLES = [
   [
     'Faults',
     ['fault', 'election after', 'suspected outage'],
-    ({ incidents }) =>
+    ({ incidents }, state) =>
       incidents.map(({ text, atNs, affectedKeys, noticedAfterNs, outageNs }) => ({
         cells: [
           `${clock(atNs)} ${text}`,
           noticedAfterNs === null ? '–' : span(noticedAfterNs),
-          !affectedKeys ? '–' : outageNs === null ? 'not over yet' : span(outageNs),
+          !affectedKeys ? '–' : outageNs === null ? 'not over yet' : describeGap(outageNs, state),
         ],
       })),
     'no fault yet',
@@ -82,13 +83,14 @@ export class Numbers {
   }
 
   /** @param {State} state */
-  update({ view, tab }) {
+  update(state) {
+    const { view, tab } = state;
     if (!view || tab !== 'numbers') return;
     const draw = () =>
       (hasKeys(view) ? TABLES : TABLES.slice(1)).map(([caption, heads, rows, placeholder]) => {
         const isGroup = caption === 'Shards' && !hasKeys(view);
         const [name, first] = isGroup ? ['The group', ''] : [caption, heads[0] ?? ''];
-        return table(name, [first, ...heads.slice(1)], rows(view), placeholder);
+        return table(name, [first, ...heads.slice(1)], rows(view, state), placeholder);
       });
     render(guard([view], draw), this.root);
   }

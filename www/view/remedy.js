@@ -2,21 +2,22 @@
 
 /** @import { Command, View } from '../types.d.ts' */
 
-/** @typedef {{ about: string, subject: string, command: Command }} Remedy `subject` names what has failed, as the engine does */
+/** @typedef {{ about: string, command: Command, isAwaited: boolean }} Remedy `isAwaited` if the running phase cannot end without it */
 
 /**
  * One for each such fault. Slow and lossy links delay a phase, but do not stop it.
  * @param {View} view
  * @returns {Remedy[]}
  */
-export function remediesFor({ nodes, links, replicas, placementDown }) {
+export function remediesFor({ nodes, links, replicas, placementDown, phase, shards }) {
+  const needed = [...shards.flatMap(({ voters }) => voters), ...(phase.next?.nodes ?? [])];
   /** @type {Remedy[]} */
   const remedies = [];
   for (const { id: node, name, status, diskHeld, diskFull, noPlacement, noClients } of nodes) {
-    const add = (/** @type {string} */ about, /** @type {Command} */ command) =>
-      remedies.push({ about, subject: name, command });
-    if (status === 'down') add(`Restart ${name}`, { type: 'restart', node });
-    if (status === 'paused') add(`Resume ${name}`, { type: 'resume', node });
+    const add = (/** @type {string} */ about, /** @type {Command} */ command, isAwaited = false) =>
+      remedies.push({ about, command, isAwaited });
+    if (status === 'down') add(`Restart ${name}`, { type: 'restart', node }, needed.includes(node));
+    if (status === 'paused') add(`Resume ${name}`, { type: 'resume', node }, needed.includes(node));
     if (diskHeld) add(`Release ${name}’s disk`, { type: 'release_disk', node });
     if (diskFull) add(`Free ${name}’s disk`, { type: 'free_disk', node });
     if (noPlacement || noClients) {
@@ -25,15 +26,15 @@ export function remediesFor({ nodes, links, replicas, placementDown }) {
     }
   }
   if (links.some(({ cut, held }) => cut || held))
-    remedies.push({ about: 'Heal the links', subject: 'link', command: { type: 'heal' } });
+    remedies.push({ about: 'Heal the links', command: { type: 'heal' }, isAwaited: false });
   if (placementDown) {
     const command = /** @type {const} */ ({ type: 'restart_placement' });
-    remedies.push({ about: 'Restart placement', subject: 'placement is down', command });
+    remedies.push({ about: 'Restart placement', command, isAwaited: phase.running > 1 });
   }
   for (const { node, shard, applyHeld } of replicas) {
     if (!applyHeld) continue;
     const about = `Let n${node} apply entries`;
-    remedies.push({ about, subject: `n${node}`, command: { type: 'release_apply', node, shard } });
+    remedies.push({ about, command: { type: 'release_apply', node, shard }, isAwaited: false });
   }
   return remedies;
 }

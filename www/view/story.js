@@ -12,8 +12,6 @@ import { remediesFor } from './remedy.js';
 const PHASE_NS = 2e9;
 /** A headline with more characters is smaller, so that the button under it stays where it is. Only those of own scripts are so long. */
 const LONG = 85;
-/** How the text of a phase that takes long begins. */
-const WAITING = 'Waiting: ';
 
 /** @import { CaptionSteps } from '../controls/captions.js' */
 /** @import { Caption, Command, State, View } from '../types.d.ts' */
@@ -241,14 +239,16 @@ export function nextAction(state) {
   }
   const remedies = remediesFor(view);
   if (phase.running > 0) {
-    const awaited = remedies.find(({ subject }) => phase.waitingFor.includes(subject));
+    const awaited = remedies.find(({ isAwaited }) => isAwaited);
     if (awaited) {
       const about = `${awaited.about}: this phase waits for it`;
       return { label: 'Fix it', about, busy: false, command: awaited.command };
     }
-    const about = describeRunning(state, view);
+    const name = phase.names[phase.running - 1] ?? '';
+    const isLate = playing && takesLong(state, view);
+    const about = isLate ? `Waiting: ${phase.waitingFor}` : playing ? name : `Continue: ${name}`;
     // The phase may wait for something that a fault delays.
-    const [remedy] = about.startsWith(WAITING) ? remedies : [];
+    const [remedy] = isLate ? remedies : [];
     return remedy
       ? { label: 'Fix it', about: remedy.about, busy: false, command: remedy.command }
       : { label: 'Next phase', about, busy: playing };
@@ -267,16 +267,13 @@ export function nextAction(state) {
 }
 
 /**
- * The running phase, or what it waits for if it takes long.
+ * Whether the running phase has waited for something for a long time.
  * @param {State} state
  * @param {View} view
  */
-function describeRunning({ events, playing }, { phase, timeNs }) {
-  const name = phase.names[phase.running - 1] ?? '';
-  if (!playing) return `Continue: ${name}`;
+function takesLong({ events }, { phase, timeNs }) {
   const started = events.findLast((event) => event.name === 'phase_started');
-  const isLong = timeNs - (started?.timeNs ?? 0) > PHASE_NS;
-  return isLong && phase.waitingFor ? `${WAITING}${phase.waitingFor.replace(/ yet$/, '')}` : name;
+  return phase.waitingFor !== '' && timeNs - (started?.timeNs ?? 0) > PHASE_NS;
 }
 
 /**
