@@ -9,14 +9,13 @@ use std::ops::Range;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Mutex, OnceLock, mpsc};
 use std::thread;
-use std::time::Duration;
 
-use shardscope_runtime::time_text::seconds;
+use shardscope_runtime::time_text::{clock, seconds, span};
 use shardscope_sim::{
     CauseSearch, ChangedReplays, ConfidenceInterval, Countermeasure, DecisionSearch,
-    DistinguishingEvent, MeasuredReplay, Prevention, Question, Recording, ReplayFindings,
-    ReplayOutcome, ReplayPlan, ReplaySummary, Report, ReportSection, Run, SeekTarget,
-    StopConditions, Time,
+    DistinguishingEvent, MeasuredReplay, Prevention, Question, Recording, ReplayComparison,
+    ReplayFindings, ReplayOutcome, ReplayPlan, ReplaySummary, Report, ReportSection, Run,
+    SeekTarget, StopConditions,
 };
 
 /// What the lengths in a summary of replays mean.
@@ -71,7 +70,15 @@ impl ReplayStudy {
         if change.trim_matches([' ', ';']).is_empty() {
             return Err("the change is missing, for example: pre_vote = off".into());
         }
-        self.plan.with_change(change).map(drop).map_err(|e| e.to_string())
+        self.changed_plan(change).map(drop)
+    }
+
+    /// The plan with a change, which may be the name of a row in the report.
+    fn changed_plan(&self, change: &str) -> Result<ReplayPlan, String> {
+        let named = self.plan.experiments().into_iter().find(|one| one.name == change.trim());
+        self.plan
+            .with_change(named.as_ref().map_or(change, |one| &one.change))
+            .map_err(|e| e.to_string())
     }
 
     fn replay(&self, plan: &ReplayPlan, (from, number): Replay) -> Result<ReplayOutcome, String> {
@@ -97,7 +104,7 @@ impl ReplayStudy {
 
     /// Replays with a change from the start, and measures what clients felt.
     fn measure(&self, change: &str, numbers: Range<u32>) -> Result<Vec<MeasuredReplay>, String> {
-        let plan = self.plan.with_change(change).map_err(|e| e.to_string())?;
+        let plan = self.changed_plan(change)?;
         let unchanged = || self.unchanged.lock().expect("nothing panics with this lock");
         in_parallel(&numbers.collect::<Vec<u32>>(), |number| {
             if let Some(known) = unchanged().get(&number).filter(|_| change.is_empty()) {
@@ -141,11 +148,11 @@ impl ReplayStudy {
         let is_similar = |outcome: &ReplayOutcome| question.is_true_of(outcome);
         let accepted: Vec<&ReplayOutcome> = outcomes.iter().filter(|o| !o.is_refused).collect();
         let (total, similar) = (count(&accepted, |_| true), count(&accepted, is_similar));
-        let mut text = summary("without changes", &accepted) + BASIS;
+        let mut text = summary("without changes", outcomes) + BASIS;
         if let refused @ 1.. = outcomes.len() - accepted.len() {
             text += &format!("{refused} seeds do not count: a command was refused\n");
         }
-        let outage = Time::from_nanos(self.original.outage_ns);
+        let outage = length(self.original.outage_ns);
         text += &match self.original.is_over {
             true => format!("this run: longest outage {outage}\n"),
             false => format!("this run: an outage has lasted {outage} at the end\n"),
@@ -196,13 +203,13 @@ impl ReplayStudy {
         }
         let mut text = format!("replays from each moment in which {}:\n", describe(question));
         for point in decided.points().iter().filter(|point| point.counted > 0) {
-            let at = point.at_ns.map_or("the start".into(), |ns| Time::from_nanos(ns).to_string());
+            let at = point.at_ns.map_or("the start".into(), |ns| plain(&clock(ns)));
             text += &format!("{at:>14}  {}\n", share(point.matching, point.counted));
         }
         if decided.is_decided_by_commands() {
             text += "the commands decided the outcome, not chance\n";
         } else if let Some(at_ns) = decided.point_of_no_return_ns() {
-            text += &format!("the outcome was decided at {}\n", Time::from_nanos(at_ns));
+            text += &format!("the outcome was decided at {}\n", plain(&clock(at_ns)));
         }
         Ok(text)
     }
@@ -239,7 +246,7 @@ impl ReplayStudy {
         };
         let ReportSection { text, table, .. } = ReportSection::of_causes(&search);
         let rows = table.iter().skip(1).map(|row| format!("  without {}: {}", row[0], row[1]));
-        Ok(text.into_iter().chain(rows).map(|line| line.replace('\u{a0}', " ") + "\n").collect())
+        Ok(text.into_iter().chain(rows).map(|line| plain(&line) + "\n").collect())
     }
 
     /// The report of the run, with its causes and what would have helped.
@@ -276,37 +283,32 @@ impl ReplayStudy {
     /// # Errors
     /// If the change is invalid, or a replay fails.
     pub fn what_if(&self, change: &str) -> Result<String, String> {
-        let changed_plan = self.plan.with_change(change).map_err(|e| e.to_string())?;
         let (unchanged, changed) =
             (self.measure("", 0..self.times)?, self.measure(change, 0..self.times)?);
         let both = unchanged.iter().zip(&changed);
         let both = both.filter(|(a, b)| !a.outcome.is_refused && !b.outcome.is_refused);
         let measured: (Vec<&MeasuredReplay>, Vec<&MeasuredReplay>) = both.unzip();
         let [before, after] = [&measured.0, &measured.1]
-            .map(|all| all.iter().map(|one| &one.outcome).collect::<Vec<_>>());
-        if before.is_empty() {
-            let reason = changed_plan.refusal(self.recording.options.seed).unwrap_or_default();
+            .map(|all| all.iter().map(|one| one.outcome.clone()).collect::<Vec<_>>());
+        let refusal = changed.iter().chain(&unchanged).find_map(MeasuredReplay::refusal);
+        if let Some(reason) = refusal.filter(|_| before.is_empty()) {
             return Err(format!("with this change, no seed gets through the script: {reason}"));
         }
-        let slower = |a: &[&ReplayOutcome], b: &[&ReplayOutcome]| {
-            a.iter().zip(b).filter(|(a, b)| b.is_slower_than(a)).count()
-        };
+        let ReplayComparison { slower, faster, .. } = ReplayComparison::between(&before, &after);
         let mut text = summary("without the change", &before) + &summary(change, &after) + BASIS;
         text += &format!(
-            "with the change, the longest outage is longer in {1} of {0} seeds, and shorter in {2}\n",
-            before.len(),
-            slower(&before, &after),
-            slower(&after, &before)
+            "with the change, the longest outage is longer in {slower} of {} seeds, and shorter in {faster}\n",
+            before.len()
         );
         let [usual, other] = [&measured.0, &measured.1].map(|all| {
             let mut waits: Vec<u64> = all.iter().map(|one| one.longest_wait_ns).collect();
             waits.sort_unstable();
-            Time::from_nanos(waits[waits.len() / 2])
+            length(waits[waits.len() / 2])
         });
         text += &format!("the longest wait of a client, as a median: {other} instead of {usual}\n");
-        match unchanged.len() - before.len() {
-            0 => {}
-            refused => text += &format!("{refused} seeds do not count: a command was refused\n"),
+        if let Some(reason) = refusal {
+            let refused = unchanged.len() - before.len();
+            text += &format!("{refused} seeds do not count: a command was refused ({reason})\n");
         }
         Ok(text)
     }
@@ -358,10 +360,19 @@ fn share(part: u32, total: u32) -> String {
     format!("{part} of {total} (probably {} to {} % of all seeds)", low / 10, high.div_ceil(10))
 }
 
+/// A terminal needs no no-break spaces, and they would defeat `grep`.
+fn plain(text: &str) -> String {
+    text.replace('\u{a0}', " ")
+}
+
+fn length(ns: u64) -> String {
+    if ns == 0 { "none".into() } else { plain(&span(ns)) }
+}
+
 fn describe(question: Question) -> String {
     match question {
         Question::Outage { least_ns } => {
-            format!("keys cannot be written for {:?} or longer", Duration::from_nanos(least_ns))
+            format!("keys cannot be written for {} or longer", length(least_ns))
         }
         Question::Unrecovered => "an outage outlasts the replay".into(),
         Question::Violation => "a property is violated".into(),
@@ -370,16 +381,16 @@ fn describe(question: Question) -> String {
 }
 
 /// Summarizes many outcomes in a line.
-fn summary(name: &str, outcomes: &[&ReplayOutcome]) -> String {
+fn summary(name: &str, outcomes: &[ReplayOutcome]) -> String {
     let ReplaySummary { counted, unrecovered, median_ns, longest_ns, violated, .. } =
-        ReplaySummary::of(outcomes.iter().copied());
+        ReplaySummary::of(outcomes.iter());
     if counted == 0 {
         return format!("{name}: no seed counts\n");
     }
-    let open = outcomes.iter().filter(|outcome| !outcome.is_over);
+    let open = outcomes.iter().filter(|outcome| !outcome.is_over && !outcome.is_refused);
     let open = open.map(|outcome| outcome.outage_ns).min().map(|ns| seconds(ns, 0));
     let time = |ns: Option<u64>| match (ns, &open) {
-        (Some(ns), _) => Time::from_nanos(ns).to_string(),
+        (Some(ns), _) => length(ns),
         (None, open) => format!("over {}", open.as_deref().unwrap_or_default()),
     };
     let recovered = open.as_ref().map_or("every outage ended".into(), |open| {

@@ -1,7 +1,7 @@
 //! No limit changes the answer of a report, and it claims no more than its replays show.
 
 use shardscope::replay_study::ReplayStudy;
-use shardscope_sim::{ReplayPlan, Report};
+use shardscope_sim::{Prevention, ReplayFindings, ReplayPlan, Report};
 
 use super::{MS, run, script};
 
@@ -104,8 +104,15 @@ fn refused_work_and_new_leaders_are_among_the_events() {
 #[test]
 fn a_change_that_no_seed_can_run_is_refused_with_the_reason() {
     let study = ReplayStudy::of(&run("load on\nafter 1 s crash n1\nwait 3 s").recording(), 2);
-    let error = study.expect("it can be run").what_if("crash n9").expect_err("there is no n9");
+    let study = study.expect("it can be run");
+    let error = study.what_if("crash n9").expect_err("there is no n9");
     assert_has(&error, &["no seed gets through the script", "n9"]);
+    let plan = ReplayPlan::from_run(&run("after 1 s crash n1")).with_change("crash n9");
+    let after = vec![plan.and_then(|plan| plan.measure(7)).expect("it runs")];
+    let tried = Prevention { measure: Default::default(), before: vec![Default::default()], after };
+    let findings = ReplayFindings { preventions: vec![tried], ..Default::default() };
+    let text = Report::of(&run("wait 1 s"), &findings, None).to_markdown();
+    assert_has(&text, &["the script stopped in 1 seed, first with this error: ", "n9"]);
 }
 
 /// Given a cluster that would replace a lost replica, if only placement were running.
@@ -150,4 +157,27 @@ fn an_earlier_outage_does_not_stand_in_for_the_longest_one() {
     let text = text(&format!("option write_percent = 100\n{script}"));
     // Either outage can be the longer one.
     assert_has(&text, &["The cause is \""]);
+}
+
+#[test]
+fn a_leader_that_steps_down_after_it_was_replaced_is_no_new_failure() {
+    let run = run("load on\nafter 1 s pause n1 for 4 s\nisolate n1\nwait 9 s");
+    let text = Report::of(&run, &Default::default(), None).to_markdown();
+    assert_has(&text, &["n1 stepped down as leader of shard_a; n", "had already replaced it"]);
+}
+
+#[test]
+fn a_title_names_the_earlier_of_two_failures_first() {
+    let run = run("load on\nafter 1 s crash n1\nafter 4 s crash leader\nwait 3 s");
+    let title = Report::of(&run, &Default::default(), None).title;
+    let (first, second) = title.split_once(". ").expect("two findings");
+    assert!(!first.contains("since") && second.contains("since"), "{title}");
+}
+
+#[test]
+fn a_change_can_be_named_as_in_the_report() {
+    let script = "load on\nafter 1 s crash n2\nafter 1 s crash n3\nwait 1 s";
+    let study = ReplayStudy::of(&run(script).recording(), 2).expect("it can be run");
+    let text = study.what_if("five replicas").expect("it is a row of the report");
+    assert_has(&text, &["five replicas, 2 seeds: median outage none"]);
 }

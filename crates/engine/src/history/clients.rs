@@ -25,8 +25,6 @@ pub struct ClientHistory {
     slowest_ns: u64,
     /// How long the last completed operation took; `None` if its start is not known.
     pub last_latency_ns: Option<u64>,
-    /// The key of the write that the last event acknowledged, and when that write began.
-    pub(super) just_written: Option<(Key, u64)>,
     /// When a write was last acknowledged.
     pub(crate) acknowledged_ns: Option<u64>,
     /// When a write last began or ended.
@@ -98,7 +96,6 @@ impl ClientHistory {
             latencies: LiteMap::new(),
             slowest_ns: 0,
             last_latency_ns: None,
-            just_written: None,
             acknowledged_ns: None,
             attempted_ns: None,
             counts: OperationCounts::default(),
@@ -106,7 +103,7 @@ impl ClientHistory {
     }
 
     /// Adds the next event.
-    pub fn note(&mut self, event: &Event) {
+    pub(super) fn note(&mut self, event: &Event) {
         let now_ns = event.time.as_nanos();
         match event.kind {
             EventKind::Invoked { client, serial, key, operation } => {
@@ -177,7 +174,6 @@ impl ClientHistory {
                 let ended = |open| Interruption { to_ns: Some(now_ns), ..open };
                 self.ended.extend(range.outage(now_ns).map(ended));
                 (range.since_ns, self.acknowledged_ns) = (now_ns, Some(now_ns));
-                self.just_written = written.map(|key| (key, since_ns));
             }
             range.leave(range.waiting - 1, now_ns);
             self.attempted_ns = Some(now_ns);

@@ -22,7 +22,7 @@ pub use traffic::TrafficCounts;
 pub use votes::VoteCounts;
 pub(crate) use work::WorkCounts;
 
-use crate::event::Event;
+use crate::event::{Event, EventKind, OperationOutcome};
 use crate::id::{NodeId, ShardId};
 use crate::insertion_sort;
 use crate::key::KeyRange;
@@ -63,8 +63,12 @@ impl OutageHistory {
     /// Adds the next event.
     pub fn note(&mut self, event: &Event) {
         self.clients.note(event);
-        if let Some((key, began_ns)) = self.clients.just_written.take() {
-            self.availability.note_written(key, began_ns, event.time.as_nanos());
+        if let EventKind::Completed { key, operation, outcome: OperationOutcome::Ok, .. } =
+            event.kind
+            && let Some(took_ns) = self.clients.last_latency_ns.filter(|_| operation.is_write())
+        {
+            let now_ns = event.time.as_nanos();
+            self.availability.note_written(key, now_ns - took_ns, now_ns);
         }
         self.availability.note(event);
         self.activities.note(event);

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{Question, ReplayOutcome};
+use super::{Question, ReplayEvent, ReplayOutcome};
 use crate::checker::Violation;
 use crate::cluster::SimulatedCluster;
 use crate::event::EventKind;
@@ -17,7 +17,7 @@ pub(crate) const SLOW_OPERATION_NS: u64 = 200_000_000;
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
 pub struct MeasuredReplay {
-    /// Its outcome, without events.
+    /// Its outcome. It has no events, except for the refusal of a command.
     pub outcome: ReplayOutcome,
     /// Whether a client read an outdated value.
     pub has_stale_read: bool,
@@ -30,8 +30,12 @@ pub struct MeasuredReplay {
 }
 
 impl MeasuredReplay {
-    pub(super) fn of(run: &impl SimulatedCluster, mut outcome: ReplayOutcome) -> Self {
-        outcome.happened = Vec::new();
+    pub(super) fn of(
+        run: &impl SimulatedCluster,
+        mut outcome: ReplayOutcome,
+        refusal: Option<ReplayEvent>,
+    ) -> Self {
+        outcome.happened = refusal.into_iter().collect();
         Self {
             outcome,
             has_stale_read: run.violations().iter().any(is_stale_read),
@@ -39,6 +43,12 @@ impl MeasuredReplay {
             latency_ns: run.history().clients.median_latency_ns(),
             longest_wait_ns: run.longest_wait_ns(),
         }
+    }
+
+    /// Why a command was refused; `None` if all were accepted.
+    #[must_use]
+    pub fn refusal(&self) -> Option<&str> {
+        self.outcome.happened.last().filter(|_| self.outcome.is_refused).map(|event| &*event.text)
     }
 }
 

@@ -11,7 +11,7 @@ use litemap::LiteMap;
 use serde::{Deserialize, Serialize};
 
 use super::subject::Subject;
-use super::{MeasuredReplay, ReplayOutcome};
+use super::{MeasuredReplay, ReplayEvent, ReplayOutcome};
 use crate::cluster::{RunOptions, SimulatedCluster, TimedCommand};
 use crate::command::Command;
 use crate::difference::RunSummary;
@@ -251,7 +251,7 @@ impl<O: RunOptions> ReplayPlan<O> {
     /// Those of [`RunOptions::start`]; none if this build made the plan.
     pub fn replay(&self, seed: u64) -> Result<ReplayOutcome, Error> {
         let (options, script) = self.for_seed(seed);
-        Ok(self.finish(&mut options.start()?, &script, Moment::default()))
+        Ok(self.finish(&mut options.start()?, &script, Moment::default()).0)
     }
 
     /// Like [`replay`](Self::replay), but also measures what clients felt.
@@ -261,20 +261,14 @@ impl<O: RunOptions> ReplayPlan<O> {
     pub fn measure(&self, seed: u64) -> Result<MeasuredReplay, Error> {
         let (options, script) = self.for_seed(seed);
         let mut run = options.start()?;
-        let outcome = self.finish(&mut run, &script, Moment::default());
-        Ok(MeasuredReplay::of(&run, outcome))
+        let (outcome, refusal) = self.finish(&mut run, &script, Moment::default());
+        Ok(MeasuredReplay::of(&run, outcome, refusal))
     }
 
     /// Why a command is refused in a replay with this seed; `None` if all are accepted.
     #[must_use]
     pub fn refusal(&self, seed: u64) -> Option<String> {
-        let (options, script) = self.for_seed(seed);
-        let refused =
-            script.run_skipping(&mut options.start().ok()?, WAIT_LIMIT, self.skips_repairs);
-        match refused.err()? {
-            Error::Script(error) => Some(error.reason),
-            other => Some(other.to_string()),
-        }
+        Some(self.measure(seed).ok()?.refusal()?.to_owned())
     }
 
     /// Replays the rest of the plan in `run`, which stands at a moment of the original run. Each
@@ -292,18 +286,27 @@ impl<O: RunOptions> ReplayPlan<O> {
         if salt > 0 {
             run.submit(Command::Luck { salt })?;
         }
-        Ok(self.finish(run, &script, from))
+        Ok(self.finish(run, &script, from).0)
     }
 
     /// Runs the script, goes on for as long as the run itself did, and waits for the cluster to recover. It stops earlier once
-    /// nothing more can be expected. The outcome covers the time since `from`.
-    fn finish(&self, run: &mut O::Cluster, script: &Script, from: Moment) -> ReplayOutcome {
+    /// nothing more can be expected. Returns the outcome since `from`, and the refusal that ended the script, if any.
+    fn finish(
+        &self,
+        run: &mut O::Cluster,
+        script: &Script,
+        from: Moment,
+    ) -> (ReplayOutcome, Option<ReplayEvent>) {
         // A lease has to end, and then a few election timeouts may pass.
         let lease_ns = self.options.elections().map_or(0, |settings| settings.lease_ns());
         let patience_ns = PATIENCE_NS.max(lease_ns.saturating_mul(4));
         let limit = WAIT_LIMIT.max(Duration::from_nanos(patience_ns));
-        let is_refused = script.run_skipping(run, limit, self.skips_repairs).is_err();
         let now_ns = |run: &O::Cluster| run.log().time().as_nanos();
+        let refusal = script.run_skipping(run, limit, self.skips_repairs).err().map(|error| {
+            let text =
+                if let Error::Script(error) = error { error.reason } else { error.to_string() };
+            ReplayEvent { time_ns: now_ns(run), text }
+        });
         let advance = |run: &mut O::Cluster, until_ns| {
             run.advance_to(Time::from_nanos(until_ns).min(run.log().time() + CHECK_INTERVAL));
         };
@@ -324,7 +327,13 @@ impl<O: RunOptions> ReplayPlan<O> {
             advance(run, end_ns + patience_ns);
         }
         let from = Moment { time_ns: from.time_ns.max(self.since_in(run)), ..from };
-        ReplayOutcome { is_refused, ..ReplayOutcome::between(run, from, end_ns) }
+        (
+            ReplayOutcome {
+                is_refused: refusal.is_some(),
+                ..ReplayOutcome::between(run, from, end_ns)
+            },
+            refusal,
+        )
     }
 
     /// The time of a replay that stands for `since_ns`: phases take other times there.

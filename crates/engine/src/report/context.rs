@@ -1,7 +1,7 @@
 //! The section of a report about the system itself: its options, and what it did without a command.
 
 use super::ReportSection;
-use super::facts::counted;
+use super::text::counted;
 use crate::cluster::SimulatedCluster;
 use crate::replay::BEHAVIOURS;
 use crate::script::{changed_options, option_number};

@@ -4,11 +4,14 @@
 
 mod causes;
 mod context;
+mod events;
 mod facts;
 mod files;
+mod impact;
 mod own_test;
 mod preventions;
 mod steps;
+mod text;
 mod timeline;
 
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine as _};
@@ -138,7 +141,7 @@ impl Report {
             facts.events(),
             context::section(run),
             search.as_ref().map(ReportSection::of_causes),
-            preventions::section(&findings.preventions, search.as_ref()),
+            preventions::section(&findings.preventions, search.as_ref(), &facts),
             run.options().test_of_planned_faults().map(regression_test),
             own_test::of_run(run, &facts),
             Some(repeat(run, page)),

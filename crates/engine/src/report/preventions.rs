@@ -1,6 +1,7 @@
 //! The section of a report that compares what could have prevented a failure.
 
-use super::facts::counted;
+use super::facts::Facts;
+use super::text::counted;
 use super::{Prevention, ReportSection};
 use crate::replay::{
     CauseSearch, ConfidenceInterval, Countermeasure, MeasuredReplay, Question, ReplaySummary,
@@ -30,6 +31,8 @@ struct Trial {
     measure: Countermeasure,
     before: Runs,
     after: Runs,
+    /// Why the first seed that does not count could not finish its script.
+    refusal: Option<String>,
 }
 
 /// What became of many replays.
@@ -59,6 +62,7 @@ impl Trial {
             measure: measure.clone(),
             before: Runs::of(&counted.0, refused),
             after: Runs::of(&counted.1, refused),
+            refusal: after.iter().chain(before).find_map(|one| Some(one.refusal()?.to_owned())),
         }
     }
 }
@@ -86,7 +90,11 @@ impl Runs {
 }
 
 /// What was tried, the best first. Without a search for causes, it only compares.
-pub(super) fn section(tried: &[Prevention], search: Option<&CauseSearch>) -> Option<ReportSection> {
+pub(super) fn section(
+    tried: &[Prevention],
+    search: Option<&CauseSearch>,
+    facts: &Facts,
+) -> Option<ReportSection> {
     let tried: Vec<Trial> = tried.iter().map(Trial::of).collect();
     let before = tried.iter().map(|one| one.before).max_by_key(|before| before.summary.counted)?;
     let mut sorted: Vec<&Trial> = tried.iter().collect();
@@ -117,6 +125,17 @@ pub(super) fn section(tried: &[Prevention], search: Option<&CauseSearch>) -> Opt
             "A violation need not be damage to data: it can also be a missed time limit.".into(),
         );
     }
+    if !facts.slowdowns.is_empty() {
+        text.push("The runs are not compared by throughput: a change that shortens waits or outages can leave it low.".into());
+    }
+    text.extend(sorted.iter().filter_map(|Trial { measure, after, refusal, .. }| {
+        let seeds = counted(after.summary.refused.into(), "seed");
+        Some(format!(
+            "With \"{}\", the script stopped in {seeds}, first with this error: {}.",
+            measure.name,
+            refusal.as_ref()?
+        ))
+    }));
     if before.stale > 0 {
         text.push(
             "Only reads that ask a majority rule out stale reads. Other changes can hide them."
@@ -266,7 +285,7 @@ fn row(name: &str, runs: &Runs, cost: &str) -> Vec<String> {
     let mut cells = vec![match runs.summary.refused {
         0 => name.to_owned(),
         refused => {
-            format!("{name}; in {} the script could not go on", counted(refused.into(), "seed"))
+            format!("{name} ({} not counted)", counted(refused.into(), "seed"))
         }
     }];
     if runs.summary.counted > 0 {

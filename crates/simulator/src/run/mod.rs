@@ -133,7 +133,7 @@ impl Run {
         }
         let Self { log, events, group, .. } = self;
         for event in self.record.operations.borrow_mut().unread.drain(..) {
-            events.outages.clients.note(&event);
+            events.outages.note(&event);
         }
         events.update(log, |node| group.reaches_majority(node));
         if let Some(film) = &self.record.film {

@@ -1,0 +1,23 @@
+//! Tables and counts, as all sections of a report write them.
+
+/// Most rows of a table. A sentence says how many are left out.
+pub(super) const ROWS_MAX: usize = 24;
+/// Most violations that are named. The later ones mostly repeat them.
+pub(super) const VIOLATIONS_MAX: usize = 3;
+
+/// A table with its head; nothing without rows.
+pub(super) fn table(heads: &[&str], rows: impl Iterator<Item = Vec<String>>) -> Vec<Vec<String>> {
+    let mut table: Vec<Vec<String>> = rows.collect();
+    if !table.is_empty() {
+        table.insert(0, heads.iter().map(|head| (*head).into()).collect());
+    }
+    table
+}
+
+pub(super) fn counted(count: u64, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
+pub(super) fn left_out(count: usize, noun: &str) -> Option<String> {
+    (count > 0).then(|| format!("Not shown: {}.", counted(count as u64, &format!("more {noun}"))))
+}
