@@ -1,4 +1,4 @@
-// What the first view does not need: the inspector, the panels of the dock, the dialogs, and files. controls/dialogs.js loads it.
+// What the first view does not need: the evidence for each sentence, the inspector, the panels of the dock, the dialogs, and files. controls/dialogs.js loads it.
 
 import { wireAssertions } from './controls/assertions.js';
 import { wireEmbedding } from './controls/embedding.js';
@@ -12,6 +12,8 @@ import { Branches } from './view/branches.js';
 import { Clients } from './view/clients.js';
 import { Compare } from './view/compare.js';
 import { Events } from './view/events.js';
+import { Exhibit } from './view/exhibit.js';
+import { Explanation } from './view/explanation.js';
 import { Futures } from './view/futures.js';
 import { About, fillGlossary } from './view/glossary.js';
 import { wireHints } from './view/hints.js';
@@ -23,6 +25,7 @@ import { ReportPanel } from './view/report.js';
 import { SequenceDiagram } from './view/sequence.js';
 
 /** @import { Address } from './controls/address.js' */
+/** @import { CaptionSteps } from './controls/captions.js' */
 /** @import { Session } from './session.js' */
 /** @import { Store } from './state.js' */
 /** @import { Part } from './types.d.ts' */
@@ -31,11 +34,15 @@ import { SequenceDiagram } from './view/sequence.js';
  * @param {Store} store
  * @param {Session} session
  * @param {Address} address
+ * @param {CaptionSteps} captions
  */
-export function createDetails(store, session, address) {
+export function createDetails(store, session, address, captions) {
   fillLegend();
   fillGlossary();
   wireHints();
+  const explanation = new Explanation(store, session, captions);
+  /** These follow the headline, so they are drawn in every frame. */
+  const story = [new Exhibit(explanation), explanation];
   /** @type {Part[]} */
   const parts = [
     new Inspector(store),
@@ -45,7 +52,7 @@ export function createDetails(store, session, address) {
     new About(),
   ];
   // All others need a simulated run.
-  if (isLive()) return { parts, dialogs: null };
+  if (isLive()) return { story, parts, dialogs: null };
   parts.push(
     new Futures(store, session),
     new SequenceDiagram(session),
@@ -61,5 +68,5 @@ export function createDetails(store, session, address) {
     share: createShareSheet(store, address),
     files: wireFiles(store, session, isOwnApplication() ? null : wireAssertions(session)),
   };
-  return { parts, dialogs };
+  return { story, parts, dialogs };
 }

@@ -219,7 +219,7 @@ async function main() {
   const lecture = embedded ? null : wireLecture(store);
   if (lecture) drawn.unshift(lecture);
   const loop = new Loop(store, session, client, drawn, read);
-  const dialogs = new Dialogs(store, session, addressBar, loop);
+  const dialogs = new Dialogs(store, session, addressBar, captions, loop);
   wirePlayback(store, session, dialogs);
   const leave = () => {
     if (lecture && store.state.isLecture) return lecture.toggle();

@@ -73,11 +73,21 @@ export interface ScenarioOutcome {
   found: boolean;
   /** When each phase ended. */
   phases: number[];
+  /** The moments that matter, each with a label. */
+  marks: [ms: number, label: string][];
   /** Start, end, first key, last key, shard, and the node that led these keys; 0 while they could not be written. */
   pieces: number[][];
   figures: { before: number; after: number; unit: string; curve: number[] } | null;
   /** The shards that sleep at its end. */
   sleepingRanges: View['sleepingRanges'];
+}
+
+/** Some lines of a Rust function. */
+export interface Excerpt {
+  file: string;
+  /** The name of the function. */
+  name: string;
+  code: string;
 }
 
 /** The answer of the worker to each call that may have changed the run. */

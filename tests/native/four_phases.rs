@@ -43,7 +43,7 @@ fn operations_text(cost: &PhaseCostView) -> String {
     let PhaseCostView { operations, operations_per_second, latency_ns, latency_p99_ns, .. } = cost;
     let ms = |ns: &u64| format!("{}.{} ms", ns / 1_000_000, ns / 100_000 % 10);
     format!(
-        "{operations} operations, {operations_per_second}/s; latency: mean {}, p99 {}",
+        "{operations} operations, {operations_per_second}/s; latency: median {}, p99 {}",
         ms(latency_ns),
         ms(latency_p99_ns)
     )

@@ -23,6 +23,26 @@ const BEFORE: &[(&str, Figure, u64)] = &[
     ("resource-isolation", Figure::Latency { client: 1 }, 2_000),
 ];
 
+/// The moments that a thumbnail names: its scenario, the caption of that moment, and a label.
+const MARKS: &[(&str, &str, &str)] = &[
+    ("leader-crash", "down", "n1 crashes"),
+    ("split-under-load", "cut", "split"),
+    ("stale-route", "split", "split"),
+    ("stale-route", "repair", "route updated"),
+    ("lagging-learner", "room", "n4 cut off"),
+    ("lagging-learner", "snapshot", "snapshot"),
+    ("minority", "cut", "n1 cut off"),
+    ("minority", "healed", "healed"),
+    ("move-back", "gone", "moved away"),
+    ("move-back", "back", "moved back"),
+    ("crash-in-split", "crash", "n1 crashes"),
+    ("crash-in-split", "applied", "split"),
+    ("read-after-restart", "restart", "n1 restarts"),
+    ("read-after-restart", "answer", "read served"),
+    ("stale-lease-read", "cut", "n1 cut off"),
+    ("stale-lease-read", "stale", "stale read"),
+];
+
 /// What a scenario improves.
 #[derive(Clone, Copy)]
 enum Figure {
@@ -137,12 +157,17 @@ fn outcome_of(name: &str, options: &Options, script: Option<&str>) -> serde_json
     let end = last.time_ns / 1_000_000;
     let figures = figure.map(|(_, figure, at)| {
         let before = curve[usize::try_from(at / EVERY_MS).expect("a few")];
-        let unit = if matches!(figure, Figure::Rate) { "a second" } else { "ms" };
+        let unit = if matches!(figure, Figure::Rate) { "requests/s" } else { "ms" };
         json!({ "before": before, "after": figure.of(&last), "unit": unit, "curve": curve })
     });
     let phases = outcome.phases.clone();
+    let mark = |(_, id, label): &(&str, &str, &str)| {
+        let shown = last.captions.iter().find(|caption| caption.id == *id).and_then(|c| c.told_ns);
+        json!([shown.expect(id) / 1_000_000, label])
+    };
+    let marks: Vec<_> = MARKS.iter().filter(|mark| mark.0 == name).map(mark).collect();
     json!({
-        "endMs": end, "keys": last.key_space.last, "found": found, "phases": phases,
+        "marks": marks, "endMs": end, "keys": last.key_space.last, "found": found, "phases": phases,
         "pieces": outcome.pieces(end), "figures": figures, "sleepingRanges": last.sleepers,
     })
 }

@@ -72,13 +72,13 @@ fn pre_vote_prevents_the_elections_of_a_follower_without_a_link() {
 
 #[test]
 fn reads_that_ask_a_majority_are_not_stale() {
-    let both = compare("clock-jump", "reads that ask a majority");
+    let both = compare("clock-jump", "quorum reads");
     assert_eq!(both.map(|replay| replay.has_stale_read), [true, false]);
 }
 
 #[test]
 fn an_operator_stops_the_next_node_only_once_all_copies_have_caught_up() {
-    let both = compare("learner", "waiting for all copies");
+    let both = compare("learner", "waiting for all replicas");
     assert_eq!(both.map(|replay| replay.outcome.is_over), [false, true]);
     let patient = plan("rolling-restart").with_change("catch_up").expect("it fits");
     let events = patient.replay(8).expect("it starts").happened;

@@ -35,7 +35,7 @@ fn headline(view: &View) -> (String, Option<&Statement>) {
 
 /// Why a shard cannot be written, as the inspector says it.
 fn why(view: &View) -> &str {
-    let why = view.whys.iter().find(|why| why.question == "Why can shard_a not be written?");
+    let why = view.whys.iter().find(|why| why.question == "Why is shard_a unavailable for writes?");
     &why.expect("it is asked").answer
 }
 
@@ -89,7 +89,7 @@ fn an_outage_that_does_not_end_has_a_cause_and_no_length() {
         let run = run(seed, "phase 1; wait 500 ms; fill_disk n2; fill_disk n3; wait 6 s");
         let view = run.view();
         let (said, statement) = headline(&view);
-        assert_eq!(said, "Keys 1 to 200 cannot be written: the disks of n2 and n3 are full.");
+        assert_eq!(said, "Keys 1–200 cannot be written: the disks of n2 and n3 are full.");
         let obstacle = match statement {
             Some(Statement::NotWritable { obstacle, .. }) => obstacle,
             _ => panic!("{statement:?}"),
@@ -116,7 +116,7 @@ fn handing_over_before_each_stop_avoids_the_outage() {
          n1; wait 5 s",
     );
     let (said, _) = headline(&run.view());
-    assert!(said.starts_with("Keys 1 to 200 could not be written for up to 1."), "{said}");
+    assert!(said.starts_with("Keys 1–200 could not be written for up to 1."), "{said}");
     let plan = ReplayPlan::from_run(&run);
     let experiments = plan.experiments();
     let advice = experiments.iter().find(|e| e.name == "a leader transfer first").expect("it fits");
@@ -149,7 +149,7 @@ fn a_shard_does_not_vanish_with_its_nodes() {
         ["shard_a", "shard_b"]
     );
     let (said, _) = headline(&view);
-    assert_eq!(said, "Keys 101 to 200 cannot be written: n4 and n5 are down.");
+    assert_eq!(said, "Keys 101–200 cannot be written: n4 and n5 are down.");
 }
 
 /// Given faults that nobody notices, then the headline names them and who leads is not "cut off".
@@ -164,7 +164,7 @@ fn a_harmless_fault_is_named_for_what_it_is() {
     let (slow, lossy) = ("slow_link n1 n3 by_ns=5ms", "lossy_link n1 n3 loss_permille=100");
     assert_eq!(
         said(&format!("{lossy} for 1 s; wait 1 s")),
-        "The link from n1 to n3 works as before."
+        "The link from n1 to n3 is healthy again."
     );
     for (lasts, ends) in [(slow, lossy), (lossy, slow)] {
         assert_eq!(
@@ -172,7 +172,7 @@ fn a_harmless_fault_is_named_for_what_it_is() {
             "The link from n1 to n3 is slow or lossy. Writes still succeed."
         );
     }
-    assert_eq!(said("crash n3; wait 1 s"), "n3 is down, and nobody has to wait for it.");
+    assert_eq!(said("crash n3; wait 1 s"), "n3 is down, and no client has to wait for it.");
     assert_eq!(
         said("phase 2; phase 3; after 300 ms crash n4; after 300 ms phase 4; at 9 s write 1 1"),
         "n4 is down, and this phase waits for it. Writes still succeed."
@@ -181,8 +181,8 @@ fn a_harmless_fault_is_named_for_what_it_is() {
         said("cut n1 n2; after 1 s cut n2 n3; after 100 ms heal; wait 1 s"),
         "2 links work again."
     );
-    assert_eq!(said("crash n3; wait 1 s; restart n3; wait 1 s"), "n3 is back, and has all data.");
-    assert_eq!(said("crash n1; wait 5 s; restart n1; wait 1 s"), "n1 is back, and has all data.");
+    assert_eq!(said("crash n3; wait 1 s; restart n3; wait 1 s"), "n3 is back, and has caught up.");
+    assert_eq!(said("crash n1; wait 5 s; restart n1; wait 1 s"), "n1 is back, and has caught up.");
     assert_eq!(
         said("cut_off node=n1 from=clients; wait 1 s; crash n5; wait 1 s"),
         "No client can reach n1, which leads."

@@ -1,6 +1,6 @@
 // Accessibility: names, keyboard, contrast, target sizes, reduced motion.
 
-import AxeBuilder from '@axe-core/playwright';
+import { expectAccessible } from './axe.js';
 import {
   button,
   columnOf,
@@ -28,22 +28,6 @@ const TABS = [
 
 /** @import { Page } from '@playwright/test' */
 
-/** @param {Page} page */
-async function expectAccessible(page) {
-  // On a narrow page the playback bar may cover an element until the user scrolls.
-  await page.evaluate(() => scrollTo(0, 0));
-  // Otherwise axe can measure the contrast of a notice while it fades out.
-  await page.emulateMedia({ reducedMotion: 'reduce' });
-  const tags = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice'];
-  // Without legacy mode, axe would open a second page for frames each time.
-  const axe = new AxeBuilder({ page }).setLegacyMode().options({ resultTypes: ['violations'] });
-  // The preview in Share is a second page in a frame, with the same landmarks.
-  axe.exclude('#embed iframe');
-  const { violations } = await axe.withTags(tags).analyze();
-  const found = violations.map((v) => `${v.id}: ${v.nodes.map((n) => n.html).join(' | ')}`);
-  expect(found).toEqual([]);
-}
-
 test('the names that other tools rely on stay', async ({ page }) => {
   await open(page);
   const named = (/** @type {string} */ name) =>
@@ -62,7 +46,11 @@ test('the names that other tools rely on stay', async ({ page }) => {
 
 for (const colorScheme of /** @type {const} */ (['light', 'dark'])) {
   for (const width of [1280, 375]) {
-    test(`no axe violations, ${colorScheme}, ${width} px, at every phase`, async ({ page }) => {
+    // CI checks each theme and each width once.
+    const tag = (colorScheme === 'light') === (width === 1280) ? [] : '@nightly';
+    test(`no axe violations, ${colorScheme}, ${width} px, at every phase`, { tag }, async ({
+      page,
+    }) => {
       await page.emulateMedia({ colorScheme });
       await page.setViewportSize({ width, height: 812 });
       // The gallery also has a scenario of one's own.
@@ -179,7 +167,7 @@ test('the keyboard alone reaches captions, scenarios and the glossary', async ({
   await page.keyboard.press('p');
   await expect(headline).toContainText('two of three');
   await page.keyboard.press('n');
-  await expect(headline).toContainText('one line');
+  await expect(headline).toContainText('one queue');
   await page.keyboard.press('g');
   await expect(page.getByRole('dialog', { name: 'What happens when' })).toBeVisible();
   for (let tabs = 0; tabs < 4; tabs += 1) {
@@ -189,7 +177,7 @@ test('the keyboard alone reaches captions, scenarios and the glossary', async ({
   await expect(page.locator('#gallery-list a').first()).toBeFocused();
   await page.keyboard.press('Tab');
   await page.keyboard.press('Enter');
-  await expect(headline).toContainText('n1 is back, and follows.', { timeout: 60_000 });
+  await expect(headline).toContainText('n1 is back, as a follower.', { timeout: 60_000 });
   await expect(button(page, 'Play')).toBeVisible({ timeout: 60_000 });
   await page.keyboard.press('?');
   await expect(page.locator('#glossary')).toBeVisible();

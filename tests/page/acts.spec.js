@@ -28,7 +28,7 @@ test('the slider chooses a key, and the shard splits there', async ({ page }) =>
   await expect(key).toHaveAttribute('aria-valuetext', 'key 52 in shard_a');
   await button(page, 'Split here').click();
   await playAtFullSpeed(page);
-  await expect(page.locator('.range').nth(1)).toContainText('keys 52 to 200');
+  await expect(page.locator('.range').nth(1)).toContainText('keys 52–200');
   await key.fill('52');
   await expect(key).toHaveAttribute('aria-valuetext', 'key 52 in shard_b');
   await expect(button(page, 'Split here')).toBeDisabled();
@@ -132,7 +132,7 @@ test('the keyboard alone cuts one direction of a link', async ({ page }) => {
   await expect(page.locator('#inspector-title')).toHaveText('Link n1 → n3');
   await button(page, 'Cut').focus();
   await page.keyboard.press('Enter');
-  await expect(page.locator('#inspector')).toContainText('cut: what is sent is lost');
+  await expect(page.locator('#inspector')).toContainText('cut: all messages are lost');
   await expect(page.locator('.cut')).toHaveCount(1);
   await select(page, 'node:1');
   await button(page, 'Heal').click();
@@ -183,9 +183,9 @@ test('the example script runs on a fresh page', async ({ page }) => {
   await openTab(page, 'Script');
   await button(page, 'Run it now').click();
   const captions = page.locator('#captions');
-  await expect(captions).toContainText('Another machine took over', { timeout: 60_000 });
+  await expect(captions).toContainText('Another node took over', { timeout: 60_000 });
   // The leader moves after the last caption, so the headline says who leads now.
-  await expect(page.locator('#headline')).toHaveText(/^n\d answers for all 200 keys/);
+  await expect(page.locator('#headline')).toHaveText(/^n\d serves all 200 keys/);
   await expect(button(page, 'Play')).toBeVisible();
   await expect(page.getByRole('alert')).toBeHidden();
 });

@@ -78,9 +78,9 @@ test('one crashes the leader of an application, goes back, and tries something e
   await expect(page.locator('.tagline')).toContainText('your application');
   const leader = await page.locator('.chip.leader').getAttribute('data-pick');
   await button(page, 'Break something').click();
-  await expect(page.locator('#headline')).toContainText('Nobody can write');
+  await expect(page.locator('#headline')).toContainText('No client can write');
   await expect(page.locator('.chip.leader')).not.toHaveAttribute('data-pick', leader ?? '');
-  await expect(page.locator('#headline')).toContainText(/Nobody could write for .* took over/);
+  await expect(page.locator('#headline')).toContainText(/No client could write for .* took over/);
 
   await page.locator('#cursor').fill('3000000000');
   await expect.poll(() => time(page)).toBe(3);

@@ -96,11 +96,13 @@ test('after a leader crash another node takes over, and safety holds', async ({ 
   await runPhases(page, 1);
   await select(page, 'node:1');
   await button(page, 'Crash').click();
-  await expect(page.locator('.range')).toContainText('cannot be written');
+  await expect(page.locator('.range')).toContainText('unavailable');
   await expect(page.locator('.flow')).toHaveClass(/shut/);
-  await expect(page.locator('.why').first()).toContainText('Why can shard_a not be written?');
+  await expect(page.locator('.why').first()).toContainText(
+    'Why is shard_a unavailable for writes?',
+  );
   await button(page, 'Play').click();
-  await expect(page.locator('.range')).toContainText('a second');
+  await expect(page.locator('.range')).toContainText('requests/s');
   await expect(page.locator('#headline')).toContainText(/then n[23] took over/);
   await expect(page.getByTestId('safety')).toHaveText(/^Safety holds/);
 });
@@ -182,7 +184,7 @@ test('notes stay inside the scene and beside the clients, wherever they wait', a
   /** @type {Set<string>} */
   const lines = new Set();
   for (const { says, left } of await notesFrom(page, crashed)) {
-    if (says.startsWith('wait in line')) lines.add(left.toFixed());
+    if (says.includes('latency')) lines.add(left.toFixed());
   }
   expect(lines.size, 'at more than one machine').toBeGreaterThan(1);
 });
@@ -212,7 +214,7 @@ test('how long clients wait does not cover the clients of other machines', async
   await expect.poll(now).toBeGreaterThan(moved + 1e9);
   await button(page, 'Pause').click();
   const notes = await notesFrom(page, moved);
-  expect(notes.some(({ says }) => says.startsWith('wait in line'))).toBe(true);
+  expect(notes.some(({ says }) => says.includes('latency'))).toBe(true);
 });
 
 test('a second fault is shown to its end, too', async ({ page }) => {
@@ -223,7 +225,7 @@ test('a second fault is shown to its end, too', async ({ page }) => {
   await button(page, 'Crash n1').click();
   await expect(button(page, 'Play')).toBeVisible({ timeout: 60_000 });
   await expect(page.locator('#headline')).toHaveText(
-    /^Keys 1 to 200 could not be written for .+ took over/,
+    /^Keys 1–200 could not be written for .+ took over/,
   );
 });
 

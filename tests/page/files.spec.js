@@ -349,7 +349,7 @@ test('a saved run is compared with the current one', async ({ page }) => {
   const buffer = Buffer.from(`\ufeff${text}`, 'utf16le');
   const file = { name: 'before.json', mimeType: 'application/json', buffer };
   await compare.locator('input').setInputFiles(file);
-  await expect(compare).toContainText('There: no outage, answers in ');
+  await expect(compare).toContainText('There: no outage, latency ');
   await expect(compare).toContainText('Identical to before.json, up to the last event.');
   // A browser reports no change if the same file is chosen again.
   await expect(compare.locator('input')).toHaveValue('');
@@ -361,10 +361,10 @@ test('a saved run is compared with the current one', async ({ page }) => {
 
 test('a picture has no invitation to press something', async ({ page }) => {
   await open(page);
-  await expect(page.getByText('Switch any machine off')).toBeVisible();
+  await expect(page.getByText('Switch any node off')).toBeVisible();
   const picture = (await saved(page, 'Scene as SVG')).toString();
-  expect(picture).toContain('nobody waits');
-  expect(picture).not.toContain('Switch any machine off');
+  expect(picture).toContain('from request to reply');
+  expect(picture).not.toContain('Switch any node off');
 });
 
 test('copying begins while the click is handled, as Safari demands', async ({ page }) => {

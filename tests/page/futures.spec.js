@@ -122,7 +122,7 @@ test('a scenario can be repeated with other seeds, too', async ({ page }) => {
   await button(page, 'From the start').click();
   await waitForReruns(page);
   await button(page, 'Open the shortest').click();
-  await expect(page.locator('#headline')).toHaveText('n1 is back, and follows.');
+  await expect(page.locator('#headline')).toHaveText('n1 is back, as a follower.');
 });
 
 test('the panel finds the moment that decided the outcome, and what would have helped', async ({

@@ -26,7 +26,7 @@ test('a tap explains, too, and the sentence stays until the next one', async ({
   await open(page);
   await page.locator('.chip.follower').first().tap();
   const hint = page.getByRole('tooltip');
-  await expect(hint).toContainText('A follower keeps a copy');
+  await expect(hint).toContainText('A follower stores the log');
   const box = await hint.boundingBox();
   expect((box?.x ?? 0) + (box?.width ?? 0)).toBeLessThanOrEqual(375);
   await context.close();

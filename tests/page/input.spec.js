@@ -100,7 +100,7 @@ test('of two links in a row, the last one stays open', async ({ page }) => {
     },
     [new URL(link).hash.replace('steps=', 'steps=0'), '#scenario=leader-crash'],
   );
-  await expect(page.locator('#headline')).toHaveText('n1 is back, and follows.', {
+  await expect(page.locator('#headline')).toHaveText('n1 is back, as a follower.', {
     timeout: 60_000,
   });
 });

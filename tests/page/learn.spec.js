@@ -22,18 +22,18 @@ const SCENARIOS = [
 test('the page opens on one headline, and says more on request', async ({ page }) => {
   await open(page);
   const headline = page.locator('#headline');
-  await expect(headline).toHaveText('n1 answers for all 200 keys, so everybody waits in one line.');
+  await expect(headline).toHaveText('n1 serves all 200 keys, so every client waits in one queue.');
   await expect(page.locator('#more-text')).toBeHidden();
   await page.getByText('Tell me more').click();
   await expect(page.locator('#more-text')).toContainText('a shard has one leader');
-  for (const says of ['two of three', 'leads', 'Five machines']) {
+  for (const says of ['two of three', 'is the leader', 'Five nodes']) {
     await page.keyboard.press('p');
     await expect(headline).toContainText(says);
   }
   await page.locator('#captions a').last().click();
-  await expect(headline).toContainText('one line');
+  await expect(headline).toContainText('one queue');
   await runPhases(page, 2);
-  await expect(headline).toHaveText('Two shards now, but n1 leads both: it is still one line.');
+  await expect(headline).toHaveText('Two shards, but n1 leads both: there is still one queue.');
 });
 
 test('the headline names who leads now, and follows the run when it plays', async ({ page }) => {
@@ -49,7 +49,7 @@ test('the headline names who leads now, and follows the run when it plays', asyn
     await expect(button(page, 'Play')).toBeVisible();
   };
   await run('crash n1\nwait 3 s\nrestart n1\nwait 500 ms\nphase 2', 5.8e9);
-  const newest = /^Two shards now, but n[23] leads both: it is still one line\.$/;
+  const newest = /^Two shards, but n[23] leads both: there is still one queue\.$/;
   await expect(headline).toHaveText(newest);
   await page.keyboard.press('p');
   await expect(headline).not.toHaveText(newest);
@@ -57,7 +57,7 @@ test('the headline names who leads now, and follows the run when it plays', asyn
   await expect(headline).toHaveText(newest);
   await expect(button(page, 'Play')).toBeVisible();
   await run('transfer_leader shard_b n1\nwait 200 ms', 6e9);
-  await expect(headline).toHaveText(/^n1 and n[23] share the work now\.$/);
+  await expect(headline).toHaveText(/^n1 and n[23] share the load now\.$/);
 });
 
 test('the headline of a complete phase changes when a command makes it false', async ({ page }) => {
@@ -71,30 +71,28 @@ test('the headline of a complete phase changes when a command makes it false', a
     await button(page, 'Run it now').click();
   };
   await run('transfer_leader shard_b n3\nwhen role_changed on n1');
-  await expect(headline).toHaveText(
-    'Keys 101 to 200 cannot be written until shard_b has a leader.',
-  );
+  await expect(headline).toHaveText('Keys 101–200 cannot be written until shard_b has a leader.');
   await run('wait 100 ms\nhold_disk node=n1\nhold_disk node=n2\nwait 100 ms');
   await expect(headline).toHaveText(
-    'Keys 1 to 200 cannot be written: the disks of n1 and n2 are stuck.',
+    'Keys 1–200 cannot be written: the disks of n1 and n2 are stuck.',
   );
   await expect(button(page, 'Play')).toBeVisible();
   await run([1, 2, 3, 4, 5].map((node) => `crash n${node}`).join('\n'));
-  await expect(headline).toHaveText('Every machine is down: no key can be written.');
+  await expect(headline).toHaveText('Every node is down: no key can be written.');
 });
 
 test('a third copy changes what is said about two', async ({ page }) => {
   await open(page);
   await runPhases(page, 4);
   const details = page.locator('#more-text');
-  await expect(details).toContainText('shard_b has only two copies');
+  await expect(details).toContainText('shard_b has only two replicas');
   await showEverything(page);
   const cell = page.locator('[data-cell="place:2-1"]');
   await cell.click();
   await button(page, 'Add voter here').click();
   await button(page, 'Play').click();
   await expect(cell).toHaveText('F');
-  await expect(details).not.toContainText('two copies');
+  await expect(details).not.toContainText('two replicas');
 });
 
 test('with several shards from the start, there are no phases, and the headline is true', async ({
@@ -103,11 +101,12 @@ test('with several shards from the start, there are no phases, and the headline 
   await open(page, '?speed=100&shards=8');
   await expect(page.locator('#phases')).toBeHidden();
   await openTab(page, 'Script');
+  await expect(page.locator('.chip.leader')).toHaveCount(8);
   await page.getByRole('textbox', { name: 'Script' }).fill('crash n1\nwait 100 ms');
   await button(page, 'Run it now').click();
-  // The other machines lead some of the shards already.
+  // The other nodes lead the rest of the shards.
   await expect(page.locator('#headline')).toHaveText(
-    /^\d+ keys cannot be written until their shards have leaders\.$/,
+    /^\d+ keys cannot be written until the others elect a new leader\.$/,
   );
 });
 
@@ -125,12 +124,12 @@ test('the headline does not say that a leader answers whom no client reaches', a
 test('the headline of a scenario changes when a command moves the leader', async ({ page }) => {
   await open(page, '?speed=100#scenario=leader-crash');
   const headline = page.locator('#headline');
-  await expect(headline).toHaveText('n1 is back, and follows.');
+  await expect(headline).toHaveText('n1 is back, as a follower.');
   await expect(button(page, 'Play')).toBeVisible();
   await openTab(page, 'Script');
   await page.getByRole('textbox', { name: 'Script' }).fill('transfer_leader shard_a n1\nwait 1 s');
   await button(page, 'Run it now').click();
-  await expect(headline).toHaveText(/^n1 answers for all 200 keys/);
+  await expect(headline).toHaveText(/^n1 serves all 200 keys/);
 });
 
 test('a scenario that plays on shows its last caption', async ({ page }) => {
@@ -168,13 +167,13 @@ test('the gallery shows the outcome of every scenario, and a link runs it', asyn
   for (const [i, link] of (await links.all()).slice(1).entries()) {
     await expect(link).toHaveAttribute('href', `#scenario=${SCENARIOS[i]}`);
     await expect(link.locator('svg rect')).not.toHaveCount(0);
-    await expect(link.locator('.figure')).toHaveText(/\d\s(m?s|a second)$/);
+    await expect(link.locator('.figure')).toHaveText(/\d\s(m?s|requests\/s)$/);
   }
   await page.getByRole('link', { name: /^What if the leader dies\?/ }).click();
   await expect(page.locator('#gallery-dialog')).toBeHidden();
   await expect(page).toHaveURL(/#scenario=leader-crash$/);
   await expect(button(page, 'Play')).toBeVisible({ timeout: 60_000 });
-  await expect(page.locator('#headline')).toHaveText('n1 is back, and follows.');
+  await expect(page.locator('#headline')).toHaveText('n1 is back, as a follower.');
   await button(page, 'What else can happen?').click();
   await expect(page.locator('#gallery-dialog')).toBeVisible();
   await page.keyboard.press('Escape');

@@ -238,7 +238,7 @@ plain('a script is read from an address that allows it, and no other', async ({ 
       await expect(page.locator('body')).toHaveAttribute('data-phase', '1');
     }
     await open(page, '?speed=100&script=no/such/file.txt');
-    await expect(page.locator('#problem')).toContainText('its host answers 404');
+    await expect(page.locator('#problem')).toContainText('its host responds with 404');
   } finally {
     server.close();
   }
@@ -284,7 +284,7 @@ test('a reload in the middle of a scenario goes on from there', async ({ page })
   await expect(page.locator('body')).toHaveAttribute('data-ready', 'true');
   await expect(columnOf(page, 1)).toHaveText('n1 down');
   await button(page, 'Play').click();
-  await expect(page.locator('#headline')).toHaveText('n1 is back, and follows.');
+  await expect(page.locator('#headline')).toHaveText('n1 is back, as a follower.');
 });
 
 test('what one does by hand becomes a script with short times, which can be changed', async ({

@@ -92,7 +92,7 @@ test('a paused phase can be continued', async ({ page }) => {
   await open(page, '?speed=1/1000');
   await button(page, 'Next phase').click();
   await button(page, 'Pause').click();
-  await expect(button(page, 'Next phase')).toContainText('Continue: Split it in two');
+  await expect(button(page, 'Next phase')).toContainText('Continue: Split the shard');
   await showEverything(page);
   await page.locator('#speed').selectOption('10');
   await button(page, 'Next phase').click();
@@ -188,9 +188,9 @@ test('the key bar shows each range and its flow to the leader', async ({ page })
   await runPhases(page, 2);
   const ranges = page.locator('.range');
   await expect(ranges).toHaveCount(2);
-  await expect(ranges.nth(0)).toContainText('keys 1 to 100');
-  await expect(ranges.nth(1)).toContainText('keys 101 to 200');
-  await expect(ranges.nth(1)).toContainText('requests a second');
+  await expect(ranges.nth(0)).toContainText('keys 1–100');
+  await expect(ranges.nth(1)).toContainText('keys 101–200');
+  await expect(ranges.nth(1)).toContainText('requests/s');
   await expect(page.locator('.flow')).toHaveCount(2);
   await expect(page.locator('.flow.shut')).toHaveCount(0);
 });
@@ -207,8 +207,7 @@ test('clients wait in one line before the phases, and in two after them', async 
   expect(await places()).toBe(1);
   await expect(page.getByText('next: split here')).toBeVisible();
   await runPhases(page, 4);
-  await expect(page.getByText(/ms an answer$/)).toBeVisible();
-  await expect(page.getByText(/^before: \d+.ms$/)).toBeVisible();
+  await expect(page.locator('#evidence')).toContainText(/latency \d+.ms → \d+.ms/);
   // One of the two lines may be empty at any one moment.
   await expect
     .poll(async () => {
@@ -223,7 +222,7 @@ test("a node's switch in the scene crashes and restarts it", async ({ page }) =>
   await button(page, 'Crash n2').click();
   await expect(columnOf(page, 2)).toHaveText('n2 down');
   await expect(page.locator('#headline')).toContainText(
-    'n2 is down, and nobody has to wait for it.',
+    'n2 is down, and no client has to wait for it.',
   );
   await button(page, 'Restart n2').click();
   await expect(columnOf(page, 2)).toHaveText('n2');

@@ -13,7 +13,7 @@ test('a report names the cause of an outage, and can be read without the page', 
   await openTab(page, 'Report');
   const report = page.locator('#panel-report');
   await expect(report.getByRole('heading', { level: 2 })).toContainText(
-    /^Keys 1 to 200 could not be written for [\d.]+\ss$/,
+    /^Keys 1–200 could not be written for [\d.]+\ss$/,
   );
   await expect(report).toContainText('n1 crashed');
   await button(page, 'Find the cause').click();

@@ -14,17 +14,17 @@ test('the sentences of a phase stay, and each one leads to its moment', async ({
   await open(page);
   await runPhases(page, 2);
   const [endNs, ends] = [await timeNs(page), await placement(page)];
-  await expect(sentences(page)).toHaveCount(5);
+  await expect(sentences(page)).toHaveCount(6);
   const [first, last] = [sentences(page).first(), sentences(page).last()];
   await expect(last).toHaveAttribute('aria-current', 'step');
   await first.click();
   await expect(page.locator('#headline')).toHaveText(
-    'The split is one entry in the log, like any write.',
+    'The split is one entry (✂) in the log, like any write.',
   );
   await expect.poll(() => timeNs(page)).toBeLessThan(endNs);
   // The scene is at that moment, too, and nothing of the story is lost.
   await expect(page.locator('.range')).toHaveCount(1);
-  await expect(sentences(page)).toHaveCount(5);
+  await expect(sentences(page)).toHaveCount(6);
   await expect(first).toHaveAttribute('aria-current', 'step');
   await page.keyboard.press('ArrowDown');
   await expect(sentences(page).nth(1)).toBeFocused();
@@ -44,7 +44,7 @@ test('arrow keys go through the story, and on into the next phase', async ({ pag
   await expect(headline).toHaveText(newest);
   // There is no later sentence yet, so the run plays up to the next one.
   await page.keyboard.press('ArrowDown');
-  await expect(headline).toHaveText('The split is one entry in the log, like any write.');
+  await expect(headline).toHaveText('The split is one entry (✂) in the log, like any write.');
   await expect(button(page, 'Play')).toBeVisible();
   await expect(page.locator('body')).toHaveAttribute('data-phase', 'busy');
   await button(page, 'Next phase').click();
@@ -79,7 +79,7 @@ test('every sentence can be read before the next one comes', async ({ page }) =>
   await button(page, 'Next phase').click();
   await reachPhase(page, 2);
   const seen = await page.evaluate(() => /** @type {*} */ (globalThis).seen);
-  expect(seen.length).toBe(5);
+  expect(seen.length).toBe(6);
   for (let i = 1; i < seen.length; i += 1) {
     const [from, text] = seen[i - 1];
     const words = text.split(' ').length;

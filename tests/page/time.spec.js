@@ -196,12 +196,12 @@ test('a run is compared with another seed', async ({ page }) => {
   await button(page, 'Another seed').click();
   await expect(compare).toContainText('seed 8');
   // The other run continues until a new leader is elected. Events that this run may still reach are no difference.
-  await expect(compare).toContainText(/There: not writable for \d\.\d+\ss/);
+  await expect(compare).toContainText(/There: unavailable for \d\.\d+\ss/);
   const differences = compare.getByRole('table', { name: 'Differences' });
   await expect(differences).toContainText('n1 crashed');
   await expect(differences).not.toContainText('campaigns for shard_a');
-  const ranges = compare.getByRole('table', { name: 'Not writable for' });
-  await expect(ranges.getByRole('row', { name: '1 to 100' })).toHaveText(/not yet\d\.\d+\ss$/);
+  const ranges = compare.getByRole('table', { name: 'Unavailable for' });
+  await expect(ranges.getByRole('row', { name: '1–100' })).toHaveText(/not yet\d\.\d+\ss$/);
 });
 
 test('a comparison says of each run only what happened in it', async ({ page }) => {

@@ -74,7 +74,7 @@ const isNotHeld = (facts, target) => {
   const message = facts.view.messages.find((m) => m.id === target.id);
   const { sentNs = 0, dueNs = 0 } = message ?? {};
   const isLate = dueNs === null || dueNs - sentNs >= DELAY_NS;
-  return isGone(facts, target) || (!isLate && 'It is on its way: nobody holds or delays it');
+  return isGone(facts, target) || (!isLate && 'It is in flight, and neither held nor delayed');
 };
 
 /** @type {Record<Selection['kind'], Action[]>} */
@@ -94,7 +94,7 @@ const ACTIONS = {
       'Isolate',
       'Cut every link to and from the node',
       ({ node }) => ({ type: 'isolate', node }),
-      ({ node }) => node?.isolated && `${node.name} is isolated already`,
+      ({ node }) => node?.isolated && `${node.name} is already isolated`,
     ],
     [
       'Heal',
@@ -110,7 +110,7 @@ const ACTIONS = {
         ({ node }) => ({ type: 'pause', node }),
         ({ node }) => node?.status === 'down' && `${node.name} is down`,
       ],
-      ['Resume', 'Let it continue where it stopped', ({ node }) => ({ type: 'resume', node })],
+      ['Resume', 'Resume it where it stopped', ({ node }) => ({ type: 'resume', node })],
     ),
     toggle(
       ({ node }) => node?.diskHeld,
@@ -188,7 +188,7 @@ const ACTIONS = {
       ],
       [
         'Correct clock',
-        'Correct its clock, which then waits for the true time',
+        'Correct its clock: it stands still until the true time catches up',
         ({ node }) => ({ type: 'set_clock', node, offset_ns: 0, drift_ppm: 0 }),
       ],
     ),
@@ -199,28 +199,28 @@ const ACTIONS = {
       'Transfer the leadership of the shard to this replica',
       ({ shard, node }) => ({ type: 'transfer_leader', shard, node }),
       ({ replica }) => {
-        if (replica?.role === 'leader') return 'It leads already';
+        if (replica?.role === 'leader') return 'It is already the leader';
         return !VOTING.includes(replica?.role ?? '') && 'Only a voter can lead';
       },
     ],
     [
       'Campaign',
-      'End its election timeout now: it asks for votes in the next term',
+      'Expire its election timeout now, so that it starts an election',
       ({ shard, node }) => ({ type: 'elect', shard, node }),
       ({ replica }) =>
         !['follower', 'candidate'].includes(replica?.role ?? '') && 'Only a follower can campaign',
     ],
     [
       'Make voter',
-      'Give this learner a vote',
+      'Promote this learner to a voter',
       move('voter'),
-      ({ replica }) => replica?.role !== 'learner' && 'Only a learner can get a vote',
+      ({ replica }) => replica?.role !== 'learner' && 'Only a learner can be promoted',
     ],
     [
       'Remove',
       'Remove this replica from the shard, and delete its data',
       move('gone'),
-      ({ replica }) => replica?.role === 'tombstone' && 'It is deleted already',
+      ({ replica }) => replica?.role === 'tombstone' && 'It is already deleted',
     ],
     toggle(
       ({ replica }) => replica?.applyHeld,
@@ -245,7 +245,7 @@ const ACTIONS = {
     ],
     [
       'Write',
-      'Client 1 writes the number of this step to the key',
+      'Client 1 writes the current step number to the key',
       ({ key }, { view }) => ({ type: 'write', key, value: view.steps }),
     ],
     ['Read', 'Client 1 reads the key', ({ key }) => ({ type: 'read', key })],
@@ -272,15 +272,15 @@ const ACTIONS = {
     ],
   ],
   place: [
-    ['Add voter here', 'Copy the shard to this node, and give the copy a vote', move('voter')],
-    ['Add learner here', 'Copy the shard to this node, without a vote', move('learner')],
+    ['Add voter here', 'Add a replica on this node, and promote it to a voter', move('voter')],
+    ['Add learner here', 'Add a replica on this node, as a learner', move('learner')],
   ],
   link: [
     [
       'Cut',
-      'Lose all messages in this direction',
+      'Drop all messages in this direction',
       ({ node, id }) => ({ type: 'cut', from: node, to: id, ...ALL }),
-      ({ link }) => link?.cut && 'It is cut already',
+      ({ link }) => link?.cut && 'It is already cut',
     ],
     toggle(
       ({ link }) => link?.held,
@@ -304,14 +304,14 @@ const ACTIONS = {
       ],
       [
         'Normal speed',
-        'Messages are as fast as before',
+        'Remove the extra delay',
         ({ node, id }) => ({ type: 'slow_link', from: node, to: id, by_ns: 0 }),
       ],
     ),
     toggle(
       ({ link }) => (link?.lossPermille ?? 0) > 0,
-      ['Lossy', 'Lose a third of the messages', loseMessages(333)],
-      ['Lose nothing', 'Lose no more messages', loseMessages(0)],
+      ['Lossy', 'Drop a third of the messages', loseMessages(333)],
+      ['Lose nothing', 'Stop dropping messages', loseMessages(0)],
     ),
     [
       'Heal link',
@@ -320,14 +320,14 @@ const ACTIONS = {
     ],
   ],
   message: [
-    ['Drop', 'Lose this message', ({ id }) => ({ type: 'drop_message', id }), isGone],
+    ['Drop', 'Drop this message', ({ id }) => ({ type: 'drop_message', id }), isGone],
     [
       'Delay',
-      'It arrives 20 ms later',
+      'Deliver it 20 ms later',
       ({ id }) => ({ type: 'delay_message', id, by_ns: DELAY_NS }),
       isGone,
     ],
-    ['Duplicate', 'It arrives twice', ({ id }) => ({ type: 'duplicate_message', id }), isGone],
+    ['Duplicate', 'Deliver it twice', ({ id }) => ({ type: 'duplicate_message', id }), isGone],
     [
       'Release',
       'Deliver this message now',

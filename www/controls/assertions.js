@@ -66,5 +66,5 @@ function drawAssertions(chosen, operations, change) {
         ${operations.map(({ client, text, status }, i) => html`<option .selected=${String(ids[i]) === String(chosen.answered)}>client ${client}: ${text}${status === 'done' ? '' : `, ${status}`}</option>`)}
       </select>
     </p>
-    <p>${check('sameDigest', 'the digest is the same, which only this build gives')}</p>`;
+    <p>${check('sameDigest', 'the digest is the same (only in this build)')}</p>`;
 }

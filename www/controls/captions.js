@@ -1,6 +1,6 @@
 // Goes from one caption of the run to the next one and back, with the scene. After the newest one, the run plays on until there is another.
 
-import { captionsOf } from '../view/headline.js';
+import { captionsOf, ENDING, momentOf } from '../view/headline.js';
 import { seenCaptions } from '../view/story.js';
 
 /** @import { Session } from '../session.js' */
@@ -30,6 +30,7 @@ export class CaptionSteps {
     const { captions, index } = seenCaptions(this.store.state);
     const next = captions[index + by];
     if (next) return this.show(next.id);
+    if (by > 0 && captions[index]?.id === ENDING) return this.show(ENDING);
     return by > 0 ? this.playToNext() : undefined;
   }
 
@@ -42,11 +43,11 @@ export class CaptionSteps {
     const { captions } = seenCaptions(store.state);
     const caption = captions.find((other) => other.id === id);
     if (!caption) return;
-    const { runId, headNs } = store.state;
-    // What the last caption says may be visible only some time after its event.
-    const isNewest = caption === captions.at(-1);
-    // At its exact time, its event has not happened yet.
-    await session.seek(isNewest ? headNs : (caption.shownNs ?? 0) + 1);
+    const { runId, headNs, phaseEndNs } = store.state;
+    // What the last caption says may be visible only some time after its event, unless it is a step in the middle of a phase.
+    const isStep = caption.phase > 0 && phaseEndNs[caption.phase] === undefined;
+    const goesToHead = caption === captions.at(-1) && !isStep;
+    await session.seek(Math.max(momentOf(caption, captions), goesToHead ? headNs : 0), true);
     if (store.state.runId !== runId) return;
     // Others may have the same time.
     const newestId = captionsOf(store.state).at(-1)?.id ?? '';
@@ -80,6 +81,6 @@ export class CaptionSteps {
     if (!next) return;
     this.cancel();
     // The run may have played on a little, and several captions may be new.
-    this.session.seek((next.shownNs ?? 0) + 1);
+    this.session.seek(momentOf(next, seen), true);
   }
 }

@@ -9,6 +9,7 @@ import { ONLY_SIMULATED } from '../engine/live.js';
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
 /** @import { Address } from './address.js' */
+/** @import { CaptionSteps } from './captions.js' */
 
 const NOT_LOADED = 'This part of the page could not be loaded: check the network, and try again.';
 
@@ -19,12 +20,14 @@ export class Dialogs {
    * @param {Store} store
    * @param {Session} session
    * @param {Address} address
+   * @param {CaptionSteps} captions
    * @param {Loop} loop gets the panels
    */
-  constructor(store, session, address, loop) {
+  constructor(store, session, address, captions, loop) {
     this.store = store;
     this.session = session;
     this.address = address;
+    this.captions = captions;
     this.loop = loop;
     /** @type {Promise<LoadedDialogs | null | undefined> | null} */
     this.loaded = null;
@@ -77,7 +80,9 @@ export class Dialogs {
 
   async #createDetails() {
     const { createDetails } = await import('../details.js');
-    const { parts, dialogs } = createDetails(this.store, this.session, this.address);
+    const { store, session, address, captions } = this;
+    const { story, parts, dialogs } = createDetails(store, session, address, captions);
+    this.loop.scene.push(...story);
     this.loop.panels.push(...parts);
     // Draws what the user has opened meanwhile.
     this.store.set({});

@@ -39,9 +39,13 @@ export function wireDock(store, embedded, startsOpen) {
   }));
   const tabs = all.filter(({ button }) => !button.hidden);
   const showEverything = buttonById('show-everything');
+  /** On a small screen, a panel opens below the window, so the page scrolls to it. */
+  let isJustOpened = false;
   const open = (/** @type {Tab | ''} */ tab) => {
     const isKnown = tab === '' || tabs.some(({ name }) => name === tab);
-    if (isKnown && !embedded) store.set({ tab });
+    if (!isKnown || embedded) return;
+    isJustOpened = tab !== '';
+    store.set({ tab });
   };
   const toggleEverything = () => {
     if (embedded) return;
@@ -91,6 +95,8 @@ export function wireDock(store, embedded, startsOpen) {
         // "Show everything" puts the events beside the log.
         panel.hidden = name !== tab && !(isDetailed && tab === 'log' && name === 'events');
       });
+      if (isJustOpened) requestAnimationFrame(() => dock.scrollIntoView({ block: 'nearest' }));
+      isJustOpened = false;
     },
   };
 }

@@ -49,7 +49,9 @@ function drawSnippet(store, frame) {
   const snippet = frame.outerHTML;
   const copySnippet = async () => {
     const isCopied = await copy(snippet);
-    store.set({ notice: isCopied ? 'Snippet copied' : 'The browser does not let this page copy' });
+    store.set({
+      notice: isCopied ? 'Snippet copied' : 'The browser does not allow this page to copy',
+    });
   };
   const select = (/** @type {Event} */ event) => fieldOf(event).select();
   return html`<p>Paste this into a page. It shows this moment, as below.</p>

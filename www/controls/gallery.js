@@ -19,7 +19,7 @@ const PREFIX = '#scenario=';
 const FOUR_PHASES = {
   name: '',
   title: 'The four phases',
-  about: 'One busy machine becomes two, and the lines get short.',
+  about: 'A hot shard splits, one half moves to two idle nodes, and latency falls.',
   property: '',
   violatesProperty: false,
   showsBenefit: false,
@@ -58,10 +58,8 @@ export function createGallery(store, session) {
     const current = shown ? shown.name || null : '';
     const groups = GROUPS.map(([title, isIn]) => {
       const group = scenarios.filter(isIn);
-      // One time scale for all pictures of a group: the length of a bar is then comparable.
-      const scaleMs = Math.max(1, ...group.map(durationOfScenario));
       const card = (/** @type {Scenario} */ scenario) =>
-        drawCard(scenario, scaleMs, scenario.name === current, follow);
+        drawCard(scenario, scenario.name === current, follow);
       return html`<h3>${title}</h3><ul class="gallery">${group.map(card)}</ul>`;
     });
     render([await own.draw(), ...groups], byId('gallery-list'));
@@ -74,24 +72,17 @@ export function createGallery(store, session) {
   return { open };
 }
 
-/** @param {Scenario} scenario */
-function durationOfScenario({ name }) {
-  const outcome = OUTCOMES[name];
-  return outcome ? durationOf(outcome) : 0;
-}
-
 /**
  * @param {Scenario} scenario
- * @param {number} scaleMs the time that the width of its picture stands for
  * @param {boolean} isCurrent
  * @param {(event: MouseEvent) => void} follow
  */
-function drawCard(scenario, scaleMs, isCurrent, follow) {
+function drawCard(scenario, isCurrent, follow) {
   const { name, title, about } = scenario;
   const outcome = OUTCOMES[name];
-  const durationMs = durationOfScenario(scenario);
+  const durationMs = outcome ? durationOf(outcome) : 0;
   const isFirst = name === '';
-  const [width, shownMs] = isFirst ? [2 * CARD_WIDTH, durationMs] : [CARD_WIDTH, scaleMs];
+  const width = isFirst ? 2 * CARD_WIDTH : CARD_WIDTH;
   const figures = outcome?.figures;
   const figure = figures
     ? `${figures.before} → ${figures.after} ${figures.unit}`
@@ -99,7 +90,7 @@ function drawCard(scenario, scaleMs, isCurrent, follow) {
   // The id makes the card the target of its own link, which assistive technology expects to exist.
   return html`<li id=${PREFIX.slice(1) + name} class=${isFirst ? 'first' : nothing}>
     <a href=${PREFIX + name} aria-current=${isCurrent ? 'true' : nothing} @click=${follow}>
-      ${outcome ? drawThumbnail(outcome, width, shownMs) : nothing}
+      ${outcome ? drawThumbnail(outcome, width) : nothing}
       <b>${title}</b><span class="figure">${figure}</span><span>${about}</span>
     </a>
   </li>`;

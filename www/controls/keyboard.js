@@ -30,23 +30,18 @@ function scrolls() {
 export function wireKeyboard(session, { captions, tools, dock, dialogs, lecture, leave }) {
   const lettersOn = /** @type {HTMLInputElement} */ (byId('keys-on'));
   buttonById('help').addEventListener('click', () => dialogs.openHelp());
-  /** The next sentence, or what the one button offers after the last one. */
-  const goOn = () => {
-    const hasMore = captions.move(1);
-    if (hasMore || session.store.state.view?.scenario) return hasMore;
-    return buttonById('next').click();
-  };
   /** @type {Record<string, () => unknown>} */
   const actions = {
     ' ': () => session.toggle(),
-    ArrowRight: () => (session.store.state.isLecture ? goOn() : session.step(1)),
+    ArrowRight: () => (session.store.state.isLecture ? captions.move(1) : session.step(1)),
     ArrowLeft: () => (session.store.state.isLecture ? captions.move(-1) : session.step(-1)),
-    PageDown: () => goOn(),
+    PageDown: () => captions.move(1),
     PageUp: () => captions.move(-1),
     n: () => captions.move(1),
     p: () => captions.move(-1),
     ArrowDown: () => captions.move(1),
     ArrowUp: () => captions.move(-1),
+    c: () => buttonById('explain').click(),
     k: () => tools.toggleCrash(),
     e: () => dock.toggleEverything(),
     f: () => dock.open('script'),

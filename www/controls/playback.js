@@ -36,9 +36,9 @@ export function wirePlayback(store, session, dialogs) {
     if (scenario !== undefined) return dialogs.openGallery();
     const { view, isRunningScript } = store.state;
     if (!view?.phase.running) return command ? session.submitAndShow(command) : session.nextPhase();
-    // The running phase goes on.
+    // The running phase goes on. The command may complete it at once, and then no other phase must start.
     if (command) await session.submit(command);
-    return isRunningScript ? session.play() : session.nextPhase();
+    return isRunningScript ? session.play() : session.runToPhase(view.phase.running);
   });
   [...byId('phases').querySelectorAll('button')].forEach((button, i) => {
     button.addEventListener('click', () => session.runToPhase(i + 1));

@@ -57,7 +57,7 @@ export class Reload {
     this.first = { runId, moment: '' };
     if (view?.steps === kept.steps && view.digest !== kept.digest)
       this.store.set({
-        problem: 'The page has changed since this run: the same commands now give another run.',
+        problem: 'The page has changed since this run: the same commands now give a different run.',
       });
     return true;
   }

@@ -31,7 +31,7 @@ export function wireScriptActions(store, session) {
     }
     saveScenario({ title, script });
     replaced = '';
-    store.set({ notice: 'Saved: it is among the scenarios' });
+    store.set({ notice: 'Saved: you will find it under Scenarios' });
   };
   const linkToScript = async () => {
     const link = new URL(await scriptHash(await complete()), location.href);
@@ -43,7 +43,7 @@ export function wireScriptActions(store, session) {
     const link = linkToScript();
     const isCopied = await copy(link);
     await link;
-    if (!isCopied) throw new Error('the browser does not let this page copy');
+    if (!isCopied) throw new Error('the browser does not allow this page to copy');
     store.set({ notice: 'Link copied: it runs this script' });
   };
   const saveAsFile = async () => {

@@ -38,7 +38,7 @@ export function showScript(script) {
  * @throws {Error} with line and reason if it has a mistake; the run then does not change
  */
 export async function openScript(session, script, file = '', at = null) {
-  if (script.length > SCRIPT_MAX) throw new Error('This script is too long: it can have 100 KB.');
+  if (script.length > SCRIPT_MAX) throw new Error('This script is too long: the limit is 100 KB.');
   showScript(script);
   await session.startScript(script, file ? `?${file}` : await pack(script), at);
 }
@@ -70,9 +70,9 @@ async function fetchScript(address) {
   const options = /** @type {const} */ ({ credentials: 'omit', referrerPolicy: 'no-referrer' });
   const signal = AbortSignal.timeout(FETCH_MS);
   const response = await fetch(address, { ...options, signal }).catch(() => {
-    throw fail('its host does not answer, or does not allow it to other pages');
+    throw fail('its host does not respond, or does not allow other pages to load it');
   });
-  if (!response.ok) throw fail(`its host answers ${response.status}`);
+  if (!response.ok) throw fail(`its host responds with ${response.status}`);
   const type = response.headers.get('content-type') ?? '';
   if (!/^(text\/(?!html)|application\/octet-stream|$)/.test(type))
     throw fail(`it is not a text file, but ${type.split(';', 1)}`);

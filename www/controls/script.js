@@ -11,7 +11,7 @@ import { html, render } from '../vendor/lit-html.js';
 const EXAMPLE = `# A fault script for any run: change it, and run it.
 say "In a moment, **shard_a** loses its leader"
 after 500 ms crash leader of shard_a for 3 s
-say "Another machine **took over**, and the old leader is back"
+say "Another node **took over**, and the old leader is back"
 after 1 s transfer_leader shard_a follower of shard_a
 when role_changed say "A new leader, and almost no pause"
 wait 1 s

@@ -9,7 +9,7 @@ import { html, nothing, render } from '../vendor/lit-html.js';
 /** @import { Store } from '../state.js' */
 
 /** Most browsers refuse in a frame. */
-const NOT_COPIED = 'The browser does not let this page copy';
+const NOT_COPIED = 'The browser does not allow this page to copy';
 
 /**
  * @param {Store} store

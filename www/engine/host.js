@@ -86,7 +86,7 @@ export class EngineHost {
    */
   async start(seed, scenario, shards, at) {
     const { run, reporter } = this.#begin((engine) => engine.start({ seed, scenario, shards }));
-    run.showHotShard();
+    run.showFirstView();
     for (const target of at ? [at] : run.opening) await run.seek(target);
     return reporter.reportBranch();
   }
@@ -122,7 +122,7 @@ export class EngineHost {
   /** Starts the same run again. */
   async restart() {
     const { run } = this.#begin((engine) => engine.restart(null));
-    run.showHotShard();
+    run.showFirstView();
     return this.#now.reporter.reportBranch();
   }
 

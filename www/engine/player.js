@@ -2,7 +2,7 @@
 
 import { sentenceOf } from '../format.js';
 import { yieldToMessages } from './messages.js';
-import { FIGURES_NS } from './run.js';
+import { FIGURES_NS } from './stops.js';
 
 /** @import { Run } from './run.js' */
 

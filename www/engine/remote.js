@@ -12,7 +12,7 @@ import { NO_STOPS } from './stops.js';
 /** @import { FilmPart } from './film.js' */
 /** @import { Place } from './film-engine.js' */
 
-const RECORDED = 'This is a recording of what happened, so nothing in it can be changed.';
+const RECORDED = 'This is a recording, so it cannot be changed.';
 
 /** The calls that need nothing of the film. */
 const CALLS = /** @type {const} */ ([
@@ -275,7 +275,7 @@ export class RemoteEngine extends FilmEngine {
     const where = differs ? `, from ${clock(differs.timeNs)} on: ${differs.text}` : '';
     this.#showLive();
     throw new Error(
-      `The same seed gave another run this time${where}. Usual reasons are the order of a HashMap, the system's time, and random numbers that do not come from the request's Rng`,
+      `The same seed gave a different run this time${where}. Usual reasons are the order of a HashMap, the system's time, and random numbers that do not come from the request's Rng`,
     );
   }
 

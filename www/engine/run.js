@@ -4,7 +4,7 @@
 import { isFilmed } from './filmed.js';
 import { Keyframing } from './keyframing.js';
 import { send, yieldToMessages } from './messages.js';
-import { NO_STOPS } from './stops.js';
+import { FIGURES_NS, NO_STOPS } from './stops.js';
 
 /** @import { Command, Engine, SeekTarget, StopConditions, View } from '../types.d.ts' */
 /** @import { Keyframes } from './keyframes.js' */
@@ -13,9 +13,9 @@ import { NO_STOPS } from './stops.js';
 const SEEK_SLICE_MS = 100;
 /** A seek to a step takes a keyframe this many steps before it, because users often step back several times. */
 const STEPS_BEFORE = 100;
-/** Rates and latencies are those of the last second, so the effect of a phase is visible one second after its end. */
-export const FIGURES_NS = 1e9;
-/** How long a replay continues after its last command: see `RUN_ON` in base/src/replay/plan.rs. */
+/** A run with several shards opens this long after its start, when they have elected their leaders. */
+const FIRST_LEADERS_NS = 100e6;
+/** How long a replay continues after its last command: see `RUN_ON` in crates/engine/src/replay/plan.rs. */
 const REPLAY_REST_NS = 5e9;
 /** Later than any event. */
 const END_NS = Number.MAX_SAFE_INTEGER;
@@ -123,11 +123,16 @@ export class Run {
     this.lastCommandMs = performance.now();
   }
 
-  /** Runs the first of the four phases, after which one shard has all keys and all clients wait for its leader. */
-  showHotShard() {
-    if (!this.engine.hasPhases()) return;
-    this.engine.runScript('phase 1');
+  /** Runs to the first view: after the first of the four phases, or else after the first elections of several shards. */
+  showFirstView() {
     const forever = Number.POSITIVE_INFINITY;
+    if (!this.engine.hasPhases()) {
+      const { scenario, shards } = this.view();
+      if (!scenario && shards.length > 1)
+        this.advance({ to: 'time', at: FIRST_LEADERS_NS }, NO_STOPS, forever);
+      return;
+    }
+    this.engine.runScript('phase 1');
     this.advance({ to: 'time', at: END_NS }, { ...NO_STOPS, atPhaseEnd: true }, forever);
     this.hotShardNs = this.position.timeNs;
     this.advance({ to: 'time', at: this.position.timeNs + FIGURES_NS }, NO_STOPS, forever);

@@ -663,7 +663,7 @@ export type LogEntry = {
   text?: string, };
 
 export type MeasuredReplay = {
-  /** Its outcome, without events. */
+  /** Its outcome. It has no events, except for the refusal of a command. */
   outcome: ReplayOutcome,
   /** Whether a client read an outdated value. */
   hasStaleRead: boolean,

@@ -34,7 +34,7 @@ const SIMULATION = [
 ];
 const RECORDED = [
   'what your nodes have recorded',
-  'Your nodes have recorded this while they ran. Their clocks were aligned by the messages between them. Where a request was not answered, nobody knows whether it arrived. What clients asked for is not recorded.',
+  'Your nodes have recorded this while they ran. Their clocks were aligned by the messages between them. A request without a reply may or may not have arrived. The requests of clients are not recorded.',
 ];
 
 /** Adapts the page to an application that somebody tests with the crate `openraft-simulator`. */
@@ -71,7 +71,7 @@ export function attach() {
   if (tagline) setText(tagline, 'five processes on this machine run the real OpenRaft');
   setText(
     byId('help-about'),
-    'Five processes on this machine run the real OpenRaft crate, with sockets, files and real time. Crash sends SIGKILL, Freeze sends SIGSTOP. Only the four commands behind Next phase are scripted; the rest is Raft.',
+    'Five processes on this machine run the real OpenRaft crate, with sockets, files and real time. Crash sends SIGKILL, Pausing a node sends SIGSTOP. Only the four commands behind Next phase are scripted; the rest is Raft.',
   );
   const transport = /** @type {HTMLElement} */ (document.querySelector('.transport'));
   render(

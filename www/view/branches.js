@@ -91,15 +91,15 @@ export function describeOutcome({
   violations,
   latencyNs,
 }) {
-  const longest = longestOutageNs === null ? '' : `not writable for ${span(longestOutageNs)}`;
+  const longest = longestOutageNs === null ? '' : `unavailable for ${span(longestOutageNs)}`;
   const parts = [
     unwritableSinceNs === null
       ? longest || 'no outage'
-      : `not writable since ${clock(unwritableSinceNs)}`,
+      : `unavailable since ${clock(unwritableSinceNs)}`,
   ];
   if (failedOperations > 0)
     parts.push(`${plural(failedOperations, 'operation', 'operations')} failed`);
   if (violations > 0) parts.push('a property violated');
-  if (latencyNs !== null) parts.push(`answers in ${span(latencyNs)}`);
+  if (latencyNs !== null) parts.push(`latency ${span(latencyNs)}`);
   return parts.join(', ');
 }

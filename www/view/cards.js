@@ -23,7 +23,7 @@ const SWITCH_WIDTH = 36;
  */
 export function faultOf(node) {
   if (node.status === 'down') return 'crashed';
-  if (node.status === 'paused') return 'frozen';
+  if (node.status === 'paused') return 'paused';
   return node.isolated ? 'cut off' : '';
 }
 
@@ -60,8 +60,8 @@ export function linkFaults(view, from, to) {
     const scope = only.length > 0 ? ` (only ${only.join(', ')})` : '';
     /** @type {[boolean, string, string][]} */
     const faults = [
-      [cut, '✕', 'cut: what is sent is lost'],
-      [held, '‖', 'held: what is sent waits'],
+      [cut, '✕', 'cut: all messages are lost'],
+      [held, '‖', 'held: messages wait until it is released'],
       [slowNs > 0, `+${span(slowNs)}`, `slow: messages take ${span(slowNs)} longer`],
       [
         lossPermille > 0,
@@ -69,7 +69,7 @@ export function linkFaults(view, from, to) {
         `lossy: loses ${lossPermille / 10} % of messages`,
       ],
       [duplicatePermille > 0, '×2', `${duplicatePermille / 10} % of messages arrive twice`],
-      [reorderNs > 0, '⇄', `messages overtake others, by up to ${span(reorderNs)}`],
+      [reorderNs > 0, '⇄', `messages are reordered by up to ${span(reorderNs)}`],
     ];
     return faults
       .filter(([isOn]) => isOn)
@@ -157,7 +157,7 @@ function drawCard({ id, sleepingReplicas }, geometry, look, isUnused) {
     <rect class="back" rx="10" x=${x} y=${y} width=${w} height=${h}></rect>
     <rect class="veil" rx="10" x=${x} y=${y} width=${w} height=${h}></rect>
     <text class="soft" x=${textX} y=${textY + 4} text-anchor=${turned ? 'start' : 'middle'}>${isUnused ? 'holds no data' : ''}</text>
-    <text class="soft" x=${x + 14} y=${y + headH + 12}>${hasSleeping ? `${count(sleepingReplicas)} copies asleep` : ''}</text>
+    <text class="soft" x=${x + 14} y=${y + headH + 12}>${hasSleeping ? `${count(sleepingReplicas)} replicas asleep` : ''}</text>
   </g>`;
 }
 
@@ -179,6 +179,8 @@ function drawHead(node, geometry, look, isSelected, isDetailed) {
   const isBelow = turned || trouble.length * LETTER_WIDTH > room;
   // Without room for a word there either, the card and its switch show the trouble.
   const hasRoom = turned || !isBelow || lane > ASLEEP_HEIGHT;
+  // On a phone, replicas scroll behind the switch, so it covers the whole row.
+  const tall = turned ? h - 2 : 28;
   // The position is a style, so that its change can be animated.
   return svg`<g class=${look}>
     <g
@@ -202,7 +204,7 @@ function drawHead(node, geometry, look, isSelected, isDetailed) {
       aria-label="${status === 'down' ? 'Restart' : 'Crash'} ${name}"
       .style=${`transform: translate(${power.x}px, ${power.y}px)`}
     >
-      <rect class="tap" x="-22" y="-14" width="44" height="28" rx="8"></rect>
+      <rect class="tap" x="-25" y=${-tall / 2} width="50" height=${tall} rx="8"></rect>
       <rect class="track" x="-15" y="-8" width="30" height="16" rx="8"></rect>
       <circle class="thumb" r="5.5"></circle>
     </g>

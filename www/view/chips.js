@@ -1,12 +1,24 @@
 // The replicas. Each is a chip in the column of its node and the row of its shard. Shape and letter show its role, the rim shows the time left
-// until an election, and the fill shows how far a learner has caught up. Part of the scene.
+// until an election, and the fill shows how far a learner has caught up. Its last line can be the end of its log. Part of the scene.
 
-import { createSvg, Keyed, moveTo, setAttribute, setBox, setName, setText } from '../dom.js';
-import { hue, roleWord } from '../format.js';
+import {
+  createSvg,
+  Keyed,
+  moveTo,
+  renderSvg,
+  setAttribute,
+  setBox,
+  setName,
+  setText,
+} from '../dom.js';
+import { hue, plural, roleWord } from '../format.js';
+import { drawEntries, entriesOf } from './chip-log.js';
 import { hasKeys } from './scale.js';
 
 /** @import { Replica, Selection, View } from '../types.d.ts' */
 /** @import { Geometry } from './geometry.js' */
+
+/** @typedef {'task' | 'log' | 'numbers'} Detail what a chip shows below its role */
 
 /** @type {Record<Replica['role'], string>} */
 export const LETTERS = {
@@ -19,23 +31,14 @@ export const LETTERS = {
   tombstone: '×',
 };
 
-/** @type {Record<Replica['role'], string>} */
-const TASKS = {
-  leader: '',
-  follower: 'keeps a copy',
-  candidate: '',
-  learner: 'is copying',
-  uninitialized: 'waits for data',
-  asleep: 'until it is back',
-  tombstone: '',
-};
-
 /** A leader has a crown where others have a letter. */
 export const CROWN = 'M-7.6 5.6 -9.2-4.6-4-1 0-7.4 4-1 9.2-4.6 7.6 5.6z';
 const HEXAGON = 'M0-1 .87-.5.87.5 0 1-.87.5-.87-.5z';
 
-/** The longest range that leaves room for a verb, in letters. */
-const KEYS_SHORT = 7;
+/** The mean width of a letter in a chip's second line. */
+const LETTER_WIDTH = 5.9;
+/** With more shards, colours alone do not tell them apart, and each chip names its shard. */
+const SHARDS_UNNAMED_MAX = 2;
 
 /** Narrower chips only have room for the role. */
 const ROLE_WIDTH = 114;
@@ -59,9 +62,9 @@ export class Chips {
    * @param {Geometry} geometry
    * @param {Selection} selection
    * @param {(row: number) => boolean} isRowVisible whether a row is in sight; others are not drawn
-   * @param {boolean} isDetailed whether everything is shown
+   * @param {Detail} detail
    */
-  update(view, geometry, selection, isRowVisible, isDetailed) {
+  update(view, geometry, selection, isRowVisible, detail) {
     const rows = new Map(view.shards.map((shard, row) => [shard.id, row]));
     const shown = view.replicas.filter((replica) => rows.has(replica.shard));
     const hasOthers = this.chips.drawn.size > 0;
@@ -70,7 +73,7 @@ export class Chips {
       chip.show(seen);
       if (chip.isPlaced && !seen) return;
       const chosen = selection.kind === 'replica' && selection.id === replica.id;
-      chip.draw(replica, view, geometry, rows, { chosen, hasOthers, isDetailed });
+      chip.draw(replica, view, geometry, rows, { chosen, hasOthers, detail });
     });
   }
 }
@@ -103,6 +106,7 @@ class Chip {
       this.letter,
     );
     this.lines = [1, 2, 3].map((n) => createSvg('text', { class: `line-${n}` }));
+    this.log = createSvg('g', { class: 'log' });
     this.element = createSvg(
       'g',
       { role: 'button', tabindex: -1, 'data-pick': `replica:${replica.id}` },
@@ -110,6 +114,8 @@ class Chip {
       this.badge,
       // The spaces separate the words for assistive technology.
       ...this.lines.flatMap((line) => [' ', line]),
+      ' ',
+      this.log,
     );
     this.isPlaced = false;
     this.shown = true;
@@ -130,14 +136,14 @@ class Chip {
    * @param {View} view
    * @param {Geometry} geometry
    * @param {Map<number, number>} rows
-   * @param {{ chosen: boolean, hasOthers: boolean, isDetailed: boolean }} how `hasOthers` if other chips were drawn before it
+   * @param {{ chosen: boolean, hasOthers: boolean, detail: Detail }} how `hasOthers` if other chips were drawn before it
    */
-  draw(replica, view, geometry, rows, { chosen, hasOthers, isDetailed }) {
+  draw(replica, view, geometry, rows, { chosen, hasOthers, detail }) {
     const row = rows.get(replica.shard) ?? 0;
     const { electionLeftPermille: left } = replica;
-    const hasRim = isDetailed && left !== null;
+    const hasRim = detail === 'numbers' && left !== null;
     const rim = hasRim ? Math.round(left / RIM_STEP_PERMILLE) * RIM_STEP_PERMILLE : 0;
-    const drawn = [row, chosen, isDetailed, rim, factsOf(replica, view, row, isDetailed)].join();
+    const drawn = [row, chosen, detail, rim, factsOf(replica, view, row, detail)].join();
     if (drawn === this.drawn && geometry === this.fitted) return;
     this.drawn = drawn;
     const node = view.nodes.findIndex((n) => n.id === replica.node);
@@ -156,7 +162,7 @@ class Chip {
     const look = `chip ${hue(replica.shard)} ${replica.role}${small}${chosen ? ' chosen' : ''}`;
     setAttribute(this.element, 'class', look);
     if (this.fitted !== geometry) this.#fit(geometry);
-    this.#write(replica, view, geometry, isDetailed);
+    this.#write(replica, view, geometry, detail);
     setAttribute(this.rim, 'stroke-dasharray', `${rim} 1000`);
     this.level.style.transform = `translateY(${2 - 2 * ((replica.catchUpPermille ?? 0) / 1000)}px)`;
     setAttribute(this.element, 'aria-pressed', String(chosen));
@@ -173,41 +179,56 @@ class Chip {
     this.shape.style.transform = `scale(${disc - 2})`;
     this.crown.style.transform = `scale(${(disc / 21).toFixed(3)})`;
     this.letter.setAttribute('y', String(Math.round(disc * 0.24)));
-    const x = disc * 2 + inset + Math.max(inset, RIM_WIDTH);
-    this.lines.forEach((line) => {
-      setAttribute(line, 'x', x);
-    });
+    for (const line of this.lines) setAttribute(line, 'x', textStart(geometry));
   }
 
   /**
    * @param {Replica} replica
    * @param {View} view
    * @param {Geometry} geometry
-   * @param {boolean} isDetailed whether everything is shown
+   * @param {Detail} detail
    */
-  #write(replica, view, geometry, isDetailed) {
+  #write(replica, view, geometry, detail) {
     const { roomy, chipH, chipW, turned } = geometry;
-    const role = roomy ? roleWord(replica.role) : shortRole(replica.role);
+    const shard = view.shards.find((s) => s.id === replica.shard)?.name ?? '';
+    const x = textStart(geometry);
+    const fit = (/** @type {string[]} */ texts) =>
+      texts.find((text) => text.length * LETTER_WIDTH <= chipW - x) ?? texts.at(-1) ?? '';
+    const word = roomy ? roleWord(replica.role) : shortRole(replica.role);
+    const role = isRemoved(replica, view) ? 'removed' : word;
     const term = roomy ? `term ${replica.term}` : `t${replica.term}`;
     // In a single group, replicas have the numbers of their nodes.
     const ids = hasKeys(view) ? [`r${replica.id}`] : [];
     const id = [...ids, ...(replica.role === 'tombstone' ? [] : [term])].join(' · ');
-    const facts = isDetailed
-      ? [role, id, progress(replica, view, roomy)]
-      : [role, taskOf(replica, view)];
-    const lines = chipH > 50 ? 3 : chipH > 33 ? 2 : 1;
-    const texts = facts.slice(0, turned || chipW > ROLE_WIDTH ? lines : 1).filter(Boolean);
-    const middle = chipH / 2 + 4.5 - ((texts.length - 1) * 15.5) / 2;
+    const isNamed = view.shards.length > SHARDS_UNNAMED_MAX;
+    const room = chipH > 50 ? 3 : chipH > (turned ? 29 : 33) ? 2 : 1;
+    const lines = turned || chipW > ROLE_WIDTH ? room : 1;
+    const cell = lines > 2 ? 16 : 13;
+    const entries =
+      detail === 'log' && lines > 1 ? entriesOf(replica, view, chipW - x - 2, cell) : [];
+    const hasLog = entries.length > 0;
+    const task = fit(tasksOf(replica, view));
+    const below = detail === 'numbers' ? [id, progress(replica, view, roomy)] : [task];
+    const facts = [role, ...(isNamed ? [shard] : []), ...below];
+    if (isNamed && lines === 1) facts[0] = fit([`${shard} ${role}`, shard]);
+    const texts = facts.filter(Boolean).slice(0, lines - Number(hasLog));
+    const height = (texts.length - 1) * 15.5 + (hasLog ? cell + 4 : 0);
+    const middle = chipH / 2 + 4.5 - height / 2;
+    renderSvg(drawEntries(entries, { x, y: middle + height - cell + 1.5 }, cell), this.log);
     this.lines.forEach((line, i) => {
       setText(line, texts[i] ?? '');
       setAttribute(line, 'y', (middle + i * 15.5).toFixed(1));
       if (replica.role === 'candidate') colourVotes(line);
     });
     const node = view.nodes.find((n) => n.id === replica.node)?.name ?? '';
-    const shard = view.shards.find((s) => s.id === replica.shard)?.name ?? '';
     setText(this.letter, LETTERS[replica.role]);
     setName(this.element, `${shard} on ${node}`, roleWord(replica.role), `term ${replica.term}`);
   }
+}
+
+/** @param {Geometry} geometry */
+function textStart({ disc, inset }) {
+  return disc * 2 + inset + Math.max(inset, RIM_WIDTH);
 }
 
 /**
@@ -215,38 +236,86 @@ class Chip {
  * @param {Replica} replica
  * @param {View} view
  * @param {number} row
- * @param {boolean} isDetailed whether everything is shown
+ * @param {Detail} detail
  */
-function factsOf(replica, view, row, isDetailed) {
-  const { role, term, catchUpPermille, votesGranted, votesHeard } = replica;
-  const shard = view.shards[row];
-  const facts = [role, term, catchUpPermille, votesGranted, votesHeard, shard?.first, shard?.last];
-  // A learner also shows its leader's last index, which changes with every step.
-  const counts = [replica.applied, replica.committed, replica.lastLog, view.steps];
-  return isDetailed ? facts.concat(role === 'learner' ? counts : counts.slice(0, 3)) : facts;
+function factsOf(replica, view, row, detail) {
+  const { role, term, catchUpPermille, votesGranted, votesHeard, range, awaitsSplit } = replica;
+  const { confVer, handover } = view.shards[row] ?? {};
+  const facts = [
+    role,
+    term,
+    catchUpPermille,
+    votesGranted,
+    votesHeard,
+    range,
+    awaitsSplit,
+    confVer,
+    handover,
+  ];
+  // A log and a learner depend on the other replicas, which change with every step.
+  if (detail === 'log' || role === 'learner') return [facts, view.steps, view.logs.length];
+  return detail === 'numbers'
+    ? [facts, replica.applied, replica.committed, replica.lastLog]
+    : facts;
 }
 
 /**
- * What a replica does, without technical terms.
+ * Whether a replica still exists, although its shard has removed it. A new replica is no member at first either, but has the highest id.
  * @param {Replica} replica
  * @param {View} view
  */
-function taskOf(replica, view) {
-  if (replica.role === 'candidate') return votes(replica, view);
-  if (replica.role === 'learner' && (replica.catchUpPermille ?? 0) > 990) return 'keeps up';
+function isRemoved({ id, node, role, shard }, { replicas, shards }) {
+  const { voters = [], learners = [] } = shards.find((s) => s.id === shard) ?? {};
+  const isMember = (/** @type {number} */ at) => voters.includes(at) || learners.includes(at);
+  const isNewer = (/** @type {Replica} */ r) => r.shard === shard && r.id > id && isMember(r.node);
+  return role !== 'tombstone' && role !== 'leader' && !isMember(node) && replicas.some(isNewer);
+}
+
+/**
+ * How many entries of its leader a replica does not have; `null` without a leader.
+ * @param {Replica} replica
+ * @param {View} view
+ */
+export function lagOf({ shard, lastLog }, { replicas, shards }) {
+  const node = shards.find(({ id }) => id === shard)?.leader;
+  const leader = replicas.find((r) => r.shard === shard && r.node === node);
+  return leader ? Math.max(0, leader.lastLog - lastLog) : null;
+}
+
+/**
+ * What a replica does, from the longest wording to the shortest.
+ * @param {Replica} replica
+ * @param {View} view
+ * @returns {string[]}
+ */
+function tasksOf(replica, view) {
+  const { role, range } = replica;
+  if (role === 'candidate') return [votes(replica, view)];
+  if (role === 'tombstone' || isRemoved(replica, view)) return [];
+  if (role === 'uninitialized')
+    return replica.awaitsSplit
+      ? ['awaits the split', 'awaits split']
+      : ['awaits a snapshot', 'no snapshot'];
   // A node that is up may be unable to start a replica, because its disk is stuck.
-  const home = view.nodes.find(({ id }) => id === replica.node);
-  if (replica.role === 'asleep' && home?.status !== 'down') return 'does not run';
-  if (replica.awaitsSplit) return 'waits for the split';
-  if (replica.role !== 'leader') return TASKS[replica.role];
-  const shard = view.shards.find((s) => s.id === replica.shard);
-  if (!shard) return '';
-  const { first, last } = view.keySpace;
-  const part = (shard.last - shard.first + 1) / (last - first + 1);
-  if (part === 1) return 'answers all';
-  if (part === 0.5) return 'answers half';
-  const keys = `${shard.first}–${shard.last}`;
-  return keys.length > KEYS_SHORT ? keys : `answers ${keys}`;
+  if (role === 'asleep') {
+    const isDown = view.nodes.find(({ id }) => id === replica.node)?.status === 'down';
+    return [isDown ? 'until restart' : 'not running'];
+  }
+  if (role === 'learner') {
+    const lag = lagOf(replica, view);
+    if (lag === null) return ['has no vote'];
+    return lag === 0
+      ? ['up to date']
+      : [`${plural(lag, 'entry', 'entries')} behind`, `${lag} behind`];
+  }
+  const shard = view.shards.find(({ id }) => id === replica.shard);
+  if (role === 'leader' && shard?.handover === 'transfer') return ['hands over'];
+  const verb = role === 'leader' ? 'serves' : 'stores';
+  if (!hasKeys(view) || !range)
+    return [role === 'leader' ? 'serves requests' : 'stores the log', ''];
+  const isAll = range[0] === view.keySpace.first && range[1] === view.keySpace.last;
+  const keys = isAll ? 'all keys' : `keys ${range.join('–')}`;
+  return [`${verb} ${keys}`, keys, range.join('–')];
 }
 
 /** @param {Replica['role']} role */

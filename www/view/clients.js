@@ -274,7 +274,7 @@ function summary({ operations, fromNs, toNs }) {
   const waiting = operations.filter(({ status }) => status === 'waiting').length;
   const ended = plural(operations.length - waiting, 'operation', 'operations');
   const wait = waiting > 0 ? `, and ${count(waiting)} still waiting` : '';
-  return `${ended} completed in ${span(toNs - fromNs)}${wait}. Writes are dark, reads are pale. Press one to see its result.`;
+  return `${ended} completed in ${span(toNs - fromNs)}${wait}. Writes are solid, reads are outlined. Select one to see its result.`;
 }
 
 /** @param {Operation} operation */

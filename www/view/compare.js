@@ -1,5 +1,5 @@
-// The Compare panel: this run beside a branch, the same scenario with another seed, or a saved run. Two lanes on one time scale, with a
-// line from each event here to the same event there, and the differences as a table.
+// The Compare panel: this run beside a branch, the same scenario with another seed, or a saved run. The outages of both on one time
+// scale, and the differences as a table.
 
 import { byId, fieldOf, watchSize } from '../dom.js';
 import { ReplayWorkers } from '../engine/replays.js';
@@ -14,8 +14,8 @@ import { table } from './table.js';
 /** @import { Store } from '../state.js' */
 /** @import { Branch, ComparedEvent, Comparison, State } from '../types.d.ts' */
 
-/** Height of a lane, and the room above and below it for its name. */
-const [LANE, NAME] = [18, 20];
+/** Height of a lane, the room above or below it for its name, and the gap between the two lanes. */
+const [LANE, NAME, GAP] = [18, 20, 4];
 /** The part of the width that shows the time before the first difference. */
 const BEFORE = 0.08;
 /** Gaps that are wider than this say how long they are. */
@@ -146,7 +146,7 @@ export class Compare {
     const { view } = this.store.state;
     const ranges = (difference?.ranges ?? []).map(({ first, last, unwritableNs }) => ({
       cells: [
-        view && hasKeys(view) ? `${first} to ${last}` : 'the group',
+        view && hasKeys(view) ? `${first}–${last}` : 'the group',
         ...unwritableNs.map((ns, i) =>
           ns > 0 ? span(ns) : hasMore(difference, i) ? 'not yet' : 'never',
         ),
@@ -154,7 +154,7 @@ export class Compare {
     }));
     const same = `Identical to ${name}, up to the last event.`;
     const hint =
-      'Step back and do something else: then there are two branches to compare. Or compare with another seed.';
+      'Go back in time and give a different command to create a branch, or compare with another seed.';
     const rows = difference ? knownRows(difference) : [];
     const openFile = (/** @type {Event} */ { currentTarget }) => {
       const button = /** @type {HTMLElement} */ (currentTarget);
@@ -181,13 +181,15 @@ export class Compare {
             />
           </p>
           <p role="status">${running ? `Running ${running} …` : outcomes}</p>
-          ${ranges.length > 0 ? html`<div class="numbers">${table('Not writable for', ['keys', 'here', 'there'], ranges, '')}</div>` : nothing}
-          <div class="numbers">${difference ? table('Differences', ['what happened', 'here', 'there'], rows.map(tableRow), same) : hint}</div>
+          ${ranges.length > 0 ? html`<div class="numbers">${table('Unavailable for', ['keys', 'here', 'there'], ranges, '')}</div>` : nothing}
         </div>
-        <div class="beside" ?hidden=${!difference}>
-          <svg aria-hidden="true" width=${size.width} height=${size.height}>
-            ${difference && size.width > 0 ? this.#drawLanes(difference, rows, name) : nothing}
-          </svg>
+        <div class="differences">
+          <div class="beside" ?hidden=${!difference?.gaps.flat().length}>
+            <svg aria-hidden="true" width=${size.width} height=${2 * (LANE + NAME) + GAP}>
+              ${difference && size.width > 0 ? this.#drawLanes(difference, rows, name) : nothing}
+            </svg>
+          </div>
+          <div class="numbers scroll" tabindex="0">${difference ? table('Differences', ['what happened', 'here', 'there'], rows.map(tableRow), same) : hint}</div>
         </div>`,
       this.root,
     );
@@ -199,7 +201,7 @@ export class Compare {
    * @param {string} name of the other run
    */
   #drawLanes({ gaps, endsNs }, rows, name) {
-    const { width, height } = this.size;
+    const { width } = this.size;
     const endNs = Math.max(...endsNs);
     const times = rows.flatMap(({ atNs }) => atNs.filter((at) => at !== null));
     const divergedNs = Math.min(endNs, ...times);
@@ -212,31 +214,10 @@ export class Compare {
     const fromNs = Math.max(0, firstNs - (endNs - firstNs) * BEFORE);
     const x = (/** @type {number} */ ns) =>
       ((ns - fromNs) / Math.max(1, endNs - fromNs)) * (width - 2);
-    const [above, below] = [NAME + LANE, height - NAME - LANE];
+    const below = NAME + LANE + GAP;
     return svg`
-      <g class="pairs">${rows.map((row) => this.#drawPair(row, x, above, below))}</g>
       ${drawLane('this run', NAME - 6, NAME, x, endsNs[0], gaps[0])}
-      ${drawLane(name, height - 6, below, x, endsNs[1], gaps[1])}`;
-  }
-
-  /**
-   * One event: a line between the two lanes, or a short one on the only lane that has it.
-   * @param {ComparedEvent} row
-   * @param {(ns: number) => number} x
-   * @param {number} above
-   * @param {number} below
-   */
-  #drawPair({ atNs: [hereNs, thereNs], texts, shard }, x, above, below) {
-    const [here, there] = [hereNs ?? thereNs ?? 0, thereNs ?? hereNs ?? 0].map(x);
-    if (Math.max(here ?? 0, there ?? 0) < 0) return nothing;
-    const middle = (above + below) / 2;
-    const both = `M${here} ${above}C${here} ${middle} ${there} ${middle} ${there} ${below}`;
-    const one = hereNs === null ? `M${there} ${below}v-10` : `M${here} ${above}v10`;
-    const isAlone = hereNs === null || thereNs === null;
-    return svg`<g class=${hue(shard)} @click=${() => hereNs !== null && this.session.seek(hereNs)}>
-      <title>${texts[0] || texts[1]}</title>
-      <path class=${isAlone ? 'alone' : ''} d=${isAlone ? one : both}></path>
-    </g>`;
+      ${drawLane(name, below + LANE + NAME - 6, below, x, endsNs[1], gaps[1])}`;
   }
 }
 

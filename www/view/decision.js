@@ -92,6 +92,6 @@ export function describeDecision(decision, outcome, hasOutcome) {
   const last = fault ? `The last fault before it: ${fault[1]}, at ${clock(fault[0])}.` : '';
   if (isByCommands) return `${chance}So the commands decided it, not chance. ${last}`.trim();
   const isBefore = fault !== null && decidedNs < fault[0];
-  const why = isBefore ? ', before the fault: the election timeouts were drawn already' : '';
+  const why = isBefore ? ', before the fault: the election timeouts had already been drawn' : '';
   return `${chance}It was decided at ${clock(decidedNs)}${why}. Every rerun from then on ends the same way. ${last}`.trim();
 }

@@ -76,7 +76,7 @@ export function drawExperiment(pairs, ownSeed, { width, height }) {
     <g class="threads">${repeat(pairs, seedOf, thread)}</g>
     <g class="dots">${repeat(pairs, seedOf, dots)}</g>
     ${ticks(fromNs, toNs, TICKS_MAX).map(({ ns }) => svg`<text x=${x(ns)} y=${height - 4} text-anchor="middle">${span(ns)}</text>`)}
-    <text x="4" y=${above - 8}>as it is</text>
+    <text x="4" y=${above - 8}>unchanged</text>
     <text x="4" y=${below + 14}>changed</text>
   </g>`;
 }
@@ -123,7 +123,7 @@ export function describeExperiment(question, comparison, pairs) {
     (before.violated > 0 || after.violated > 0) &&
       `${after.violated} violate a property instead of ${before.violated}.`,
     after.unrecovered > 0 && `${after.unrecovered} did not recover within ${waited('after')}.`,
-    after.refused > 0 && `${after.refused} do not count: a command was refused with them.`,
+    after.refused > 0 && `${after.refused} do not count, because a command was refused.`,
   ]
     .filter(Boolean)
     .join(' ');

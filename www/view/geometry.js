@@ -98,7 +98,8 @@ export class Geometry {
     this.margin = this.colW < NARROW ? 3 : 7;
     this.chipW = this.colW - (turned ? 6 : 2 * this.margin);
     const isWide = this.colW > 160;
-    const largest = this.chipH >= 62 && isWide ? 23 : this.chipH >= 40 ? 16 : 10;
+    const largest =
+      this.chipH >= 62 && isWide ? 23 : this.chipH >= 40 ? 16 : this.chipH >= 33 ? 13 : 10;
     this.disc = turned ? Math.min(15, this.chipH / 2) : largest;
     /** The margin between a chip's edge and its disc, and between the disc and the text. */
     this.inset = turned ? 3 : isWide ? 10 : 7;

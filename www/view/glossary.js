@@ -9,16 +9,19 @@ import { html, render } from '../vendor/lit-html.js';
 
 /** @type {[word: string, meaning: string][]} */
 const WORDS = [
-  ['node', 'a machine: up, paused or down; owns a disk (TiKV: store)'],
+  ['node', 'a server with its own disk: up, paused or down (TiKV: store)'],
   ['shard', 'a key range with its own raft group (TiKV: region)'],
   ['replica', 'one shard on one node; its id is never reused (TiKV: peer)'],
-  ['epoch', 'of a shard: number of splits . number of membership changes (TiKV: RegionEpoch)'],
+  [
+    'epoch',
+    'a shard’s version and configuration version, which splits and membership changes raise (TiKV: RegionEpoch)',
+  ],
   ['descriptor', 'id, range, epoch and replicas of a shard'],
   ['leader', 'the replica that proposes entries and answers reads; at most one in each term'],
-  ['voter', 'a copy that may vote: a majority of them has to store an entry'],
-  ['learner', 'a copy that may not vote'],
+  ['voter', 'a replica with a vote; a majority of the voters must store each entry'],
+  ['learner', 'a replica that receives the log but has no vote'],
   ['candidate', 'a replica that asks for votes in the next term'],
-  ['entry', 'what a log stores; committed once a majority has it on disk'],
+  ['entry', 'one record of the log; committed once a majority has it on disk'],
   ['snapshot', 'range, epoch, data and sessions at one index; replaces the log up to there'],
   [
     'joint configuration',
@@ -31,7 +34,10 @@ const WORDS = [
   ['rerun', 'the same scenario again, with another seed'],
   ['tombstone', 'what remains of a destroyed replica, so that no late message recreates it'],
   ['outage', '250 ms or more in which a write to a range is waiting, and none is acknowledged'],
-  ['latency', 'from a request to its answer, with retries: the median of the last second'],
+  [
+    'latency',
+    'the time from a request to its reply, including retries; the median of the last second',
+  ],
   ['violation', 'a state or reply that a safety property forbids'],
 ];
 
@@ -41,10 +47,10 @@ const OWN_WORDS = [
   ['node', 'a process of your application, with its stores: up, paused or down'],
   ['group', 'all nodes together: they keep the same log'],
   ['leader', 'the node that takes requests, and sends them to the others as entries'],
-  ['voter', 'a node that may vote: a majority of them has to store an entry'],
-  ['learner', 'a node that copies the log, and may not vote'],
+  ['voter', 'a node with a vote; a majority of the voters must store each entry'],
+  ['learner', 'a node that receives the log but has no vote'],
   ['candidate', 'a node that asks for votes in the next term'],
-  ['entry', 'what a log stores; committed once a majority has it on disk'],
+  ['entry', 'one record of the log; committed once a majority has it on disk'],
   ['snapshot', 'the state of a node at one entry; replaces the log up to there'],
   ['link', 'one direction between two nodes: a cut one loses messages, a held one keeps them'],
   [
@@ -53,7 +59,10 @@ const OWN_WORDS = [
   ],
   ['rerun', 'the same faults again, with another seed'],
   ['outage', '250 ms or more in which a write is waiting, and none is acknowledged'],
-  ['latency', 'from a request to its answer, with retries: the median of the last second'],
+  [
+    'latency',
+    'the time from a request to its reply, including retries; the median of the last second',
+  ],
 ];
 
 /** @param {[string, string][]} entries */

@@ -1,6 +1,24 @@
 // The captions of the run, and which one is the headline. The engine makes the sentences.
 
+import { FIGURES_NS } from '../engine/stops.js';
+
 /** @import { Caption, Scenario, State } from '../types.d.ts' */
+
+/** The last caption of the four phases. */
+export const ENDING = 'won-back';
+
+/** The captions of the phases that are about log entries. While one of them is the headline, each replica shows the end of its log. */
+const ABOUT_LOGS = [
+  'commit',
+  'propose-split',
+  'apply-split',
+  'split',
+  'child-leads',
+  'stale-route',
+  'promote',
+  'leave-joint',
+  'remove',
+];
 
 /**
  * The captions whose events have happened, in that order. Each describes its own moment, and the newest one the present.
@@ -22,6 +40,37 @@ export function captionsOf({ view }) {
 export function headlineIndex({ caption }, captions) {
   const index = captions.findIndex(({ id }) => id === caption.id);
   return index < 0 || captions.at(-1)?.id !== caption.newestId ? captions.length - 1 : index;
+}
+
+/**
+ * The id of the headline if it is a caption of the four phases; otherwise ''.
+ * @param {State} state
+ */
+export function stopOf(state) {
+  const captions = captionsOf(state);
+  const headline = captions[headlineIndex(state, captions)];
+  return headline && headline.phase > 0 && !headline.statement ? headline.id : '';
+}
+
+/**
+ * Whether the scene shows logs. With "Show everything", the Log panel does that.
+ * @param {State} state
+ */
+export function showsLogs(state) {
+  return !state.isDetailed && ABOUT_LOGS.includes(stopOf(state));
+}
+
+/**
+ * The time at which the scene shows what a caption says. At the exact time of its event, that has not happened yet. The ending needs figures
+ * from after the last phase, unless something else happens before.
+ * @param {Caption} caption
+ * @param {Caption[]} captions all that are known
+ */
+export function momentOf(caption, captions) {
+  const shownNs = caption.shownNs ?? 0;
+  if (caption.id !== ENDING) return shownNs + 1;
+  const next = captions.find((other) => (other.shownNs ?? 0) > shownNs);
+  return Math.min(shownNs + FIGURES_NS, next?.shownNs ?? Number.POSITIVE_INFINITY);
 }
 
 /**

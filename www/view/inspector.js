@@ -6,6 +6,7 @@ import { selectionFor, shardName, shardOf } from '../selection.js';
 import { guard, html, render } from '../vendor/lit-html.js';
 import { faultsOf, linkFaults } from './cards.js';
 import { voteOf, votersOf } from './chips.js';
+import { describeGap } from './gaps.js';
 import { hasKeys } from './scale.js';
 
 /** @import { Store } from '../state.js' */
@@ -35,7 +36,7 @@ const VOTE_WORDS = {
 const ofKeys = (view, fact) => (hasKeys(view) ? [fact] : []);
 
 /** What is said about each kind of selection; nothing if it no longer exists. */
-/** @type {Record<Selection['kind'], (view: View, selection: Selection) => Description | undefined>} */
+/** @type {Record<Selection['kind'], (view: View, selection: Selection, interruptions: State['interruptions']) => Description | undefined>} */
 const DESCRIPTIONS = {
   none: () => ({ title: '', facts: [] }),
   node(view, { id }) {
@@ -57,10 +58,10 @@ const DESCRIPTIONS = {
         [
           'serves',
           node.status === 'up'
-            ? `${count(node.opsPerSecond)} operations a second · ${node.queued} waiting`
-            : 'nobody',
+            ? `${count(node.opsPerSecond)} requests/s · ${node.queued} waiting`
+            : 'nothing',
         ],
-        ['clock', offset(node.clockOffsetNs, ' from true time') || "this machine's"],
+        ['clock', offset(node.clockOffsetNs, ' from true time') || 'real time'],
       ],
     };
   },
@@ -95,18 +96,21 @@ const DESCRIPTIONS = {
       facts,
     };
   },
-  shard(view, { id }) {
+  shard(view, { id }, interruptions) {
     const shard = view.shards.find((s) => s.id === id);
     if (!shard) return undefined;
     const isWritable = shard.availability === 'writable';
-    const gap = shard.longestGapNs > 0 ? ` · longest gap ${span(shard.longestGapNs)}` : '';
+    const gap =
+      shard.longestGapNs > 0
+        ? ` · longest gap ${describeGap(shard.longestGapNs, { view, interruptions })}`
+        : '';
     return {
       title: shard.name,
       facts: [
         ['range', range([shard.first, shard.last])],
         ['epoch', `${shard.version}.${shard.confVer} (splits . membership changes)`],
         ['leader', shard.leader === null ? 'none' : `n${shard.leader}`],
-        ['load', `${count(shard.opsPerSecond)} operations a second${shard.hot ? ', hot' : ''}`],
+        ['load', `${count(shard.opsPerSecond)} requests/s${shard.hot ? ', hot' : ''}`],
         ['latency', shard.latencyNs > 0 ? latencyOf(shard) : 'no operation in the last second'],
         ['writable', `${isWritable ? 'for' : 'not for'} ${span(shard.sinceNs)}${gap}`],
       ],
@@ -205,7 +209,11 @@ export class Inspector {
    * @param {Selection} selection
    */
   #draw(view, selection) {
-    const description = DESCRIPTIONS[selection.kind](view, selection);
+    const description = DESCRIPTIONS[selection.kind](
+      view,
+      selection,
+      this.store.state.interruptions,
+    );
     const { title, facts } = description ?? describeGone(view, selection.node);
     const choice = (/** @type {Choice} */ { pick, text, label, isSelected }) => {
       const select = () => this.store.set(selectionFor(view, pick));
@@ -297,16 +305,16 @@ function describeCost({ durationNs, messages, bytes: sent, unwritableNs, roundTr
     roundTripNs > 0 ? `, ${(unwritableNs / roundTripNs).toFixed(1)} round trips` : '';
   const gap =
     unwritableNs > 0
-      ? `No key was unwritable for longer than ${span(unwritableNs)}${roundTrips}.`
-      : 'Every key stayed writable.';
+      ? `No key was unavailable for longer than ${span(unwritableNs)}${roundTrips}.`
+      : 'Every key stayed available.';
   const clients =
     served.operations > 0
-      ? ` Since its start, clients have completed ${count(served.operations)} operations, lately at a rate of ${count(served.operationsPerSecond)} a second, ${latencyOf(served)}.`
+      ? ` Since its start, clients have completed ${count(served.operations)} operations, most recently ${count(served.operationsPerSecond)} requests/s; latency: ${latencyOf(served)}.`
       : '';
   return `${span(durationNs)}, ${count(messages)} messages, ${bytes(sent)}. ${gap}${clients}`;
 }
 
 /** @param {{ latencyNs: number, latencyP99Ns: number }} measured */
 function latencyOf({ latencyNs, latencyP99Ns }) {
-  return `half within ${span(latencyNs)}, 99 of 100 within ${span(latencyP99Ns)}`;
+  return `median ${span(latencyNs)}, p99 ${span(latencyP99Ns)}`;
 }

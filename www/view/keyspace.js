@@ -220,39 +220,41 @@ class Range {
     this.seen = seen;
     setBox(this.tap, { x, y: y - high, w, h: h + high });
     setBox(this.bar, { x: x + 0.5, y: y + 0.5, w: Math.max(1, w - 1.5), h: h - 1 });
-    const keys = `keys ${first} to ${last}`;
+    const [keys, shortKeys] = [`keys ${first}–${last}`, `${first}–${last}`];
     const middle = y + h / 2 + 4.5;
     // The most important text gets its room first.
-    let room = w - 24;
+    let room = w - 20;
     const write = (/** @type {SVGElement} */ text, /** @type {string[]} */ ...choices) => {
       const said = choices.find((words) => words.length * LETTER <= room) ?? '';
       setText(text, said);
-      room -= said.length * LETTER + 10;
+      room -= said ? said.length * LETTER + 10 : 0;
     };
     write(this.name, name);
     setPosition(this.name, x + 12, middle);
     const shut = availability === 'unavailable';
-    const requests = shard.opsPerSecond === 1 ? 'request' : 'requests';
-    const rate = `${count(shard.opsPerSecond)} ${requests} a second`;
-    const epoch = `epoch ${shard.version}.${shard.confVer} · ${count(shard.opsPerSecond)} a second`;
-    const left = x + 12 + name.length * LETTER + 12;
+    const rate = count(shard.opsPerSecond);
+    const epoch = `epoch ${shard.version}.${shard.confVer} · ${rate} requests/s`;
+    const left = x + 12 + name.length * LETTER + 10;
     setPosition(this.rate, x + w - 12, middle);
     this.rate.classList.toggle('bad', shut);
-    if (shut) write(this.rate, 'cannot be written', 'shut');
     const ranges = [
       `${keys}. A shard is a range of keys; this one holds them all.`,
       `${keys}. A shard is a range of keys.`,
     ];
     const waits = shard.starvedBy ? `all clients wait for ${shard.starvedBy}` : '';
-    if (!shut && waits) write(this.rate, waits, 'no requests');
-    else if (!shut)
-      write(this.rate, isDetailed ? epoch : rate, `${count(shard.opsPerSecond)} a second`);
+    // The keys matter more than the load.
+    const reserved = shortKeys.length * LETTER + 10;
+    room -= reserved;
+    if (shut) write(this.rate, 'unavailable for writes', 'unavailable', '✕');
+    else if (waits) write(this.rate, waits, 'no requests');
+    else write(this.rate, ...(isDetailed ? [epoch] : []), `${rate} requests/s`, `${rate}/s`);
+    room += reserved;
     // The middle of the only shard is kept free for the note about the split.
     if (alone) room = Math.min(room, w / 2 - left + x - 8);
-    write(this.keys, ...(alone && !isDetailed ? ranges : []), keys, `${first}–${last}`);
+    write(this.keys, ...(alone && !isDetailed ? ranges : []), keys, shortKeys);
     setPosition(this.keys, left, middle);
     setAttribute(this.shut, 'd', shut ? `M${x + 2} ${y + h + 4}H${x + w - 3}` : null);
-    setName(this.element, '', name, keys, ...(shut ? ['cannot be written'] : []));
+    setName(this.element, '', name, keys, ...(shut ? ['unavailable for writes'] : []));
   }
 
   /** @param {string} d */

@@ -3,7 +3,7 @@
 import { byId } from '../dom.js';
 import { html, render, svg } from '../vendor/lit-html.js';
 import { CROWN, LETTERS as ROLE_LETTERS, VOTE_DOTS } from './chips.js';
-import { GLYPHS } from './logs.js';
+import { GLYPHS } from './entries.js';
 import { LETTERS as KIND_LETTERS } from './messages.js';
 
 /** @type {[keyof typeof ROLE_LETTERS, string][]} */
@@ -51,8 +51,8 @@ const ENTRIES = [
 /** @type {[string, string][]} */
 const BANDS = [
   ['band hue-0', 'writable: the colour is the shard'],
-  ['readable hue-none', 'only readable: a split or a leadership transfer is under way'],
-  ['shut', 'not available: no leader reaches a majority'],
+  ['readable hue-none', 'pause: a split or a leader transfer is in progress'],
+  ['shut', 'write outage: a write was waiting, and none was acknowledged'],
 ];
 
 export function fillLegend() {
@@ -64,8 +64,8 @@ export function fillLegend() {
       ${VOTES.map(([vote, words]) => html`<p><span class="glyph" aria-hidden="true">${VOTE_DOTS[vote]}</span>${words}</p>`)}
       <h3>Messages: the letter is the kind, the colour the shard</h3>
       ${KINDS.map(([kind, words]) => html`<p>${drawDot(KIND_LETTERS[kind], 'request')}${words}</p>`)}
-      <p>${drawDot('+', 'reply')}a reply that says yes</p>
-      <p>${drawDot('−', 'reply')}a reply that says no</p>
+      <p>${drawDot('+', 'reply')}a reply that accepts</p>
+      <p>${drawDot('−', 'reply')}a reply that refuses</p>
       <h3>Timeline: the key space over time</h3>
       ${BANDS.map(([look, words]) => html`<p><svg class="timeline-key" width="26" height="14" aria-hidden="true"><rect class=${look} width="26" height="14" rx="2"></rect></svg>${words}</p>`)}
       <h3>Log entries</h3>

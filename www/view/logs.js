@@ -5,6 +5,8 @@ import { byId, setText, watchSize } from '../dom.js';
 import { hue, roleWord } from '../format.js';
 import { selectionFor } from '../selection.js';
 import { html, nothing, render, repeat } from '../vendor/lit-html.js';
+import { GLYPHS, stateOf } from './entries.js';
+import { showsLogs } from './headline.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
@@ -14,15 +16,12 @@ import { html, nothing, render, repeat } from '../vendor/lit-html.js';
 
 /** @typedef {{ log: Log, replica: Replica, shard: Shard, window: Window, isFirst: boolean }} Strip `isFirst` of its shard */
 
-/** @type {Record<LogEntry['kind'], string>} */
-export const GLYPHS = { data: '·', membership: '⚙', split: '✂', blank: '∅' };
-
 /** Width of an entry with its gap, and of the stub that stands for all earlier entries. */
 const [CELL, STUB] = [23, 74];
 /** When the window is full, it moves by this many cells, so that it does not move with each write. */
 const LEAP = 6;
 /** Cells kept free on the right, for what the leader knows of the others, and the fewest that are shown. */
-const [MARGIN, CELLS_MIN] = [4, 6];
+const [MARGIN, CELLS_MIN] = [5, 6];
 /** Shards shown at once: of more, those around the selected one. */
 const SHARDS_MAX = 12;
 /** Height of a strip, and the gap between two shards. */
@@ -39,7 +38,7 @@ export class Logs {
     this.tabs = byId('log-shards');
     this.range = byId('log-span');
     this.strips = byId('strips');
-    /** Whether the engine sends log entries. */
+    /** Whether the engine sends log entries, for this panel or for the scene. */
     this.isLoading = false;
     /** How many entries there is room for, and the width of the names before them. */
     this.room = 20;
@@ -67,13 +66,15 @@ export class Logs {
   }
 
   /** @param {State} state */
-  update({ view, logShard, selection, tab, runId }) {
+  update(state) {
+    const { view, logShard, selection, tab, runId } = state;
     if (runId !== this.runId) this.bases.clear();
     this.runId = runId;
     const isOpen = tab === 'log';
-    if (view && this.isLoading !== isOpen) {
-      this.isLoading = isOpen;
-      this.session.showLogs(isOpen);
+    const isNeeded = isOpen || showsLogs(state);
+    if (view && this.isLoading !== isNeeded) {
+      this.isLoading = isNeeded;
+      this.session.showLogs(isNeeded);
     }
     if (!view || !isOpen) return;
     const seen = [view, logShard, selection];
@@ -155,7 +156,7 @@ export class Logs {
             ({ index }) => index,
             (entry) => drawEntry(entry, replica),
           )}
-          ${drawProgress(replica, view, base, end)}
+          ${drawProgress(replica, view)}
         </div>
       </div>
     </div>`;
@@ -255,20 +256,11 @@ function drawEntry({ index, term, kind, text }, replica) {
 }
 
 /**
- * @param {number} index
- * @param {Replica} replica
- */
-function stateOf(index, { applied, committed }) {
-  const reached = index <= committed ? 'committed' : 'open';
-  return index <= applied ? 'applied' : reached;
-}
-
-/**
  * A follower hears only with the next message that an entry is committed.
  * @param {string} state
  */
 function describeState(state) {
-  return state === 'open' ? 'not known here to be committed' : state;
+  return state === 'open' ? 'appended, not yet known to be committed' : state;
 }
 
 /**
@@ -291,26 +283,17 @@ function drawContents(view, strips, { node }) {
 }
 
 /**
- * What a leader knows of the others: `=` at the last entry, before it the highest index at which each one matches.
+ * What a leader knows of the others, after its last entry: how many entries each one has not confirmed.
  * @param {Replica} replica
  * @param {View} view
- * @param {number} base
- * @param {number} end
  */
-function drawProgress({ role, node, progress, lastLog }, view, base, end) {
-  if (role !== 'leader') return nothing;
-  /** @type {Map<number, string[]>} */
-  const names = new Map();
-  for (const other of progress) {
-    if (other.node === node || other.matched <= base || other.matched > end) continue;
-    const here = names.get(other.matched) ?? [];
-    names.set(other.matched, [...here, nodeName(view, other.node)]);
-  }
-  return [...names].map(([index, matching]) => {
-    const isLast = index >= lastLog && index === Math.max(...names.keys());
-    const text = `${isLast ? '= ' : ''}${matching.join(' ')}`;
-    return html`<i class=${isLast ? '' : 'behind'} .style=${`--index: ${index - 1}`}>${text}</i>`;
+function drawProgress({ role, node, progress, lastLog }, view) {
+  const others = role === 'leader' ? progress.filter((other) => other.node !== node) : [];
+  const texts = others.map(({ node: other, matched }) => {
+    return `${nodeName(view, other)} ${matched >= lastLog ? '✓' : `−${lastLog - matched}`}`;
   });
+  if (texts.length === 0) return nothing;
+  return html`<i title="Entries that each replica has not confirmed yet" .style=${`--index: ${lastLog - 1}`}>${texts.join(' · ')}</i>`;
 }
 
 /**

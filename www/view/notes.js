@@ -51,12 +51,7 @@ export class Notes {
  */
 function notesOf(view, geometry, isDetailed) {
   const notes = nextPhaseNotes(view, geometry);
-  const gain = gainOf(view);
-  if (gain && !isDetailed)
-    return [...gainNotes(view, geometry, gain), ...switchNote(view, geometry)];
-  if (geometry.turned || !geometry.hasLines) return notes;
-  notes.push(...idleNotes(view, geometry));
-  if (isDetailed) return notes;
+  if (geometry.turned || !geometry.hasLines || isDetailed) return notes;
   if (!geometry.hasDots) notes.push(...waitingNotes(view, geometry));
   notes.push(...switchNote(view, geometry));
   return notes;
@@ -84,7 +79,7 @@ function nextPhaseNotes(view, geometry) {
   return next.nodes.map((node) => {
     const { x, y: top } = geometry.chip(node - 1, Math.max(0, row));
     const { chipW: w, chipH: tall } = geometry;
-    const text = copies ? 'next: may vote' : 'next: a copy';
+    const text = copies ? 'next: a voter' : 'next: a learner';
     const box = `M${x + 1} ${top + 1}h${w - 2}v${tall - 2}h${2 - w}z`;
     const at = /** @type {[number, number]} */ (
       copies ? [x + w / 2, top - 7] : [x + w / 2, top + tall / 2 + 4]
@@ -94,37 +89,7 @@ function nextPhaseNotes(view, geometry) {
 }
 
 /**
- * One note for each run of nodes without clients in line.
- * @param {View} view
- * @param {Geometry} geometry
- * @returns {Note[]}
- */
-function idleNotes(view, geometry) {
-  /** @type {Note[]} */
-  const notes = [];
-  const y = geometry.nodesBottom + 20;
-  const free = view.nodes.map(({ id }) => queueAt(view, id).length === 0);
-  for (let from = 0; from < free.length; from += 1) {
-    if (!free[from]) continue;
-    let to = from;
-    while (free[to + 1]) to += 1;
-    const [a, b] = [geometry.card(from), geometry.card(to)];
-    const [left, right] = [a.x + 9, b.x + b.w - 9];
-    const middle = (left + right) / 2;
-    const d = `M${left} ${y - 6}v6H${middle - 46}M${middle + 46} ${y}H${right}v-6`;
-    notes.push({
-      d,
-      text: 'nobody waits',
-      at: [middle, y + 4],
-      anchor: 'middle',
-    });
-    from = to;
-  }
-  return notes;
-}
-
-/**
- * How long clients wait, beside the first long line.
+ * How long clients wait, beside the first long queue.
  * @param {View} view
  * @param {Geometry} geometry
  * @returns {Note[]}
@@ -167,55 +132,13 @@ function waitingNotes(view, geometry) {
     if (text) notes.push({ d, text, at: [x + 18, middle + 4] });
   };
   if (arrived > 1 && latency > 0) {
-    const wait = `wait in line: ${span(latency)}`;
-    note(brace(0, arrived - 1), `${wait} from request to answer`, wait);
+    const wait = `latency ${span(latency)}`;
+    note(brace(0, arrived - 1), `queue: ${wait} from request to reply`, wait);
   }
   if (arrived > 0 && arrived < queue.length) {
-    note(brace(arrived, queue.length - 1), `on their way to ${node?.name}`);
+    note(brace(arrived, queue.length - 1), `in flight to ${node?.name}`);
   }
   return notes;
-}
-
-/**
- * The time from request to answer before and after the four phases, measured in the same way: the mean of all requests of a phase. `null`
- * until a second after the last phase, and after a fault.
- * @param {View} view
- */
-function gainOf({ phase: { completed, running, costs }, incidents, scenario }) {
-  const [first, last] = [costs.at(0), costs.at(-1)];
-  if (completed < 4 || running > 0 || incidents.length > 0 || scenario || !first || !last)
-    return null;
-  return last.latencyNs < first.latencyNs ? { before: first.latencyNs, now: last.latencyNs } : null;
-}
-
-/**
- * The line from before the four phases, as a shadow beside those of now, and how long an answer took.
- * @param {View} view
- * @param {Geometry} geometry
- * @param {{ before: number, now: number }} gain
- * @returns {Note[]}
- */
-function gainNotes({ clients }, geometry, { before, now }) {
-  const lines = [`${span(now)} an answer`, `before: ${span(before)}`];
-  const write = (/** @type {number} */ x, /** @type {number} */ y) =>
-    lines.map((text, i) => ({
-      look: i === 0 ? 'won' : 'brace',
-      d: '',
-      text,
-      at: /** @type {[number, number]} */ ([x, y + i * 17]),
-    }));
-  if (geometry.turned) {
-    const { x, y } = geometry.chip(1, 1);
-    return write(x + 4, y + 13);
-  }
-  if (!geometry.hasLines) return [];
-  const places = clients.map((_, i) => geometry.client(1, i, clients.length));
-  const shadow = places.map(({ x, y, w, h }) => {
-    const r = h / 2;
-    return `M${x + r} ${y}h${w - h}a${r} ${r} 0 0 1 0 ${h}h${h - w}a${r} ${r} 0 0 1 0 ${-h}z`;
-  });
-  const { x, y } = geometry.client(2, 0, 1);
-  return [{ look: 'shadow', d: shadow.join('') }, ...write(x + 2, y + 13)];
 }
 
 /**
@@ -236,6 +159,6 @@ function switchNote(view, geometry) {
   const [top, tip] = [geometry.top - 18, y - 13];
   const d = `M${x - 9} ${top}Q${x} ${top} ${x} ${tip}M${x - 4} ${tip - 6}l4 6 4-6`;
   const isLast = view.phase.completed === 4;
-  const text = isLast ? 'or switch one off here' : 'Switch any machine off and see what happens';
+  const text = isLast ? 'or switch one off here' : 'Switch any node off and see what happens';
   return [{ look: 'invitation', d, text, at: [x - 14, top + 4], anchor: 'end' }];
 }

@@ -29,7 +29,7 @@ const TABLES = [
             unwritableNs > 0
               ? `${describeGap(unwritableNs, state)}, ${roundTrips.toFixed(1)} round trips`
               : 'none',
-            operations > 0 ? `${count(cost.operationsPerSecond)} op/s` : '–',
+            operations > 0 ? `${count(cost.operationsPerSecond)} requests/s` : '–',
             cost.latencyNs > 0 ? span(cost.latencyNs) : '–',
           ],
         };
@@ -47,7 +47,7 @@ const TABLES = [
           shard.availability,
           span(shard.sinceNs),
           shard.longestGapNs > 0 ? describeGap(shard.longestGapNs, state) : 'none',
-          `${count(shard.opsPerSecond)} op/s`,
+          `${count(shard.opsPerSecond)} requests/s`,
           shard.latencyNs > 0 ? span(shard.latencyNs) : '–',
         ],
       })),

@@ -92,7 +92,7 @@ export function describeReplays(tally, own, about, replays) {
     own && !own.isRecovered && unrecovered < counted
       ? `Yours did not recover within ${span(own.outageNs)}; ${counted - unrecovered} others recovered${half && ', half of all '}${half}.`
       : '',
-    refused > 0 && `${refused} do not count: a command of your run was refused in them.`,
+    refused > 0 && `${refused} do not count, because one of your commands was refused.`,
     violated > 0
       ? `${violated} of ${counted} violated a property${own && own.violations > 0 ? ', yours too' : ''}.`
       : all && 'None violated a property.',
@@ -122,11 +122,11 @@ function describeOutages(summary, waited) {
   if (withOutage === 0) return `None of ${counted} reruns had an outage.`;
   if (unrecovered === counted) return `None of ${counted} reruns recovered within ${waited}.`;
   if (counted >= REPLAYS_MIN && isEqual && longestNs !== null)
-    return `Chance changes nothing: all ${counted} reruns took ${span(longestNs)}.`;
+    return `The seed makes no difference: in all ${counted} reruns, the outage lasted ${span(longestNs)}.`;
   const half =
     medianNs === null
-      ? 'Fewer than half of the reruns could write everything again'
-      : `Half of the reruns could write everything again within ${span(medianNs)}`;
+      ? 'Fewer than half of the reruns recovered'
+      : `Half of the reruns recovered within ${span(medianNs)}`;
   const longest =
     longestNs === null
       ? ''

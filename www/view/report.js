@@ -102,7 +102,7 @@ export class ReportPanel {
     if (!view) return;
     this.of = `${runId} ${view.steps}`;
     this.store.set({ problem: '' });
-    this.#show('Runs it again');
+    this.#show('Replaying the run');
     try {
       await this.workers.during(async () => {
         const { plan } = await this.workers.waitFor(this.session.query('replaySource'));
@@ -125,7 +125,7 @@ export class ReportPanel {
       const causes =
         this.findings.causes ||
         (await this.workers.searchCauses(plan, seed, (replays) =>
-          this.#show(`Runs it again without some commands: ${replays} runs so far`),
+          this.#show(`Replaying without some commands: ${replays} runs so far`),
         ));
       this.findings = { ...this.findings, causes };
       await this.workers.waitFor(this.#write());
@@ -156,7 +156,7 @@ export class ReportPanel {
     const seeds = Array.from({ length: SEEDS }, (_, i) => addToSeed(seed, i));
     const tried = await this.workers.tryPreventions(plan, measures, seeds, (replays) =>
       this.#show(
-        `Tries what could have prevented it: ${replays} of ${SEEDS * (measures.length + 1)} runs`,
+        `Testing what could have prevented it: ${replays} of ${SEEDS * (measures.length + 1)} runs`,
       ),
     );
     const { causes, preventions } = this.findings;

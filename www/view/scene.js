@@ -7,6 +7,7 @@ import { selectionFor } from '../selection.js';
 import { Cards } from './cards.js';
 import { Chips } from './chips.js';
 import { Geometry } from './geometry.js';
+import { showsLogs } from './headline.js';
 import { KeySpace } from './keyspace.js';
 import { Messages } from './messages.js';
 import { Notes } from './notes.js';
@@ -39,7 +40,7 @@ export class Scene {
     const [queues, notes] = ['lines', 'notes'].map(layer);
     this.surface = createSvg(
       'svg',
-      { role: 'group', 'aria-label': 'Keys, machines, replicas, messages and clients' },
+      { role: 'group', 'aria-label': 'Keys, nodes, replicas, messages and clients' },
       definitions(),
       .../** @type {SVGGElement[]} */ ([
         cards,
@@ -114,13 +115,14 @@ export class Scene {
     this.root.classList.toggle('fast', state.playing && state.speed > CLIENTS_GLIDE);
     this.root.classList.toggle('faster', state.playing && state.speed > GLIDE);
     const isRowVisible = this.#isRowVisible(geometry);
-    const seen = [view, geometry, state.selection, state.playing, isDetailed];
+    const detail = isDetailed ? 'numbers' : showsLogs(state) ? 'log' : 'task';
+    const seen = [view, geometry, state.selection, state.playing, detail];
     // Between two views, only messages move.
     if (seen.some((item, i) => item !== this.seen[i])) {
       this.seen = seen;
       this.keys.update(view, geometry, state.selection, isDetailed);
       this.cards.update(view, geometry, state.selection, isDetailed);
-      this.chips.update(view, geometry, state.selection, isRowVisible, isDetailed);
+      this.chips.update(view, geometry, state.selection, isRowVisible, detail);
       this.queues.update(view, geometry, state.selection);
       this.notes.update(view, geometry, state);
     }

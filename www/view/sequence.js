@@ -121,7 +121,7 @@ export class SequenceDiagram {
     const goBack = () => this.session.seek(toNs < this.period.nowNs ? toNs : completeFromNs);
     return html`<p class="soft">
         Press any line or dot to see what led to it, or a name to zoom to it.
-        ${folded > 0 ? `${count(folded)} heartbeats, entries and their replies are folded away.` : nothing}
+        ${folded > 0 ? `${count(folded)} heartbeats, entries and their replies are hidden.` : nothing}
       </p>
       <p class="soft" ?hidden=${isComplete}>
         Messages before ${clock(completeFromNs)} are not shown.

@@ -5,7 +5,7 @@ import { buttonById, byId, setAttribute, setReason, setText } from '../dom.js';
 import { hasFilm, isOwnApplication, isRecorded } from '../engine/embedded.js';
 import { hue, plural, span } from '../format.js';
 import { html, nothing, render, repeat } from '../vendor/lit-html.js';
-import { captionsOf, headlineIndex } from './headline.js';
+import { captionsOf, headlineIndex, momentOf } from './headline.js';
 import { remediesFor } from './remedy.js';
 
 /** A phase that takes longer in virtual time waits for something. The last three need a tenth of a second. */
@@ -51,7 +51,9 @@ export class Story {
     const phase = running > 0 ? 'busy' : String(completed);
     if (document.body.dataset.phase !== phase) document.body.dataset.phase = phase;
     // A scenario has no phases, nor has a run with several shards from its start.
-    byId('phases').hidden = view.scenario !== null || !(next || completed || running);
+    const hasPhases = view.scenario === null && Boolean(next || completed || running);
+    byId('phases').hidden = !hasPhases;
+    document.body.classList.toggle('no-phases', !hasPhases);
     this.phases.forEach((button, i) => {
       drawPhase(button, i + 1, names[i] ?? '', view);
     });
@@ -73,7 +75,7 @@ export class Story {
   #drawCaption(state, view) {
     const { captions, index, headline } = seenCaptions(state);
     if (!headline) return;
-    const { id, text, details, call, tikv } = headline;
+    const { id, text, details } = headline;
     setReason(this.previousCaption, index > 0 ? '' : 'This is the first sentence');
     const isLast = index === captions.length - 1;
     const goesOn = view.phase.running > 0 || nextPhaseOf(view) || state.isRunningScript;
@@ -82,13 +84,7 @@ export class Story {
     setAttribute(this.headline, 'data-caption', id);
     const words = emphasize(text, view);
     render(text.length > LONG ? html`<span class="long">${words}</span>` : words, this.headline);
-    const property = view.scenario?.property;
-    render(
-      html`${call ? drawCall(call, view.openraft) : nothing}
-        ${tikv ? html`<span class="soft">TiKV: ${tikv}</span>` : nothing}
-        ${property ? html`<span class="soft">Checked all the time: ${property}</span>` : nothing}`,
-      this.facts,
-    );
+    render(drawNames(headline, view), this.facts);
     this.#drawCaptions(state, captions, index);
   }
 
@@ -106,7 +102,8 @@ export class Story {
     if (this.captions.parentElement !== home) home.append(this.captions);
     const start = startOptions?.scenario ? `scenario=${startOptions.scenario}&` : '';
     const shown = captions[index]?.id ?? '';
-    const link = (/** @type {Caption} */ { id, text, shownNs }) => {
+    const link = (/** @type {Caption} */ caption) => {
+      const { id, text } = caption;
       const follow = (/** @type {MouseEvent} */ event) => {
         // With a key held, the browser opens the moment in another tab.
         if (event.ctrlKey || event.metaKey || event.shiftKey) return;
@@ -115,7 +112,7 @@ export class Story {
       };
       const isShown = id === shown;
       return html`<li><a
-          href="#${start}at=${((shownNs ?? 0) + 1) / 1e6}ms"
+          href="#${start}at=${momentOf(caption, captions) / 1e6}ms"
           aria-current=${isShown ? 'step' : nothing}
           tabindex=${isShown ? 0 : -1}
           @click=${follow}
@@ -170,7 +167,7 @@ export class Story {
     const [verdict, detail] = this.safety.children;
     if (!verdict || !detail) return;
     setText(verdict, holds ? 'Safety holds' : 'Violation');
-    const checked = isDetailed ? counts : 'no saved data lost';
+    const checked = isDetailed ? counts : 'no committed data lost';
     setText(detail, holds ? (isRecorded() ? 'equal entries, durable logs' : checked) : found);
     setAttribute(this.safety, 'class', `safety ${holds ? 'holds' : 'violated'}`);
     setAttribute(this.safety, 'title', holds ? counts : found);
@@ -194,7 +191,7 @@ export function seenCaptions(state) {
  * @param {Caption[]} captions
  * @param {number} index
  */
-function sectionOf(captions, index) {
+export function sectionOf(captions, index) {
   const phase = captions.slice(0, index + 1).findLast((caption) => caption.phase > 0)?.phase ?? 0;
   const first = phase > 0 ? captions.findIndex((caption) => caption.phase === phase) : 0;
   const next = captions.findIndex((caption, i) => i > index && caption.phase > phase);
@@ -226,12 +223,12 @@ export function nextAction(state) {
   );
   if (hasFilm() || (isOwnApplication() && failure)) {
     const isOver = view.timeNs >= state.headNs;
-    if (isOver) return { label: 'This is the end', about: 'Go back on the timeline', busy: true };
-    if (playing) return { label: 'Pause', about: 'Look at this moment', busy: false, plays: true };
+    if (isOver) return { label: 'End of the run', about: 'Go back on the timeline', busy: true };
+    if (playing) return { label: 'Pause', about: 'Inspect this moment', busy: false, plays: true };
     const about = failure
       ? `The test fails ${span(failure.timeNs - view.timeNs)} later`
       : 'See what happens next';
-    return { label: failure ? 'See it fail' : 'Play on', about, busy: false, plays: true };
+    return { label: failure ? 'See it fail' : 'Keep playing', about, busy: false, plays: true };
   }
   if (scenario) {
     const busy = isRunningScript && playing;
@@ -262,7 +259,7 @@ export function nextAction(state) {
   if (remedy) return { label: 'Fix it', about: remedy.about, busy: false, command: remedy.command };
   const leader = nodes.find((node) => node.id === view.shards[0]?.leader) ?? nodes[0];
   const command = /** @type {const} */ ({ type: 'crash', node: leader?.id ?? 1 });
-  const about = `Crash ${leader?.name} and see who takes over`;
+  const about = `Crash the leader, ${leader?.name}`;
   return { label: 'Break something', about, busy: false, command };
 }
 
@@ -297,6 +294,18 @@ function drawPhase(button, phase, name, { phase: { completed, running, costs } }
 }
 
 /**
+ * What OpenRaft and TiKV call the subject of a caption.
+ * @param {Caption} caption
+ * @param {View} view
+ */
+export function drawNames({ call, tikv }, { openraft, scenario }) {
+  const property = scenario?.property;
+  return html`${call ? drawCall(call, openraft) : nothing}
+    ${tikv ? html`<span class="soft">TiKV: ${tikv}</span>` : nothing}
+    ${property ? html`<span class="soft">Checked at every step: ${property}</span>` : nothing}`;
+}
+
+/**
  * The OpenRaft call behind a caption, as a link to a search in its documentation.
  * @param {string} call
  * @param {string} version the exact one that runs here
@@ -314,7 +323,7 @@ function drawCall(call, version) {
  * @param {string} text
  * @param {View} view
  */
-function emphasize(text, { shards }) {
+export function emphasize(text, { shards }) {
   return text.split(/(\*\*[^*]+\*\*)/).map((part) => {
     if (!part.startsWith('**')) return part;
     const words = part.slice(2, -2);

@@ -14,6 +14,7 @@ const LEAD_MS = 250;
 const [NAME_WIDTH, DURATION_WIDTH, NUMBER_WIDTH] = [24, 46, 10];
 /** The least height of a piece with text. */
 const TEXT_HEIGHT = 14;
+const LETTER_WIDTH = 6.4;
 /** Time between two values of the curve. */
 const CURVE_STEP_MS = 250;
 
@@ -25,11 +26,11 @@ export function durationOf({ endMs, phases }) {
 /**
  * @param {ScenarioOutcome} picture
  * @param {number} width
- * @param {number} scaleMs the time that the width stands for
  */
-export function drawThumbnail(picture, width, scaleMs) {
-  const { endMs, keys, pieces, phases, figures, found, sleepingRanges } = picture;
-  const startMs = endMs - durationOf(picture);
+export function drawThumbnail(picture, width) {
+  const { endMs, keys, pieces, phases, marks, figures, found, sleepingRanges } = picture;
+  const scaleMs = durationOf(picture);
+  const startMs = endMs - scaleMs;
   const x = (/** @type {number} */ ms) => (Math.max(0, ms - startMs) / scaleMs) * width;
   const keySpace = { first: 1, last: keys };
   const y = (/** @type {number} */ key) => partOf({ keySpace, sleepingRanges }, key) * HEIGHT;
@@ -59,10 +60,18 @@ export function drawThumbnail(picture, width, scaleMs) {
     return svg`<path class="phase" d="M${x(ms)} 0V${HEIGHT}"></path>
       <text class="number" x=${x(ms) + 3} y=${HEIGHT - 6}>${endsAt - x(ms) > NUMBER_WIDTH ? i + 1 : ''}</text>`;
   };
+  const mark = (/** @type {[number, string]} */ [ms, label], /** @type {number} */ i) => {
+    const wide = label.length * LETTER_WIDTH + 10;
+    const [left, top] = [Math.min(x(ms), width - wide), HEIGHT - 20 * (marks.length - i)];
+    return svg`<path class="moment" d="M${Math.min(x(ms), width - 1)} 0V${HEIGHT}"></path>
+      <rect class="label" x=${left} y=${top} width=${wide} height="16"></rect>
+      <text class="label" x=${left + 5} y=${top + 12}>${label}</text>`;
+  };
   return html`<svg viewBox="0 0 ${width} ${HEIGHT}" aria-hidden="true">
     ${asleep}
     ${pieces.map(piece)}
-    ${phases.length > 1 ? phases.map(phase) : nothing}
+    ${phases.length > 1 && marks.length === 0 ? phases.map(phase) : nothing}
+    ${marks.map(mark)}
     ${figures ? drawCurve(figures, x, width) : nothing}
     ${found ? svg`<text class="found" x=${x(endMs) - 8} y=${HEIGHT / 2 + 5}>✕</text>` : nothing}
   </svg>`;
@@ -81,5 +90,5 @@ function drawCurve({ curve, unit }, x, width) {
     return `${x(i * CURVE_STEP_MS)} ${y}`;
   });
   return svg`<path class="curve" d="M${points.join('L')}"></path>
-    <text class="number legend" x=${width - 6} y=${HEIGHT - 6}>line: ${unit === 'ms' ? 'latency' : 'operations a second'}</text>`;
+    <text class="number legend" x=${width - 6} y=${HEIGHT - 6}>line: ${unit === 'ms' ? 'latency' : 'throughput'}</text>`;
 }

@@ -210,7 +210,7 @@ impl Clocks {
             clocks.of.insert(process, Clock { to, offsets: offset.into_iter().collect() });
             clocks.put_in_order(process, &spans);
             if same.is_none() {
-                let text = "exchanged too little with the others: its times may be wrong";
+                let text = "exchanged too few messages with the others: its times may be wrong";
                 clocks.notes.push(format!("{} {text}", process.0));
             }
         }

@@ -349,7 +349,7 @@ impl<'a> Cluster<'a> {
         (node.role, node.term) = (Some(role), term);
         if role == Role::Leader && self.nodes.iter().any(|other| other.term > term) {
             // OpenRaft lets a restarted leader go on, until it hears of the new one.
-            return self.note(format!("{id} still takes itself for the leader, in term {term}"));
+            return self.note(format!("{id} still believes it is the leader, in term {term}"));
         }
         let Some(node) = self.node(id) else { return };
         node.votes = if role == Role::Candidate { vec![id.0] } else { Vec::new() };
@@ -380,9 +380,9 @@ impl<'a> Cluster<'a> {
         let also = if learners.is_empty() {
             String::new()
         } else {
-            format!("; {} only copy the log", list(&learners))
+            format!("; learners: {}", list(&learners))
         };
-        self.note(format!("these nodes vote now: {}{also}", list(&voters)));
+        self.note(format!("the voters are now {}{also}", list(&voters)));
         (self.voters, self.learners, self.members_at) = (voters, learners, Some(members.version));
     }
 

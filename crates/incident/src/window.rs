@@ -34,7 +34,7 @@ pub(crate) fn cut(sources: &mut Sources, clocks: &Clocks) -> Result<Vec<String>,
     };
     let mut notes = vec![damage.map_or_else(
         || {
-            "older records are overwritten, so only the time that all files still have is shown"
+            "older records are overwritten, so only the interval that all files cover is shown"
                 .into()
         },
         |damage| format!("{damage}, so only the longest time without a gap is shown; {advice}"),
@@ -43,7 +43,8 @@ pub(crate) fn cut(sources: &mut Sources, clocks: &Clocks) -> Result<Vec<String>,
         keep(source, &window, clocks);
         let is_empty = source.recording.records.is_empty();
         notes.extend(
-            is_empty.then(|| format!("the file of {} has nothing of this time", source.node)),
+            is_empty
+                .then(|| format!("the file of {} has no records of this interval", source.node)),
         );
         !is_empty
     });

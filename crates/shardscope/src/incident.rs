@@ -88,8 +88,8 @@ fn describe(incident: &Incident) -> String {
         let long = outage.to_ns.map(|to| seconds(to - outage.from_ns, 3));
         let then = outage.leader_after.map_or(String::new(), |node| format!(", then n{node} led"));
         let said = match long {
-            Some(long) => format!("nobody could write for {long}{then}"),
-            None => "nobody could write from here on".into(),
+            Some(long) => format!("no writes were possible for {long}{then}"),
+            None => "no writes were possible from here on".into(),
         };
         (outage.from_ns, said)
     };

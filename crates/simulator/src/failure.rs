@@ -103,7 +103,7 @@ impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "seed {}, after {}: {}.", self.seed, self.time, self.problem)?;
         if !self.faults.is_empty() {
-            writeln!(f, "\nIt takes these faults:")?;
+            writeln!(f, "\nMinimal faults that reproduce it:")?;
             self.faults.iter().try_for_each(|fault| writeln!(f, "  {fault}"))?;
             if self.time.since(Time::ZERO) >= FAULTS_END {
                 writeln!(f, "  at {:>5} ms  end all faults", FAULTS_END.as_millis())?;

@@ -335,7 +335,7 @@ impl<C: SimulatedConfig> NodeRecords<C> {
         self.observer.trace.record(event);
         if let Some(difference) = self.difference(index, state) {
             self.observer.report(format!(
-                "{node}'s state machine has another state than others after it has applied {entry}{difference}"
+                "{node}'s state machine has a different state from the others after it has applied {entry}{difference}"
             ));
         }
     }
@@ -430,7 +430,7 @@ impl<C: SimulatedConfig> NodeRecords<C> {
         let difference = state.and_then(|state| self.observer.states.compare(index, node, state));
         if let Some(difference) = difference {
             self.report(format_args!(
-                "has another state than others after `install_snapshot` with a snapshot up to entry {index}{difference}"
+                "has a different state from the others after `install_snapshot` with a snapshot up to entry {index}{difference}"
             ));
         }
     }

@@ -42,7 +42,7 @@ impl Watchdog {
 #[expect(clippy::print_stderr, reason = "the thread with the run cannot report anything")]
 fn end_process(seed: u64) -> ! {
     eprintln!(
-        "The run with seed {seed} has stood still for {} s of real time. A store blocks the thread, for example with a \
+        "The run with seed {seed} has made no progress for {} s of real time. A store blocks the thread, for example with a \
          lock that another task holds across an `await`.",
         STEP_MAX.as_secs()
     );

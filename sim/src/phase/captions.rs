@@ -1,13 +1,13 @@
 //! The captions of the four phases. Each explains one idea, and is shown once its event has
 //! happened.
 //!
-//! Captions wait for events, not for times, so they are true under any seed. Each names the
-//! OpenRaft call behind it and TiKV's term.
+//! Captions wait for events, not for times, so they are true under any seed. The event is the one after
+//! which the page shows what the sentence says. Each caption names the OpenRaft call behind it and TiKV's term.
 
 use super::plan::PhasePlan;
 use crate::view::CaptionView;
-use shardscope_core::event::{EventKind, Origin, PlacementStep, Role};
-use shardscope_core::id::ShardId;
+use shardscope_core::event::{EventKind, Origin, Role};
+use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::KeyRange;
 use shardscope_core::operation::Operation;
 use shardscope_core::runtime::Time;
@@ -19,7 +19,7 @@ pub(crate) struct Caption {
     pub(crate) id: &'static str,
     /// The phase, from 1 to 4; 0 in a built-in scenario.
     pub(crate) phase: u8,
-    /// One sentence for everybody. `**…**` marks important words.
+    /// One sentence for everybody. `**…**` marks important words, and `{node}` stands for the node of its event.
     pub(crate) say: &'static str,
     /// More details.
     pub(crate) more: &'static str,
@@ -33,9 +33,25 @@ pub(crate) struct Caption {
     pub(crate) ends_phase: bool,
     /// Selects the event that shows the caption.
     pub(crate) is_shown_by: fn(&EventKind) -> bool,
+    /// On how many different nodes that event must have happened; 0 if any such event is enough.
+    pub(crate) on_nodes: u32,
 }
 
 impl Caption {
+    /// The values of the fields that a caption leaves out.
+    pub(crate) const BLANK: Self = Self {
+        id: "",
+        phase: 0,
+        say: "",
+        more: "",
+        call: "",
+        tikv: "",
+        names: &[],
+        ends_phase: false,
+        is_shown_by: |_| false,
+        on_nodes: 0,
+    };
+
     /// The caption for the page. `shown` is the time of its event.
     pub(crate) fn view(&self, shown: Option<Time>) -> CaptionView {
         CaptionView {
@@ -49,17 +65,17 @@ impl Caption {
             statement: None,
         }
     }
-}
 
-impl Caption {
-    /// The caption of a phase. It names those who led when it was shown, and the keys of this cluster.
+    /// The caption of a phase. It names the node of its event, those who led then, and the keys of this cluster.
     pub(crate) fn view_with(
         &self,
         shown: Option<Time>,
+        node: Option<NodeId>,
         leaders: &[u16],
         space: Option<KeyRange>,
     ) -> CaptionView {
         let mut view = self.view(shown);
+        view.say = view.say.replace("{node}", &node.map_or("a node".into(), |n| n.to_string()));
         let Some(space) = space else { return view };
         if shown.is_some() && !self.names.is_empty() {
             view.say = self.with_leaders(leaders, space.width());
@@ -95,225 +111,278 @@ pub(crate) fn phase_caption(id: &str) -> Option<&'static Caption> {
 
 const SHARD_B: ShardId = ShardId(2);
 
+fn creates_child(e: &EventKind) -> bool {
+    matches!(e, EventKind::ReplicaStarted { shard: SHARD_B, origin: Origin::Split, .. })
+}
+
+fn creates_learner(e: &EventKind) -> bool {
+    matches!(
+        e,
+        EventKind::ReplicaStarted {
+            node: NodeId(4 | 5),
+            shard: SHARD_B,
+            origin: Origin::Message,
+            ..
+        }
+    )
+}
+
+/// Whether a membership change of shard_b is complete, and has left it with so many voters.
+fn has_voters(e: &EventKind, count: usize) -> bool {
+    let EventKind::MembershipApplied { descriptor, .. } = e else { return false };
+    let voters = descriptor.members.iter().filter(|member| member.voter).count();
+    descriptor.shard == SHARD_B && !descriptor.joint && voters == count
+}
+
 /// The captions of the phases, in the order in which their events are expected.
 pub(crate) const CAPTIONS: &[Caption] = &[
     Caption {
         id: "start",
         phase: 1,
-        say: "Five machines. Three of them keep **every key**, two have nothing to do.",
-        more: "All {keys} keys are one shard, shard_a: a range of keys that is copied, led and moved as \
-               one. n1, n2 and n3 have a copy each.",
+        say: "Five nodes. Three of them store **every key**; two are idle.",
+        more: "All {keys} keys form one shard, shard_a: a key range with its own Raft group. n1, n2 and n3 \
+               each hold a replica of it.",
         call: "Raft::new(id, config, network, log_store, state_machine)",
         tikv: "Region, Peer, Store",
-        names: &[],
-        ends_phase: false,
         is_shown_by: |e| matches!(e, EventKind::NodeStarted { .. }),
+        ..Caption::BLANK
     },
     Caption {
         id: "leader",
         phase: 1,
-        say: "**n1** won the election and leads.",
-        more: "Every write goes through the leader. It adds the write to its own log and sends it to \
-               its followers.",
+        say: "**n1** has won the election and is the leader.",
+        more: "Every write goes through the leader, which appends it to its own log and sends it to the \
+               followers.",
         call: "raft.trigger().elect(false)",
         tikv: "campaign",
         names: &[1],
-        ends_phase: false,
         is_shown_by: |e| matches!(e, EventKind::RoleChanged { role: Role::Leader, .. }),
+        ..Caption::BLANK
     },
     Caption {
         id: "commit",
         phase: 1,
-        say: "A write is safe once **two of three** machines have it on disk.",
-        more: "From then on, any one machine can fail without losing the write.",
+        say: "A write is **committed** once two of three nodes have stored it.",
+        more: "Each replica then applies the entry to its data. Any one node can now fail without losing \
+               the write.",
         call: "raft.client_write(operation)",
         tikv: "Propose, Commit, Apply",
-        names: &[],
-        ends_phase: false,
         is_shown_by: |e| matches!(e, EventKind::Completed { operation: Operation::Write(_), .. }),
+        ..Caption::BLANK
     },
     Caption {
         id: "hot",
         phase: 1,
-        say: "**n1** answers for all {keys} keys, so everybody waits in **one line**.",
-        more: "More machines do not help yet: a shard has one leader, and every request goes through \
-               it.",
+        say: "**n1** serves all {keys} keys, so every client waits in **one queue**.",
+        more: "Adding nodes does not help yet: a shard has one leader, and every request goes through it.",
         call: "raft.metrics()",
         tikv: "load-based split",
         names: &[1],
         ends_phase: true,
         is_shown_by: |e| matches!(e, EventKind::PhaseCompleted { phase: 1 }),
+        ..Caption::BLANK
     },
     Caption {
         id: "propose-split",
         phase: 2,
-        say: "The split is **one entry** in the log, like any write.",
-        more: "It says that the keys from {split} on are shard_b now. Every machine with a copy reads it \
-               at the same place in the log.",
+        say: "The split is **one entry** (✂) in the log, like any write.",
+        more: "The entry holds no data. It only says that the keys from {split} on belong to a new shard, \
+               shard_b. The leader sends it to the followers.",
         call: "raft.client_write(Proposal::Split)",
         tikv: "AdminCmd BatchSplit",
-        names: &[],
-        ends_phase: false,
         is_shown_by: |e| matches!(e, EventKind::SplitProposed { .. }),
+        ..Caption::BLANK
+    },
+    Caption {
+        id: "apply-split",
+        phase: 2,
+        say: "The entry is committed. **{node}** applies it and **splits** its replica.",
+        more: "A majority has stored the entry. A replica that applies it keeps the keys below {split}, and \
+               creates a replica of shard_b with the rest. The others follow when they learn of the commit.",
+        call: "RaftStateMachine::apply(entries)",
+        tikv: "exec_batch_split",
+        is_shown_by: creates_child,
+        on_nodes: 1,
+        ..Caption::BLANK
     },
     Caption {
         id: "split",
         phase: 2,
-        say: "Each machine splits its copy **at the same key**. No data is sent.",
-        more: "Every machine keeps its data, now as two shards. Its disk saves the whole change or \
-               nothing of it.",
+        say: "Each replica divides the keys it already has. **No data is sent**.",
+        more: "All replicas apply the entry at the same log index, where they hold the same data. Each one \
+               saves both halves in one atomic write to its own disk.",
         call: "RaftStateMachine::apply(entries)",
-        tikv: "exec_batch_split",
-        names: &[],
-        ends_phase: false,
-        is_shown_by: |e| matches!(e, EventKind::SplitApplied { .. }),
+        tikv: "exec_batch_split, write_initial_apply_state",
+        is_shown_by: creates_child,
+        on_nodes: 3,
+        ..Caption::BLANK
     },
     Caption {
         id: "child-leads",
         phase: 2,
-        say: "**shard_b** has a leader of its own now.",
-        more: "The machine that led before the split starts an election at once, so the keys of the new \
-               shard are available again after one round trip.",
+        say: "**shard_b** is a new Raft group, and has elected its own leader.",
+        more: "The node that led before the split starts an election at once, so the keys of the new shard \
+               are available again after one round trip.",
         call: "Raft::new(…), then raft.trigger().elect(false)",
         tikv: "RAFT_INIT_LOG_TERM, maybe_campaign",
-        names: &[],
-        ends_phase: false,
         is_shown_by: |e| {
             matches!(e, EventKind::RoleChanged { role: Role::Leader, shard: SHARD_B, .. })
         },
+        ..Caption::BLANK
     },
     Caption {
         id: "stale-route",
         phase: 2,
-        say: "Some clients still ask **shard_a** for every key, and are corrected.",
-        more: "The answer contains the new key ranges, so the client repeats its request at the right \
-               shard. Nothing is lost, and nothing is done twice.",
-        call: "Operation names the epoch; checked at propose and again at apply",
+        say: "A client with an **old route** is refused, updates it and retries.",
+        more: "Each request names the version of its shard, and a split raises that version. A request with \
+               the old one has no effect. The refusal carries the new key range, so nothing is lost and \
+               nothing is applied twice.",
+        call: "Each request names its epoch, which is checked at propose and again at apply",
         tikv: "EpochNotMatch",
-        names: &[],
-        ends_phase: false,
-        is_shown_by: |e| matches!(e, EventKind::RouteRepaired { .. }),
+        is_shown_by: |e| matches!(e, EventKind::RouteRepaired { from: 1, to: 2, .. }),
+        ..Caption::BLANK
     },
     Caption {
         id: "two-shards",
         phase: 2,
-        say: "Two shards now, but **n1** leads both: it is still **one line**.",
-        more: "A split alone does not spread the load. But each half can now be moved.",
-        call: "",
+        say: "Two shards, but **n1** leads both: there is still **one queue**.",
+        more: "A split alone does not spread the load, because both shards are still on the same nodes. But \
+               each shard can now move on its own.",
         tikv: "balance-region moves it",
         names: &[1],
         ends_phase: true,
         is_shown_by: |e| matches!(e, EventKind::PhaseCompleted { phase: 2 }),
-    },
-    Caption {
-        id: "add-learner",
-        phase: 3,
-        say: "**n4** and **n5** start to copy shard_b. They have no vote yet.",
-        more: "They are learners: a write still needs two of n1, n2 and n3, so a slow new machine \
-               delays nobody.",
-        call: "raft.change_membership_if(AddNodes, …)",
-        tikv: "AddLearner",
-        names: &[],
-        ends_phase: false,
-        is_shown_by: |e| {
-            matches!(e, EventKind::PlacementStep { step: PlacementStep::AddLearner { .. }, .. })
-        },
+        ..Caption::BLANK
     },
     Caption {
         id: "room",
         phase: 3,
-        say: "A new machine has created an **empty copy** of shard_b.",
-        more: "The first message for a shard that a machine does not know creates it. It answers no \
-               requests until it has data.",
+        say: "**{node}** joins shard_b as a **learner**, with an empty replica.",
+        more: "A learner receives the log but does not vote. A node creates the replica when the first \
+               message for it arrives, and serves nothing from it until it has data.",
         call: "Raft::new(…) on an empty log",
         tikv: "maybe_create_peer",
-        names: &[],
-        ends_phase: false,
-        is_shown_by: |e| matches!(e, EventKind::ReplicaStarted { origin: Origin::Message, .. }),
+        is_shown_by: creates_learner,
+        on_nodes: 1,
+        ..Caption::BLANK
     },
     Caption {
         id: "snapshot",
         phase: 3,
-        say: "The leader sends a **snapshot** of the data, not its whole history.",
-        more: "A snapshot has all keys, values and members of the shard. After it, the new machines \
-               follow the log like all others.",
+        say: "The leader has sent **{node}** a **snapshot**, not its whole history.",
+        more: "A snapshot holds all keys, values and members of the shard at one log index. The learner \
+               then receives the entries after that index.",
         call: "RaftNetworkV2::full_snapshot, install_full_snapshot",
         tikv: "SnapshotTask",
-        names: &[],
-        ends_phase: false,
-        is_shown_by: |e| matches!(e, EventKind::SnapshotInstalled { .. }),
+        is_shown_by: |e| {
+            matches!(e, EventKind::SnapshotInstalled { node: NodeId(4 | 5), shard: SHARD_B, .. })
+        },
+        on_nodes: 1,
+        ..Caption::BLANK
+    },
+    Caption {
+        id: "add-learner",
+        phase: 3,
+        say: "Learners have **no vote**, so no write waits while they catch up.",
+        more: "A write still needs two of n1, n2 and n3. As voters, n4 and n5 would raise the majority to \
+               three before they could store anything, and one more failure would stop all writes.",
+        call: "raft.change_membership_if(AddNodes, …)",
+        tikv: "AddLearner",
+        is_shown_by: creates_learner,
+        on_nodes: 2,
+        ..Caption::BLANK
     },
     Caption {
         id: "caught-up",
         phase: 3,
-        say: "n4 and n5 have **caught up**: every new write reaches them, too.",
-        more: "They are at most ten entries behind the leader. Only now can they get a vote.",
+        say: "n4 and n5 have **caught up**. Only now is it safe to let them vote.",
+        more: "A learner that is close behind the leader can acknowledge new entries at once. So it no \
+               longer delays a majority that includes it.",
         call: "raft.metrics().replication",
         tikv: "pending_peers is empty",
-        names: &[],
         ends_phase: true,
         is_shown_by: |e| matches!(e, EventKind::PhaseCompleted { phase: 3 }),
+        ..Caption::BLANK
     },
     Caption {
         id: "promote",
         phase: 4,
-        say: "n4 and n5 **get a vote**. For a moment, old and new group must agree.",
-        more: "Each decision needs a majority of the old three and a majority of the new group. So the \
-               two groups can never decide different things.",
+        say: "A **membership entry** (⚙) makes n4 and n5 voters.",
+        more: "The entry starts a joint consensus: each decision needs a majority of the old voters and a \
+               majority of the new ones. So the two groups can never decide differently.",
         call: "raft.change_membership_if(AddVoterIds, …)",
-        tikv: "EnterJoint, LeaveJoint",
-        names: &[],
-        ends_phase: false,
+        tikv: "EnterJoint",
         is_shown_by: |e| {
-            matches!(e, EventKind::PlacementStep { step: PlacementStep::Promote { .. }, .. })
+            matches!(
+                e,
+                EventKind::RoleChanged {
+                    node: NodeId(4 | 5),
+                    shard: SHARD_B,
+                    role: Role::Follower,
+                    ..
+                }
+            )
         },
+        on_nodes: 2,
+        ..Caption::BLANK
+    },
+    Caption {
+        id: "leave-joint",
+        phase: 4,
+        say: "Old and new voters have agreed. A **second entry** ends the change.",
+        more: "Once both majorities have stored the first entry, OpenRaft appends one that names only the \
+               new voters. From then on, a write needs three of the five.",
+        call: "raft.change_membership_if(AddVoterIds, …)",
+        tikv: "LeaveJoint",
+        is_shown_by: |e| has_voters(e, 5),
+        ..Caption::BLANK
     },
     Caption {
         id: "transfer",
         phase: 4,
-        say: "The old leader of shard_b **hands over**, so clients hardly wait.",
-        more: "It tells its successor to start an election at once. Without that, the others would \
-               first wait for a timeout.",
+        say: "**{node}** starts to **hand over** shard_b, so no timeout has to expire.",
+        more: "The leader tells its successor to start an election at once. Otherwise, writes would stop \
+               until an election timeout expired.",
         call: "raft.trigger().transfer_leader(to)",
         tikv: "TransferLeader",
-        names: &[],
-        ends_phase: false,
-        is_shown_by: |e| matches!(e, EventKind::TransferStarted { .. }),
+        is_shown_by: |e| matches!(e, EventKind::TransferStarted { shard: SHARD_B, .. }),
+        on_nodes: 1,
+        ..Caption::BLANK
     },
     Caption {
         id: "remove",
         phase: 4,
-        say: "n1, n2 and n3 **leave** shard_b. n4 and n5 keep it.",
-        more: "Again, a majority of the old group and a majority of the new one had to agree.",
+        say: "Two more entries **remove** n1, n2 and n3 from shard_b.",
+        more: "This is another joint consensus: a majority of the five old voters and both remaining ones \
+               had to agree.",
         call: "raft.change_membership_if(RemoveVoters, …)",
         tikv: "RemovePeer",
-        names: &[],
-        ends_phase: false,
-        is_shown_by: |e| {
-            matches!(e, EventKind::PlacementStep { step: PlacementStep::Remove { .. }, .. })
-        },
+        is_shown_by: |e| has_voters(e, 2),
+        ..Caption::BLANK
     },
     Caption {
         id: "destroy",
         phase: 4,
-        say: "The old machines **delete** their copies of shard_b.",
-        more: "A tombstone remains, so that a late message cannot create the copy again.",
+        say: "n1, n2 and n3 have **deleted** their replicas of shard_b.",
+        more: "Each node keeps a tombstone, so that a late message cannot create the replica again.",
         call: "the node shuts the replica's Raft down",
         tikv: "PeerState::Tombstone",
-        names: &[],
-        ends_phase: false,
-        is_shown_by: |e| matches!(e, EventKind::ReplicaDestroyed { .. }),
+        is_shown_by: |e| {
+            matches!(e, EventKind::ReplicaDestroyed { node: NodeId(1..=3), shard: SHARD_B, .. })
+        },
+        on_nodes: 3,
+        ..Caption::BLANK
     },
     Caption {
         id: "won-back",
         phase: 4,
-        say: "**n1** and **n4** share the work now: **two lines** instead of one.",
-        more: "The same clients wait less and get more done. But shard_b has only two copies: if one \
-               fails, its keys cannot be written.",
-        call: "",
+        say: "**n1** and **n4** share the load now: **two queues** instead of one.",
+        more: "Each client sends its request to the leader of its key, so two nodes serve requests at the \
+               same time. But shard_b has only two replicas: if one fails, its keys are unavailable.",
         tikv: "qps and duration by store",
         names: &[1, 4],
         ends_phase: true,
         is_shown_by: |e| matches!(e, EventKind::PhaseCompleted { phase: 4 }),
+        ..Caption::BLANK
     },
 ];

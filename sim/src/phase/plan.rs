@@ -6,22 +6,19 @@
 
 use std::fmt;
 
-use super::captions::CAPTIONS;
-use crate::view::{CaptionView, NextPhaseView};
-use shardscope_core::event::{Event, EventKind, Role};
+use crate::view::NextPhaseView;
+use shardscope_core::event::Role;
 use shardscope_core::id::{NodeId, ReplicaAddress, ShardId};
 use shardscope_core::key::{Descriptor, Key, KeyRange};
 use shardscope_core::replica::ReplicaStatus;
-use shardscope_core::runtime::Time;
 
-const NAMES: [&str; 4] =
-    ["One hot shard", "Split it in two", "Two machines join", "One half moves there"];
+const NAMES: [&str; 4] = ["One hot shard", "Split the shard", "Add two learners", "Move shard_b"];
 /// The text of the button that starts each phase.
 const ACTIONS: [&str; 4] = [
     "Fill one shard with keys",
     "Split the hot shard in two",
-    "Copy one half to n4 and n5",
-    "Move that half to n4 and n5",
+    "Add n4 and n5 as learners",
+    "Move shard_b to n4 and n5",
 ];
 
 /// The four phases for a key space.
@@ -191,72 +188,5 @@ impl ExpectedReplica {
         let is_learner = replica.role == Some(Role::Learner);
         let has_range = replica.descriptor.is_some_and(|d| d.range == self.range && !d.joint);
         has_range && if self.voter { is_voter } else { is_learner }
-    }
-}
-
-/// When the event of each caption of the phases first happened, and who led then.
-#[derive(Clone, Copy, Debug)]
-pub struct CaptionTimes {
-    times: [Option<Time>; CAPTIONS.len()],
-    leaders: [Leaders; CAPTIONS.len()],
-    now: Leaders,
-    /// All keys, once the first shard exists.
-    space: Option<KeyRange>,
-}
-
-/// The node that leads each of the two shards of the phases; 0 for none.
-type Leaders = [u16; 2];
-
-impl Default for CaptionTimes {
-    fn default() -> Self {
-        Self {
-            times: [None; CAPTIONS.len()],
-            leaders: [Leaders::default(); CAPTIONS.len()],
-            now: Leaders::default(),
-            space: None,
-        }
-    }
-}
-
-impl CaptionTimes {
-    /// Records an event. Captions of phases after `started` ignore it, and so do those of a phase that is complete.
-    pub fn note(&mut self, event: &Event, started: u8) {
-        match event.kind {
-            EventKind::ReplicaStarted { range, .. } => self.space = self.space.or(range),
-            EventKind::RoleChanged { node, shard, role, .. } => {
-                let index = usize::try_from(shard.0).unwrap_or(usize::MAX).wrapping_sub(1);
-                if let Some(leader) = self.now.get_mut(index) {
-                    match role {
-                        Role::Leader => *leader = node.0,
-                        _ if *leader == node.0 => *leader = 0,
-                        _ => {}
-                    }
-                }
-            }
-            _ => {}
-        }
-        let ends = CAPTIONS.iter().zip(self.times).filter(|(caption, _)| caption.ends_phase);
-        let complete = ends.filter_map(|(caption, time)| time.map(|_| caption.phase)).max();
-        for (i, caption) in CAPTIONS.iter().enumerate() {
-            let is_due = caption.phase <= started && Some(caption.phase) > complete;
-            if self.times[i].is_none() && is_due && (caption.is_shown_by)(&event.kind) {
-                (self.times[i], self.leaders[i]) = (Some(event.time), self.now);
-            }
-        }
-    }
-
-    /// The captions of all phases up to `started`. Each names who led at its time.
-    #[must_use]
-    pub fn captions(&self, started: u8) -> Vec<CaptionView> {
-        let captions = CAPTIONS.iter().enumerate().filter(|(_, c)| c.phase <= started);
-        captions
-            .map(|(i, caption)| {
-                let mut leaders: Vec<u16> =
-                    self.leaders[i].into_iter().filter(|node| *node > 0).collect();
-                shardscope_core::insertion_sort::by_key(&mut leaders, |node| *node);
-                leaders.dedup();
-                caption.view_with(self.times[i], &leaders, self.space)
-            })
-            .collect()
     }
 }

@@ -121,7 +121,7 @@ pub(super) fn describe_completion(kind: &EventKind) -> Option<String> {
         (OperationOutcome::Ok, None) => format!("{client} {operation}"),
         (OperationOutcome::Failed, _) => format!("{client} {operation}: failed"),
         (OperationOutcome::Unknown, _) => {
-            format!("{client} {operation}: no answer, perhaps it was done")
+            format!("{client} {operation}: no answer; it may have taken effect")
         }
     })
 }

@@ -25,7 +25,7 @@ fn answer<'a>(view: &'a View, question: &str) -> &'a str {
 fn without_a_quorum_the_missing_voters_are_named() {
     let view = after("phase 1\ncrash n2\nisolate n3\nwait 20 ms");
     assert_eq!(
-        answer(&view, "Why can shard_a not be written?"),
+        answer(&view, "Why is shard_a unavailable for writes?"),
         "A write must be stored by two of three voters, and only n1 can: n2 is down and \
          n3 is cut off."
     );
@@ -46,7 +46,7 @@ fn an_uncommitted_entry_names_the_voters_without_it() {
 #[test]
 fn a_learner_explains_why_it_has_no_vote() {
     let view = after("phase 1\nphase 2\nphase 3");
-    let says = answer(&view, "Why may n4 not vote in shard_b?");
+    let says = answer(&view, "Why does n4 have no vote in shard_b?");
     assert!(says.starts_with("It is a learner") && says.contains("caught up"), "{says}");
 }
 

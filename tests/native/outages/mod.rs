@@ -156,7 +156,7 @@ fn each_range_has_its_own_interruption_and_every_replay_recovers() {
 fn without_writes_a_missing_leader_is_no_outage() {
     let run = run("wait 1 s\ncrash n1\nwait 5 s");
     assert!(lengths_ms(&run, InterruptionKind::Outage).is_empty());
-    assert!(title(&run).starts_with("Keys 1 to 200 had no working leader for "), "{}", title(&run));
+    assert!(title(&run).starts_with("Keys 1–200 had no working leader for "), "{}", title(&run));
     assert_eq!(title(&self::run("wait 1 s")), "No violation; no writes were attempted");
 }
 

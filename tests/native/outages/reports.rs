@@ -71,13 +71,7 @@ fn other_timing_is_no_cure_for_a_stale_read() {
     let run = super::try_run(&script("clock-jump")).expect("no command is refused");
     let study = ReplayStudy::of(&run.recording(), 10);
     let text = study.and_then(|study| study.report()).expect("all replays run").to_markdown();
-    assert_has(
-        &text,
-        &[
-            "\"reads that ask a majority\" helps most",
-            "Only reads that ask a majority rule out stale reads",
-        ],
-    );
+    assert_has(&text, &["\"quorum reads\" helps most", "Only quorum reads rule out stale reads"]);
 }
 
 /// Given an idle cluster that has no leader for seconds, when a later write waits briefly, then replays count the longer time.
@@ -88,7 +82,7 @@ fn a_short_outage_does_not_hide_a_long_time_without_a_leader() {
         "Its keys had a leader all the time",
         "The longest time without a leader began",
         "are both needed",
-        "| as it was | 4.",
+        "| unchanged | 4.",
         "\"five replicas\" helps most",
     ];
     assert_has(&text(script), &expected);
@@ -161,7 +155,7 @@ fn an_earlier_outage_does_not_stand_in_for_the_longest_one() {
 
 #[test]
 fn a_leader_that_steps_down_after_it_was_replaced_is_no_new_failure() {
-    let run = run("load on\nafter 1 s pause n1 for 4 s\nisolate n1\nwait 9 s");
+    let run = run("load on\nafter 1 s pause n1\nisolate n1\nafter 4 s resume n1\nwait 4 s");
     let text = Report::of(&run, &Default::default(), None).to_markdown();
     assert_has(&text, &["n1 stepped down as leader of shard_a; n", "had already replaced it"]);
 }

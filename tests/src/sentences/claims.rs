@@ -351,7 +351,7 @@ impl Claims<'_> {
             (" have lost their data", |ledger, node| ledger.emptied.contains(&node)),
             (" is down", |ledger, node| ledger.facts(node).is_down),
             (" are down", |ledger, node| ledger.facts(node).is_down),
-            (" is frozen", |ledger, node| ledger.facts(node).is_paused),
+            (" is paused", |ledger, node| ledger.facts(node).is_paused),
             (" are frozen", |ledger, node| ledger.facts(node).is_paused),
             (" is full", |ledger, node| ledger.facts(node).has_full_disk),
             (" are full", |ledger, node| ledger.facts(node).has_full_disk),

@@ -201,8 +201,7 @@ impl<'a> Outages<'a> {
     fn check_table(&mut self, rows: &[&Vec<String>], is_complete: bool) {
         for (first, last) in self.oracle.ranges().into_iter().filter(|_| is_complete) {
             let has_keys = |row: &&&Vec<String>| {
-                let keys: Vec<u64> =
-                    row[0].split(" to ").filter_map(|key| key.parse().ok()).collect();
+                let keys: Vec<u64> = row[0].split('–').filter_map(|key| key.parse().ok()).collect();
                 keys[0] <= first && last <= keys[1]
             };
             let (own, rows): (_, Vec<_>) =

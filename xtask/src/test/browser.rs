@@ -97,7 +97,7 @@ pub(super) fn page(&Context { project, selection }: &Context<'_>) -> Result<Tall
     ];
     if !selection.is_thorough() {
         let browser = browsers::fastest_chromium(project)?;
-        return playwright(project, &browser, &["--grep-invert=@firefox"], &variables);
+        return playwright(project, &browser, &["--grep-invert=@firefox|@nightly"], &variables);
     }
     let firefox = browsers::firefox(project)?;
     variables.push(("SHARDSCOPE_FIREFOX", path(&firefox.browser)));

@@ -203,7 +203,7 @@ impl RunLog {
         let text = match start.trigger {
             _ if took <= YIELD_MAX => String::new(),
             Trigger::Work(_) => format!("{actor} flushed its disk in {}", format_duration(took)),
-            _ => format!("{actor} finished its work after {}", format_duration(took)),
+            _ => format!("{actor} finished serving a request after {}", format_duration(took)),
         };
         let is_turn = matches!(start.trigger, Trigger::Sleep(_));
         Cause { text, before: Some(step.event), is_turn }
@@ -392,7 +392,7 @@ impl RunLog {
         });
         let last = heard.max(changed).and_then(|seq| self.kept_event(seq));
         let Some(last) = last else {
-            return Cause::first(format!("{node} had heard no leader of {shard}"));
+            return Cause::first(format!("{node} had not heard from a leader of {shard}"));
         };
         let silent = first.time.since(last.time).as_millis();
         match leader.filter(|_| heard > changed) {

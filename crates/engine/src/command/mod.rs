@@ -291,7 +291,7 @@ pub enum Command {
     },
 }
 
-const MACHINES: &str = "Machines";
+const NODES: &str = "Nodes";
 const NETWORK: &str = "Network";
 const MESSAGES: &str = "Messages";
 const DISKS: &str = "Disks and clocks";
@@ -302,10 +302,10 @@ const STORY: &str = "Story";
 // Each command with its name and fields, an example, and what the example does. Fields after a semicolon are optional.
 // A script may leave out the names of the fields that the example has. Every application has the commands of `NETWORK` and `MESSAGES`.
 commands! {
-    MACHINES {
+    NODES {
         "crash": Crash { node } => "crash n1", "stops n1 at once: what its disk has not flushed is lost";
         "restart": Restart { node } => "restart n1", "starts n1 again from its disk";
-        "pause": Pause { node } => "pause n1", "freezes n1, which keeps its memory";
+        "pause": Pause { node } => "pause n1", "pauses n1, which keeps its memory";
         "resume": Resume { node } => "resume n1", "lets n1 continue where it stopped";
         "crash_placement": CrashPlacement {} => "crash_placement", "stops placement, which splits and moves shards";
         "restart_placement": RestartPlacement {} => "restart_placement", "starts placement again from its disk";
@@ -322,7 +322,7 @@ commands! {
         "slow_link": SlowLink { from, to, by_ns } => "slow_link n1 n2 by_ns=20ms", "delays all messages from n1 to n2; 0ms ends it";
         "lossy_link": LossyLink { from, to; loss_permille, duplicate_permille, reorder_ns } =>
             "lossy_link n1 n2 loss_permille=300 duplicate_permille=100 reorder_ns=5ms",
-            "loses 30 % of the messages from n1 to n2, doubles 10 %, and lets others overtake";
+            "loses 30 % of the messages from n1 to n2, duplicates 10 %, and reorders them";
         "heal_link": HealLink(rest) => "heal_link n1 n2", "ends all faults from n1 to n2";
         "cut_off": CutOff { node, from } => "cut_off n1 from=clients", "cuts n1 off from all clients, or from=placement";
         "reconnect": Reconnect { node, to } => "reconnect n1 to=clients", "ends that";
@@ -347,15 +347,15 @@ commands! {
         "release_apply": ReleaseApply { node, shard } => "release_apply n2 shard_a", "lets n2 apply entries again";
         "set_clock": SetClock { node, offset_ns; drift_ppm } =>
             "set_clock n1 offset_ns=300ms drift_ppm=100",
-            "sets the clock of n1 ahead, and makes it faster by 100 millionths";
+            "sets the clock of n1 ahead, and makes it run 100 ppm fast";
     }
     SHARDS {
         "split": Split { shard, key } => "split shard_a 101", "splits shard_a: the new shard begins with key 101";
         "move": Move { shard, voters, learners } =>
             "move shard_a n1 n2 n4 learners n5",
-            "moves shard_a to n1, n2 and n4, with a copy without a vote on n5";
-        "transfer_leader": TransferLeader { shard, node } => "transfer_leader shard_a n2", "lets n2 lead shard_a";
-        "elect": Elect { shard, node } => "elect shard_a n3", "lets n3 ask for votes now";
+            "moves shard_a to n1, n2 and n4, with a learner on n5";
+        "transfer_leader": TransferLeader { shard, node } => "transfer_leader shard_a n2", "transfers the leadership of shard_a to n2";
+        "elect": Elect { shard, node } => "elect shard_a n3", "makes n3 start an election now";
     }
     CLIENTS {
         "write": Write { key, value } => "write 17 4", "client 1 writes 4 to key 17";
@@ -374,7 +374,7 @@ commands! {
         "title": Title { text } => "title \"A crash\"", "names the script, with at most 60 characters";
         "say": Say { text } =>
             "say \"**n1** is down\"",
-            "shows a caption with at most 120 characters; important words stand between two stars";
+            "shows a caption with at most 120 characters; text between double asterisks is bold";
     }
 }
 

@@ -12,7 +12,7 @@ use crate::script::option_number;
 
 const TRANSFER: &str = "a leader transfer first";
 const CAPACITY: &str = "twice the capacity";
-const NEW_COPIES: &str = "new copies after 3 s";
+const NEW_COPIES: &str = "replacement after 3 s";
 const READ_INDEX: &str = "read_policy = read_index";
 
 /// A change that the page offers.
@@ -104,8 +104,8 @@ impl<O: RunOptions> ReplayPlan<O> {
     fn candidates(&self) -> impl Iterator<Item = (Experiment, &'static str)> {
         let mut all = Candidates::default();
         all.add(
-            "reads that ask a majority",
-            "each read had asked a majority first?",
+            "quorum reads",
+            "each read had been confirmed by a quorum first?",
             READ_INDEX,
             "a round trip for each read",
         );
@@ -120,10 +120,10 @@ impl<O: RunOptions> ReplayPlan<O> {
             "a short pause each time, and it helps only before planned work",
         );
         all.add(
-            "waiting for all copies",
-            "no further machine had been stopped until all copies had caught up?",
+            "waiting for all replicas",
+            "no further node had been stopped until all replicas had caught up?",
             CATCH_UP,
-            "planned work takes longer, and is given up if a copy does not catch up",
+            "planned work takes longer, and is abandoned if a replica does not catch up",
         );
         if let Some([a, b, ..]) = self.failed_leader.as_ref().map(|failed| &failed.followers[..]) {
             all.add(
@@ -148,19 +148,19 @@ impl<O: RunOptions> ReplayPlan<O> {
                 "five replicas",
                 "there had been five replicas before the first fault?",
                 &moves.collect::<Vec<_>>().join("; "),
-                "more copies to send and to store; the shards get them before the first fault",
+                "more network traffic and storage; the replicas are added before the first fault",
             );
         }
         all.add(
             NEW_COPIES,
-            "placement replaced the copies on a dead machine after three seconds?",
+            "placement replaced the replicas of a dead node after three seconds?",
             "replace_after_ms = 3000",
-            "much data is sent when a machine is down for a moment",
+            "a short restart can cause a full copy of the node's data",
         );
         if let Some(capacity) = option_number(&self.options, "node_capacity") {
             all.add(
                 CAPACITY,
-                "each machine could serve twice as many operations?",
+                "each node could serve twice as many operations?",
                 &format!("node_capacity = {}", 2 * capacity),
                 "larger machines",
             );
@@ -186,7 +186,7 @@ fn add_elections(all: &mut Candidates, settings: ElectionSettings) {
         "shorter timeouts",
         "all timeouts were half as long?",
         &scaled(|ms| ms / 2),
-        "twice as many heartbeats, and elections when a machine or a link is merely slow",
+        "twice as many heartbeats, and elections when a node or a link is merely slow",
     );
     all.add(
         "longer timeouts",

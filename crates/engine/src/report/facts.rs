@@ -181,7 +181,7 @@ impl Facts {
         };
         let slowdown = |one: &Slowdown| {
             let (text, rate) = (describe_slowdown(one), one.rate_before);
-            (one.from_ns, format!("{text}; before, it was {rate} operations a second"))
+            (one.from_ns, format!("{text}, from {rate} requests/s"))
         };
         let mut all: Vec<_> = self.failures.iter().map(interruption).collect();
         all.extend(self.slowdowns.iter().map(slowdown));

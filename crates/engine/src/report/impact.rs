@@ -62,7 +62,7 @@ impl Facts {
         let row = |((first, last, is_measured), all): &Row<'_>| {
             let so_far = if all.iter().any(|one| one.is_open()) { " so far" } else { "" };
             vec![
-                if self.has_keys { format!("{first} to {last}") } else { "all".into() },
+                if self.has_keys { format!("{first}–{last}") } else { "all".into() },
                 if *is_measured { "write outage" } else { "no working leader" }.into(),
                 all.len().to_string(),
                 span(lengths(all).into_iter().max().unwrap_or(0)),

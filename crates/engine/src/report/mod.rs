@@ -156,7 +156,7 @@ fn repeat(run: &impl SimulatedCluster, page: Option<&str>) -> ReportSection {
     let rest_ms = (run.log().time().as_nanos() - last_ns).div_ceil(1_000_000);
     let code = ScriptFile::format_recording(&run.recording()) + &format!("wait {rest_ms} ms\n");
     ReportSection {
-        heading: "See it again".into(),
+        heading: "Reproduce it".into(),
         text: vec![
             "This script repeats the run: pass it to shardscope run, or run it from the start in the tab \"Script\".".into(),
         ],

@@ -11,10 +11,10 @@ use crate::statements::list;
 use crate::time_text::{seconds, span};
 use crate::view::OUTAGE_MIN_NS;
 
-const NOTHING: &str = "Nothing that was tried clearly helps.";
+const NOTHING: &str = "None of these changes clearly helps.";
 
 const HEADS: [&str; 10] = [
-    "tried",
+    "change",
     "median outage",
     "longest outage",
     "longest wait",
@@ -23,7 +23,7 @@ const HEADS: [&str; 10] = [
     "stale reads",
     "violations",
     "spurious elections",
-    "its cost",
+    "cost",
 ];
 
 /// The same seeds without and with a change.
@@ -137,10 +137,7 @@ pub(super) fn section(
         ))
     }));
     if before.stale > 0 {
-        text.push(
-            "Only reads that ask a majority rule out stale reads. Other changes can hide them."
-                .into(),
-        );
+        text.push("Only quorum reads rule out stale reads. Other changes can hide them.".into());
     }
     text.push(format!(
         "Each row replays the whole script with the same {} seeds, and counts are runs. A run's outage is its longest one. If it had no working leader for longer, \
@@ -148,7 +145,7 @@ pub(super) fn section(
          is spurious if the leader was still accepting writes.",
         before.summary.counted + before.summary.refused
     ));
-    let mut table = vec![HEADS.map(Into::into).into(), row("as it was", &before, "")];
+    let mut table = vec![HEADS.map(Into::into).into(), row("unchanged", &before, "")];
     table.extend(sorted.iter().map(|Trial { measure, after, .. }| {
         let only = if measure.needs_planned_work() { " (only for planned work)" } else { "" };
         row(&(measure.name.clone() + only), after, &measure.cost)
@@ -219,10 +216,10 @@ fn advice(symptom: Symptom, helpful: &[&Trial]) -> Vec<String> {
         helpful.iter().find(|one| !one.measure.needs_planned_work()).map(|one| describe(one));
     match helpful.first().filter(|best| best.measure.needs_planned_work()) {
         Some(best) => vec![
-            format!("If machines were stopped on purpose, {}", describe(best)),
+            format!("If the nodes were stopped on purpose, {}", describe(best)),
             format!(
                 "Otherwise, {}",
-                always.as_deref().unwrap_or("nothing that was tried clearly helps.")
+                always.as_deref().unwrap_or("none of these changes clearly helps.")
             ),
         ],
         None => vec![always.unwrap_or_else(|| NOTHING.into())],
@@ -233,7 +230,7 @@ fn effect(symptom: Symptom, Trial { before, after, .. }: &Trial) -> String {
     let all = after.summary.counted;
     let runs = |what: &str, count: fn(&ReplaySummary) -> u32| {
         let [after, before] = [after, before].map(|runs| count(&runs.summary));
-        format!("{after} of {all} runs {what}, compared with {before} of {all} as it was")
+        format!("{after} of {all} runs {what}, compared with {before} of {all} without it")
     };
     match symptom {
         Symptom::Failure(Question::Violation) => runs("violate a property", |runs| runs.violated),

@@ -56,7 +56,7 @@ impl<'a> Timeline<'a> {
         crate::insertion_sort::by_key(&mut harms, |(harm, _)| *harm);
         crate::insertion_sort::by_key(&mut harms[omitted_rows..], |(_, range)| *range);
         let row = |&(_, (first, last)): &(_, (u64, u64))| {
-            let name = if facts.has_keys { format!("{first} to {last}") } else { "writes".into() };
+            let name = if facts.has_keys { format!("{first}–{last}") } else { "writes".into() };
             let look = |one: &Interruption| if one.is_measured() { OUTAGE } else { NO_LEADER };
             // Outages are drawn last.
             let periods =

@@ -61,7 +61,7 @@ fn unwritable_shard(view: &View, shard: &ShardView) -> Option<ExplanationView> {
         }
         Obstacle::StuckLeader { leader } => {
             format!(
-                "n{} leads, but does not do its work: {}.",
+                "n{} is the leader, but cannot serve writes: {}.",
                 leader.node,
                 troubles(std::slice::from_ref(leader))
             )
@@ -87,7 +87,7 @@ fn unwritable_shard(view: &View, shard: &ShardView) -> Option<ExplanationView> {
             )
         }
     };
-    let question = format!("Why can {} not be written?", shard.name);
+    let question = format!("Why is {} unavailable for writes?", shard.name);
     Some(explanation("shard", shard.id, question, answer))
 }
 
@@ -162,8 +162,7 @@ fn nonvoter(view: &View, replica: &ReplicaView) -> Option<ExplanationView> {
                 .to_string()
         }
         RoleView::Uninitialized => {
-            "A message has created this replica, and it has no data yet. It can get a vote once a \
-             snapshot or the split has given it data."
+            "This replica has no data yet. It can become a voter once a snapshot or a split has given it data."
                 .to_string()
         }
         RoleView::Learner => {
@@ -172,18 +171,18 @@ fn nonvoter(view: &View, replica: &ReplicaView) -> Option<ExplanationView> {
             let behind = last.saturating_sub(replica.last_log);
             let next = if behind > LEARNER_LAG_MAX {
                 format!(
-                    "It is {behind} entries behind the leader. It can get a vote once it is at most \
+                    "It is {behind} entries behind the leader. It can become a voter once it is at most \
                      {LEARNER_LAG_MAX} behind."
                 )
             } else {
-                "It has caught up with the leader, so it can get a vote.".into()
+                "It has caught up with the leader, so it can become a voter.".into()
             };
-            format!("It is a learner: it copies the log and does not vote. {next}")
+            format!("It is a learner: it receives the log but does not vote. {next}")
         }
         _ => return None,
     };
     let shard = view.shards.iter().find(|s| s.id == replica.shard);
     let shard = shard.map_or_else(|| format!("shard {}", replica.shard), |s| s.name.clone());
-    let question = format!("Why may n{} not vote in {shard}?", replica.node);
+    let question = format!("Why does n{} have no vote in {shard}?", replica.node);
     Some(explanation("replica", replica.id, question, answer))
 }

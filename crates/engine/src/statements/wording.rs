@@ -12,26 +12,26 @@ use crate::view::{DiskFault, Fault, MissingVoter, Obstacle, Statement, Trouble};
 const RANGES_MAX: usize = 2;
 /// More faults than this are not listed.
 const FAULTS_MAX: usize = 3;
-const MAJORITY: &str = "A write needs a majority of the copies, not all of them.";
+const MAJORITY: &str = "A write needs a majority of the replicas, not all of them.";
 const LEASE: &str =
-    "The others wait until the old leader's lease has expired, and then elect one of them.";
+    "The followers wait for the old leader's lease to expire, and then hold an election.";
 pub(super) const UNCONFIRMED: &str =
     "Links, disks or queues may be too slow, or clients may not have found the leader yet.";
-const NOTHING_LOST: &str = "No confirmed write is lost: another disk has it as well.";
+const NOTHING_LOST: &str = "No acknowledged write is lost: each one is on more than one disk.";
 
 /// Who leads, in a sentence.
 #[must_use]
 pub fn leaders_text(leaders: &[u16], keys: u64) -> String {
     let names: Vec<String> = leaders.iter().map(|node| format!("**n{node}**")).collect();
     match &names[..] {
-        [] => "**No machine** leads.".into(),
+        [] => "**No node** leads.".into(),
         [name] => {
-            format!("{name} answers for all {keys} keys, so everybody waits in **one line**.")
+            format!("{name} serves all {keys} keys, so every client waits in **one queue**.")
         }
         [names @ .., last] if names.len() < 3 => {
-            format!("{} and {last} **share** the work now.", names.join(", "))
+            format!("{} and {last} **share** the load now.", names.join(", "))
         }
-        _ => format!("**{} machines** share the work now.", names.len()),
+        _ => format!("**{} nodes** share the load now.", names.len()),
     }
 }
 
@@ -40,12 +40,12 @@ pub(super) fn words(statement: &Statement, facts: &Circumstances) -> (String, St
     let writes = writes(facts);
     let (say, more) = match statement {
         Statement::AllDown => {
-            let effect = if facts.has_keys { "no key can be written" } else { "nobody can write" };
+            let effect = if facts.has_keys { "no key can be written" } else { "no client can write" };
             let more = match facts.emptied[..] {
-                [] => "What was confirmed is on their disks. Restart them to get it back.",
+                [] => "Every acknowledged write is still on their disks. Restart them to recover.",
                 _ => "Some of them have lost their disks.",
             };
-            return (format!("**Every machine** is down: {effect}."), more.into());
+            return (format!("**Every node** is down: {effect}."), more.into());
         }
         Statement::NotWritable { keys, obstacle, others } => {
             let (say, mut more) = not_writable(keys, obstacle, facts);
@@ -56,7 +56,7 @@ pub(super) fn words(statement: &Statement, facts: &Circumstances) -> (String, St
         }
         Statement::NoClients { node } => (
             format!("**No client** can reach n{node}, which leads."),
-            "The other machines reach it, so nobody replaces it.".into(),
+            "The other nodes still reach it, so they do not elect another leader.".into(),
         ),
         Statement::WasNotWritable { keys, times, longest_ns, leaders, is_new_leader, deposed_by } => {
             let names: Vec<String> = leaders.iter().map(|node| format!("**n{node}**")).collect();
@@ -66,8 +66,7 @@ pub(super) fn words(statement: &Statement, facts: &Circumstances) -> (String, St
             };
             let more = match deposed_by {
                 Some(node) => format!(
-                    "n{node} had asked for votes in a higher term. So the leader had to step down when \
-                     it heard of it."
+                    "n{node} had started an election in a higher term, which forced the leader to step down."
                 ),
                 None if matches!(facts.writes, Writes::Slow(_)) => writes,
                 None if facts.is_everything_kept => NOTHING_LOST.into(),
@@ -81,11 +80,11 @@ pub(super) fn words(statement: &Statement, facts: &Circumstances) -> (String, St
             ("**Nothing** was written in the last second.".into(), writes)
         }
         Statement::Idle => (
-            "**No client** has asked for anything in the last second.".into(),
+            "**No client** has sent a request in the last second.".into(),
             "Every shard has a leader.".into(),
         ),
         Statement::Leaders { nodes, .. } if !facts.has_keys => (
-            nodes.first().map_or("**No machine** leads.".into(), |n| format!("**n{n}** leads.")),
+            nodes.first().map_or("**No node** leads.".into(), |n| format!("**n{n}** leads.")),
             "Every request goes through the leader. After a crash, the others elect a new one.".into(),
         ),
         Statement::Leaders { nodes, keys } => (
@@ -103,20 +102,26 @@ pub(super) fn words(statement: &Statement, facts: &Circumstances) -> (String, St
 
 /// The words before the length of past interruptions.
 fn past(keys: &[(u64, u64)], times: u32, facts: &Circumstances) -> String {
-    let what = match (facts.has_keys, facts.is_measured) {
-        (true, true) => format!("{} could not be written", keys_text(keys)),
-        (true, false) => format!("{} had no working leader", keys_text(keys)),
-        (false, true) => "**Nobody** could write".into(),
-        (false, false) => "The group had no working leader".into(),
-    };
-    let how = match times {
-        0 | 1 if facts.is_one_range => "for".into(),
-        0 | 1 => "for up to".into(),
-        2 if facts.is_one_range => "**twice**, for up to".into(),
-        _ if facts.is_one_range => format!("**{times} times**, for up to"),
-        _ => format!("up to **{times} times**, for up to"),
-    };
-    format!("{what} {how}")
+    let keys = keys_text(keys);
+    let length = if times > 1 || !facts.is_one_range { "for up to" } else { "for" };
+    match (facts.is_measured, facts.has_keys) {
+        (true, has_keys) if times > 1 => {
+            let most = if facts.is_one_range { "" } else { "up to " };
+            let who = if has_keys { &keys } else { "The group" };
+            let longest = if times == 2 { "longer" } else { "longest" };
+            format!(
+                "{who} had {most}**{} write outages**; the {longest} lasted",
+                number(times as usize)
+            )
+        }
+        (true, true) => format!("{keys} could not be written {length}"),
+        (true, false) => format!("**No client** could write {length}"),
+        (false, has_keys) => {
+            let who = if has_keys { &keys } else { "The group" };
+            let often = if times > 1 { "repeatedly " } else { "" };
+            format!("{who} {often}had no working leader {length}")
+        }
+    }
 }
 
 /// What clients observe of their writes.
@@ -141,16 +146,16 @@ fn not_writable(
 ) -> (String, String) {
     let (shut, who) = match facts.has_keys {
         true => (format!("**{}** cannot be written", keys_text(keys)), "The keys can be written"),
-        false => ("**Nobody** can write".into(), "Clients can write"),
+        false => ("**No client** can write".into(), "Clients can write"),
     };
     let troubles = |missing| troubles(missing, &facts.emptied);
     let until_led = format!("{shut} until {}.", has_leader(&facts.leaderless));
     match obstacle {
         Obstacle::NoQuorum { left, missing, needed } => {
             let needs = match left.len() + missing.len() {
-                1 => "the only copy".into(),
-                2 => "both copies".into(),
-                voters => format!("{} of {} copies", number(*needed), number(voters)),
+                1 => "the only replica".into(),
+                2 => "both replicas".into(),
+                voters => format!("{} of {} replicas", number(*needed), number(voters)),
             };
             let mut can_return = missing.clone();
             can_return.retain(|voter| !has_lost_data(*voter, &facts.emptied));
@@ -200,7 +205,7 @@ fn not_writable(
 /// When the shards without one have a leader again.
 fn has_leader(leaderless: &[String]) -> String {
     match leaderless {
-        [] => "its leader has taken over".into(),
+        [] => "the new leader has taken over".into(),
         [name] => format!("{name} has a leader"),
         names if names.len() <= RANGES_MAX => format!("{} have leaders", list(names, "and")),
         _ => "their shards have leaders".into(),
@@ -223,7 +228,7 @@ fn election(obstacle: &Obstacle) -> String {
 fn harmless(fault: &Fault, facts: &Circumstances) -> (String, String) {
     let what = match fault {
         Fault::Crash { node } => format!("**n{node}** is down"),
-        Fault::Pause { node } => format!("**n{node}** is frozen"),
+        Fault::Pause { node } => format!("**n{node}** is paused"),
         Fault::Isolation { node } => format!("**n{node}** has lost contact with the others"),
         Fault::Links { links } => match &links[..] {
             [(a, b), (c, d)] if (a, b) == (d, c) => {
@@ -245,7 +250,7 @@ fn harmless(fault: &Fault, facts: &Circumstances) -> (String, String) {
             format!("The disk of **n{node}** {what}")
         }
         Fault::Apply { node, shard } => {
-            format!("**n{node}** applies nothing of {}", ShardId(*shard))
+            format!("**n{node}** has stopped applying entries of {}", ShardId(*shard))
         }
         Fault::Clock { node } => format!("The clock of **n{node}** is off"),
         Fault::NoClients { node } => format!("**No client** can reach n{node}"),
@@ -259,7 +264,9 @@ fn harmless(fault: &Fault, facts: &Circumstances) -> (String, String) {
         matches!(fault, Fault::Crash { .. } | Fault::Pause { .. } | Fault::Isolation { .. });
     let effect = match facts.writes {
         _ if facts.is_awaited => format!(", and this phase waits for it. {}", writes(facts)),
-        Writes::Succeed if is_gone && !facts.is_asked => ", and nobody has to wait for it.".into(),
+        Writes::Succeed if is_gone && !facts.is_asked => {
+            ", and no client has to wait for it.".into()
+        }
         _ => format!(". {}", writes(facts)),
     };
     (what + &effect, MAJORITY.into())
@@ -267,7 +274,7 @@ fn harmless(fault: &Fault, facts: &Circumstances) -> (String, String) {
 
 /// A fault is over, and no range has an outage.
 fn over(fault: &Fault, is_behind: bool) -> String {
-    let copies = if is_behind { ", and copies what it missed" } else { ", and has all data" };
+    let copies = if is_behind { ", and is catching up" } else { ", and has caught up" };
     match fault {
         Fault::Crash { node } | Fault::Pause { node } => format!("**n{node}** is back{copies}."),
         Fault::Isolation { node } => format!("**n{node}** reaches the others again{copies}."),
@@ -279,7 +286,7 @@ fn over(fault: &Fault, is_behind: bool) -> String {
             _ => format!("**{} links** work again.", links.len()),
         },
         Fault::SlowLink { from, to } => {
-            format!("The link from **n{from}** to **n{to}** works as before.")
+            format!("The link from **n{from}** to **n{to}** is healthy again.")
         }
         Fault::Disk { node, state: DiskFault::Lost } => {
             format!("**n{node}** is back. Its disk was **empty**.")
@@ -288,7 +295,7 @@ fn over(fault: &Fault, is_behind: bool) -> String {
         Fault::Apply { node, shard } => {
             format!("**n{node}** applies entries of {} again.", ShardId(*shard))
         }
-        Fault::Clock { node } => format!("The clock of **n{node}** is right again."),
+        Fault::Clock { node } => format!("The clock of **n{node}** is correct again."),
         Fault::NoClients { node } => format!("Clients can reach **n{node}** again."),
         Fault::NoPlacement { node } => format!("Placement can reach **n{node}** again."),
         Fault::PlacementDown => "**Placement** is back.".into(),
@@ -349,7 +356,7 @@ fn troubled(nodes: &[u16], trouble: Trouble, has_lost_data: bool) -> String {
     let (is, has) = if one { ("is", "has") } else { ("are", "have") };
     match trouble {
         Trouble::Down => format!("{names} {is} down"),
-        Trouble::Paused => format!("{names} {is} frozen"),
+        Trouble::Paused => format!("{names} {is} paused"),
         Trouble::CutOff => format!("{names} {is} cut off"),
         Trouble::Unreachable => format!("{names} cannot be reached"),
         Trouble::DiskFull if one => format!("the disk of {names} is full"),
@@ -370,11 +377,11 @@ pub(super) fn word(trouble: Trouble) -> &'static str {
         Trouble::Down => "down",
         Trouble::Paused => "paused",
         Trouble::CutOff => "cut off",
-        Trouble::Unreachable => "out of reach",
+        Trouble::Unreachable => "unreachable",
         Trouble::DiskFull => "disk full",
         Trouble::DiskStuck => "disk stuck",
         Trouble::NoData => "no data",
-        Trouble::ApplyStuck => "applies nothing",
+        Trouble::ApplyStuck => "apply stuck",
     }
 }
 
@@ -382,7 +389,7 @@ pub(super) fn word(trouble: Trouble) -> &'static str {
 fn own_trouble(trouble: Trouble) -> &'static str {
     match trouble {
         Trouble::Down => "is down",
-        Trouble::Paused => "is frozen",
+        Trouble::Paused => "is paused",
         Trouble::CutOff | Trouble::Unreachable => "is cut off",
         Trouble::DiskFull => "its disk is full",
         Trouble::DiskStuck => "its disk is stuck",
@@ -411,13 +418,12 @@ pub(crate) fn number(n: usize) -> String {
     words.get(n).map_or_else(|| n.to_string(), |word| (*word).into())
 }
 
-/// Keys at the start of a sentence: `Keys 1 to 100 and 151 to 200`.
+/// Keys at the start of a sentence: `Keys 1–100 and 151–200`.
 pub(crate) fn keys_text(keys: &[(u64, u64)]) -> String {
     if keys.len() > RANGES_MAX {
         let count: u64 = keys.iter().map(|(first, last)| last - first + 1).sum();
         return format!("{count} keys");
     }
-    let ranges: Vec<String> =
-        keys.iter().map(|(first, last)| format!("{first} to {last}")).collect();
+    let ranges: Vec<String> = keys.iter().map(|(first, last)| format!("{first}–{last}")).collect();
     format!("Keys {}", list(&ranges, "and"))
 }

@@ -53,7 +53,7 @@ pub enum Statement {
         /// Whether its node still lacks entries.
         is_behind: bool,
     },
-    /// No client has asked for anything in the last second.
+    /// No client has sent a request in the last second.
     Idle,
     /// These nodes lead, and every key can be written.
     Leaders {

@@ -9,6 +9,9 @@ impl EventKind {
     /// single entries and client operations.
     #[must_use]
     pub fn is_major(&self) -> bool {
+        if let Self::RouteRepaired { from, to, .. } = self {
+            return from != to;
+        }
         !matches!(
             self,
             Self::MessageSent { .. }

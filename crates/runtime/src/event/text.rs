@@ -288,8 +288,11 @@ fn message(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
         E::RouteRepaired { client, shard, from: 0, to } => {
             write!(f, "{client} found a route to {shard}: version {to}")
         }
+        E::RouteRepaired { client, shard, from, to } if from == to => {
+            write!(f, "{client} learned the new members or leader of {shard}")
+        }
         E::RouteRepaired { client, shard, from, to } => {
-            write!(f, "{client} repaired its route to {shard}: version {from} → {to}")
+            write!(f, "{client} updated its route to {shard}: version {from} → {to}")
         }
         _ => return None,
     })

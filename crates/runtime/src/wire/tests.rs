@@ -263,7 +263,7 @@ fn faults_of_single_messages_do_not_affect_others() {
     assert_eq!(world.notes(), [4, 6, 5]);
 }
 
-/// Given a duplicated request, when both copies are answered, then the caller takes the first
+/// Given a duplicated request, when both replicas are answered, then the caller takes the first
 /// answer, and the second one is dropped as too late, also while the caller waits for the next
 /// answer.
 #[test]

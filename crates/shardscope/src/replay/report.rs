@@ -145,7 +145,7 @@ pub(super) fn print_end(run: &Simulation) {
         println!("{}", line.trim_end());
     }
     if let more @ 1.. = run.history().clients.waiting().saturating_sub(waiting.len()) {
-        println!("  clients that also wait: {more}");
+        println!("  other waiting clients: {more}");
     }
     if !view.placement_note.is_empty() {
         println!("  placement: {}", view.placement_note);

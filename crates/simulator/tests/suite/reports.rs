@@ -107,7 +107,7 @@ fn a_false_invariant_is_named() {
 #[test]
 fn a_report_names_the_faults_that_it_takes() {
     let report = report(Variant::AcknowledgedBeforeKept);
-    assert!(report.contains("It takes these faults:"), "{report}");
+    assert!(report.contains("Minimal faults that reproduce it:"), "{report}");
     assert!(report.contains("crash "), "{report}");
 }
 

@@ -231,6 +231,7 @@ impl ClusterHistory {
             last_repair: activity.last_repair.as_ref().map_or_else(String::new, |(_, r)| {
                 match r.from {
                     0 => format!("{} found at version {}", r.shard, r.to),
+                    from if from == r.to => format!("new members or leader of {}", r.shard),
                     from => format!("{} version {from} → {}", r.shard, r.to),
                 }
             }),

@@ -16,7 +16,7 @@ fn is_written(e: &EventKind) -> bool {
 pub(super) const LEADER_CRASH: Scenario = Scenario {
     name: "leader-crash",
     title: "What if the leader dies?",
-    about: "n1 crashes. Nobody can write until another machine is elected.",
+    about: "n1 crashes. Writes stop until another node is elected.",
     property: "R1 election safety · R7 committed history",
     finds: None,
     speeds_up: false,
@@ -31,8 +31,8 @@ pub(super) const LEADER_CRASH: Scenario = Scenario {
         caption(
             "down",
             [
-                "**n1 crashes**, and nobody can write.",
-                "What its disk had not flushed is lost. Confirmed writes are safe: a second disk has them as well.",
+                "**n1 crashes**, and all writes stop.",
+                "Whatever its disk had not flushed is lost. Acknowledged writes are safe, because a second disk has them too.",
             ],
             ["", "store down"],
             |e| matches!(e, EventKind::NodeCrashed { .. }),
@@ -50,7 +50,7 @@ pub(super) const LEADER_CRASH: Scenario = Scenario {
             "goes-on",
             [
                 "The clients **find the new leader** and continue.",
-                "A client that was waiting for a write sends it again with the same number, so it is done only once.",
+                "A client that was waiting for a write retries it with the same serial number, so it is applied only once.",
             ],
             ["raft.client_write(operation)", "NotLeader"],
             is_written,
@@ -58,7 +58,7 @@ pub(super) const LEADER_CRASH: Scenario = Scenario {
         caption(
             "back",
             [
-                "n1 is back, and **follows**.",
+                "n1 is back, as a **follower**.",
                 "It starts with the vote and the log on its disk. It no longer claims to lead.",
             ],
             ["Raft::new(…) on what the disk holds", "peer recovered"],
@@ -93,7 +93,7 @@ pub(super) const SPLIT_UNDER_LOAD: Scenario = Scenario {
         caption(
             "cut",
             [
-                "Every copy is split **at the same key**.",
+                "Each replica splits **at the same key**.",
                 "Each disk saves the whole change at once. A checker compares the data before the split with both halves after it.",
             ],
             ["RaftStateMachine::apply(entries)", "exec_batch_split"],
@@ -103,7 +103,7 @@ pub(super) const SPLIT_UNDER_LOAD: Scenario = Scenario {
             "both-lead",
             [
                 "The new shard has a leader after **one round trip**.",
-                "The machine that led before the split starts an election at once.",
+                "The node that led before the split starts an election at once.",
             ],
             ["raft.trigger().elect(false)", "maybe_campaign"],
             |e| matches!(e, EventKind::RoleChanged { role: Role::Leader, shard: ShardId(2), .. }),
@@ -111,8 +111,8 @@ pub(super) const SPLIT_UNDER_LOAD: Scenario = Scenario {
         caption(
             "repaired",
             [
-                "Clients learn about the split **from the answer** that rejects them.",
-                "It contains both new key ranges, so they can send the request to the right shard at once.",
+                "Clients learn about the split **from the reply** that refuses them.",
+                "The reply carries the shard's new key range, so they can retry at once.",
             ],
             ["ForwardToLeader, then the descriptors", "EpochNotMatch"],
             |e| matches!(e, EventKind::RouteRepaired { .. }),
@@ -158,7 +158,7 @@ pub(super) const STALE_ROUTE: Scenario = Scenario {
             "done",
             [
                 "It asks **the right shard**, and the write succeeds.",
-                "The write has the same number as the first attempt. If that had succeeded after all, the shard would recognize it.",
+                "The retry has the same serial number as the first attempt. If that had succeeded after all, the shard would recognize it.",
             ],
             ["raft.client_write(operation)", "RawPut"],
             |e| matches!(e, EventKind::Completed { operation: Operation::Write(_), .. }),
@@ -168,8 +168,8 @@ pub(super) const STALE_ROUTE: Scenario = Scenario {
 
 pub(super) const LAGGING_LEARNER: Scenario = Scenario {
     name: "lagging-learner",
-    title: "What if a new copy misses too much?",
-    about: "n4 is cut off for 2 s. Then it gets a snapshot, and nobody has to wait.",
+    title: "What if a learner falls too far behind?",
+    about: "n4 is cut off for 2 s. Then it gets a snapshot, and no client has to wait.",
     property: "S18 learners never lead · R8 applied in order",
     finds: None,
     speeds_up: false,
@@ -185,8 +185,8 @@ pub(super) const LAGGING_LEARNER: Scenario = Scenario {
         caption(
             "joins",
             [
-                "n4 starts to copy the shard and **has no vote** yet.",
-                "A write needs two of the three old machines, whatever happens to n4.",
+                "n4 joins as a learner, which **has no vote**.",
+                "A write needs two of the three voters, whatever happens to n4.",
             ],
             ["raft.add_learner(id, node, blocking)", "AddLearner"],
             |e| {
@@ -196,8 +196,8 @@ pub(super) const LAGGING_LEARNER: Scenario = Scenario {
         caption(
             "room",
             [
-                "n4 has created an empty copy, and then it is **cut off**.",
-                "The copy has no data and answers no requests.",
+                "n4 has created an empty replica, and then it is **cut off**.",
+                "The replica has no data and serves no requests.",
             ],
             ["Raft::new(…) on an empty log", "maybe_create_peer"],
             |e| matches!(e, EventKind::ReplicaStarted { origin: Origin::Message, .. }),
@@ -206,7 +206,7 @@ pub(super) const LAGGING_LEARNER: Scenario = Scenario {
             "compacted",
             [
                 "The others **keep writing** and delete the log that n4 needs.",
-                "They keep a snapshot instead. A learner that is cut off delays nobody.",
+                "They keep a snapshot instead. A learner that is cut off delays no write.",
             ],
             ["Config::snapshot_policy, purge", "CompactLog"],
             |e| matches!(e, EventKind::SnapshotTaken { .. }),
@@ -215,7 +215,7 @@ pub(super) const LAGGING_LEARNER: Scenario = Scenario {
             "snapshot",
             [
                 "n4 is back and gets **a snapshot of all data**.",
-                "The log entries that it misses are deleted, so the leader sends all keys, values and members at once.",
+                "The log entries that it lacks have been purged, so the leader sends all keys, values and members at once.",
             ],
             ["RaftNetworkV2::full_snapshot", "SnapshotTask"],
             |e| matches!(e, EventKind::SnapshotInstalled { .. }),
@@ -242,8 +242,8 @@ pub(super) const MINORITY: Scenario = Scenario {
         caption(
             "cut",
             [
-                "**n1 is cut off**, so it can confirm **no write**.",
-                "It reaches no majority. Until its lease is over, it may still believe that it leads.",
+                "**n1 is cut off**, so it can commit **no write**.",
+                "It reaches no majority. Until its lease expires, it may still believe that it leads.",
             ],
             ["raft.ensure_linearizable(ReadIndex)", "leader lease"],
             |e| matches!(e, EventKind::LinkCut { .. }),
@@ -261,7 +261,7 @@ pub(super) const MINORITY: Scenario = Scenario {
             "writes",
             [
                 "Writes continue **where the majority is**.",
-                "n1 has not confirmed any write since it was cut off. Its clients send them to the new leader.",
+                "n1 has not committed any write since it was cut off. Its clients send them to the new leader.",
             ],
             ["raft.client_write(operation)", "Propose"],
             is_written,
@@ -297,8 +297,8 @@ pub(super) const MOVE_BACK: Scenario = Scenario {
         caption(
             "gone",
             [
-                "shard_b has moved away. The old machines keep a **tombstone**.",
-                "It has the number of the deleted copy, so that a late message cannot create that copy again.",
+                "shard_b has moved away. The old nodes keep a **tombstone**.",
+                "It holds the id of the deleted replica, so that a late message cannot create that replica again.",
             ],
             ["the node shuts the replica's Raft down", "PeerState::Tombstone"],
             |e| matches!(e, EventKind::PhaseCompleted { phase: 4 }),
@@ -306,8 +306,8 @@ pub(super) const MOVE_BACK: Scenario = Scenario {
         caption(
             "learn",
             [
-                "The shard returns as **new copies**. The old ones stay deleted.",
-                "The new copies have new numbers. A message for an old number gets the answer that the copy is gone.",
+                "The shard returns as **new replicas**. The old ones stay deleted.",
+                "The new replicas have new ids. A message for an old id is told that the replica is gone.",
             ],
             ["raft.add_learner(id, node, blocking)", "AddLearner"],
             |e| {
@@ -323,7 +323,7 @@ pub(super) const MOVE_BACK: Scenario = Scenario {
         caption(
             "joint",
             [
-                "For a moment, **old and new group must agree**.",
+                "For a moment, **old and new voters must agree**.",
                 "Each decision needs a majority of both, so the two groups can never decide different things.",
             ],
             ["raft.change_membership_if(AddVoterIds, …)", "EnterJoint"],
@@ -332,7 +332,7 @@ pub(super) const MOVE_BACK: Scenario = Scenario {
         caption(
             "back",
             [
-                "shard_b **is back**, with all writes that were confirmed meanwhile.",
+                "shard_b **is back**, with every write acknowledged meanwhile.",
                 "Now n4 and n5 have the tombstones.",
             ],
             ["raft.change_membership_if(RemoveVoters, …)", "RemovePeer"],
@@ -387,7 +387,7 @@ pub(super) const CRASH_IN_SPLIT: Scenario = Scenario {
         caption(
             "applied",
             [
-                "The shard **is split** at the same key on every machine that is up.",
+                "The shard **splits** at the same key on every node that is up.",
                 "Each disk saves the whole change at once, at the same log entry.",
             ],
             ["RaftStateMachine::apply(entries)", "exec_batch_split"],

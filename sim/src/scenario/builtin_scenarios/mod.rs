@@ -73,7 +73,7 @@ const fn caption(
     [call, tikv]: [&'static str; 2],
     is_shown_by: fn(&EventKind) -> bool,
 ) -> Caption {
-    Caption { id, phase: 0, say, more, call, tikv, names: &[], ends_phase: false, is_shown_by }
+    Caption { id, say, more, call, tikv, is_shown_by, ..Caption::BLANK }
 }
 
 /// Whether a replica became the leader.

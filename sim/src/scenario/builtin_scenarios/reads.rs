@@ -10,8 +10,8 @@ use shardscope_core::operation::{Operation, ReadFrom, ReadPolicy};
 
 pub(super) const READ_AFTER_RESTART: Scenario = Scenario {
     name: "read-after-restart",
-    title: "Can a leader answer 5 ms after its crash?",
-    about: "Not from memory: it has to be elected again first.",
+    title: "Can a leader serve a read 5 ms after its crash?",
+    about: "No: it has to be elected again first.",
     property: "S16 linearizable histories",
     finds: None,
     speeds_up: false,
@@ -28,7 +28,7 @@ pub(super) const READ_AFTER_RESTART: Scenario = Scenario {
         caption(
             "wrote",
             [
-                "Client 1 has written key 42, and the write **is confirmed**.",
+                "Client 1 has written key 42, and the write **is acknowledged**.",
                 "Two of three disks have it.",
             ],
             ["raft.client_write(operation)", "RawPut"],
@@ -38,7 +38,7 @@ pub(super) const READ_AFTER_RESTART: Scenario = Scenario {
             "crash",
             [
                 "**n1 crashes** and forgets that it leads.",
-                "It also forgets its lease: until when nobody else can lead. Both were only in memory.",
+                "It also forgets its lease, the period in which no other node can lead. Both were only in memory.",
             ],
             ["", "store down"],
             |e| matches!(e, EventKind::NodeCrashed { .. }),
@@ -76,7 +76,7 @@ pub(super) const READ_AFTER_RESTART: Scenario = Scenario {
 pub(super) const STALE_LEASE_READ: Scenario = Scenario {
     name: "stale-lease-read",
     title: "Can a client read an old value?",
-    about: "With lease reads, yes: two machines restart and forget a lease. The checkers find it.",
+    about: "With lease reads, yes: two nodes restart and forget a lease. The checkers find it.",
     property: "S16 linearizable histories",
     finds: Some("S16"),
     speeds_up: false,
@@ -103,7 +103,7 @@ pub(super) const STALE_LEASE_READ: Scenario = Scenario {
         caption(
             "lease",
             [
-                "n2 and n3 promise n1 to **elect nobody else** for a while.",
+                "n2 and n3 promise n1 to **elect no other leader** for a while.",
                 "This promise is a lease. While it lasts, n1 answers reads without asking the others. This run uses such reads.",
             ],
             ["raft.get_read_linearizer(ReadPolicy::LeaseRead)", "LeaseRead"],
@@ -142,7 +142,7 @@ pub(super) const STALE_LEASE_READ: Scenario = Scenario {
         caption(
             "overwritten",
             [
-                "The new leader **overwrites** key 42 and confirms it to the client.",
+                "The new leader **overwrites** key 42 and acknowledges the write.",
                 "The value is 2 now.",
             ],
             ["raft.client_write(operation)", "Propose"],

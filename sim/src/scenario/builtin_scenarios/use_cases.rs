@@ -26,8 +26,8 @@ fn is_finished(e: &EventKind) -> bool {
 
 pub(super) const HORIZONTAL_SCALING: Scenario = Scenario {
     name: "horizontal-scaling",
-    title: "How much do more machines help?",
-    about: "Busy shards split and move to idle machines: the same clients get more done.",
+    title: "How much do more nodes help?",
+    about: "Busy shards split and move to idle nodes, and throughput rises.",
     property: "S4 a split conserves · S1 ranges tile the key space",
     finds: None,
     speeds_up: true,
@@ -47,7 +47,7 @@ pub(super) const HORIZONTAL_SCALING: Scenario = Scenario {
         caption(
             "hot",
             [
-                "Eight clients send more than n1 can handle, and **wait in line**.",
+                "Eight clients send more than n1 can serve, and **wait in its queue**.",
                 "The shard was hot in four reports in a row. Placement samples its keys to find the split that halves the load.",
             ],
             ["", "AutoSplitController, split.qps-threshold"],
@@ -56,8 +56,8 @@ pub(super) const HORIZONTAL_SCALING: Scenario = Scenario {
         caption(
             "split",
             [
-                "Two shards now, but **the same machine** leads both.",
-                "A split alone does not spread the load. But each half can now be moved.",
+                "Two shards now, but **the same node** leads both.",
+                "A split alone does not spread the load. But each shard can now move on its own.",
             ],
             ["raft.client_write(Proposal::Split)", "BatchSplit"],
             is_split,
@@ -65,7 +65,7 @@ pub(super) const HORIZONTAL_SCALING: Scenario = Scenario {
         caption(
             "leader",
             [
-                "One half gets **another leader**, on a machine that has a copy already.",
+                "One shard gets **another leader**, on a node that has a replica.",
                 "That takes one round trip.",
             ],
             ["raft.trigger().transfer_leader(to)", "balance-hot-region"],
@@ -74,8 +74,8 @@ pub(super) const HORIZONTAL_SCALING: Scenario = Scenario {
         caption(
             "replica",
             [
-                "A copy moves to **an idle machine**.",
-                "The new copy gets the data, then a vote, and the old copy is deleted.",
+                "A replica moves to **an idle node**.",
+                "The new replica gets the data and then a vote, and the old one is deleted.",
             ],
             ["raft.change_membership_if(…)", "balance-region"],
             |e| matches!(e, EventKind::BalanceMoves { to: NodeId(4 | 5), .. }),
@@ -83,8 +83,8 @@ pub(super) const HORIZONTAL_SCALING: Scenario = Scenario {
         caption(
             "more",
             [
-                "Several machines answer now, each for **its own keys**.",
-                "The same eight clients get far more done. The Numbers panel compares both.",
+                "Several nodes serve requests now, each for **its own keys**.",
+                "The same eight clients now get a higher throughput. The Numbers panel shows the load of each shard.",
             ],
             ["", "operator finished"],
             is_finished,
@@ -94,7 +94,7 @@ pub(super) const HORIZONTAL_SCALING: Scenario = Scenario {
 
 pub(super) const LOAD_BALANCING: Scenario = Scenario {
     name: "load-balancing",
-    title: "What if two machines are idle?",
+    title: "What if two nodes are idle?",
     about: "Shards move there, one at a time, until the load is even.",
     property: "S17 one membership change at a time · S9 replica ids grow",
     finds: None,
@@ -117,8 +117,8 @@ pub(super) const LOAD_BALANCING: Scenario = Scenario {
         caption(
             "uneven",
             [
-                "Three machines do all the work, and **two are idle**.",
-                "Each machine reports its shards and its load. Placement moves one copy at a time to even them out.",
+                "Three nodes do all the work, and **two are idle**.",
+                "Each node reports its shards and its load. Placement moves one replica at a time to even them out.",
             ],
             ["", "StoreHeartbeat, balance schedulers"],
             is_balancing,
@@ -126,8 +126,8 @@ pub(super) const LOAD_BALANCING: Scenario = Scenario {
         caption(
             "add",
             [
-                "A shard moves: **first, the new machine gets a copy**.",
-                "The copy has no vote yet, so nobody waits for it.",
+                "A shard moves: **first, the new node gets a learner**.",
+                "A learner has no vote, so no write waits for it.",
             ],
             ["raft.add_learner(id, node, blocking)", "AddLearner"],
             adds_learner,
@@ -135,7 +135,7 @@ pub(super) const LOAD_BALANCING: Scenario = Scenario {
         caption(
             "done",
             [
-                "The new copy votes, and the old one is **deleted**.",
+                "The learner becomes a voter, and the old replica is **deleted**.",
                 "Before the next move, placement waits for reports that show the effect of this one.",
             ],
             ["raft.change_membership_if(…)", "operator finished"],
@@ -145,7 +145,7 @@ pub(super) const LOAD_BALANCING: Scenario = Scenario {
             "next",
             [
                 "The **next move** follows, until no move would help.",
-                "Placement balances the load first, then the number of copies.",
+                "Placement balances the load first, then the number of replicas.",
             ],
             ["", "balance-hot-region, balance-region"],
             is_balancing,
@@ -184,7 +184,7 @@ pub(super) const DATA_LOCALITY: Scenario = Scenario {
         caption(
             "split",
             [
-                "The keys that the far clients use are now **a shard of their own**.",
+                "The keys that the remote clients use are now **a shard of their own**.",
                 "Only a whole shard can be moved.",
             ],
             ["raft.client_write(Proposal::Split)", "BatchSplit"],
@@ -193,7 +193,7 @@ pub(super) const DATA_LOCALITY: Scenario = Scenario {
         caption(
             "learner",
             [
-                "A copy is sent over the long distance **once**.",
+                "The data crosses the long distance only **once**.",
                 "After that, requests need not go that far. shard_b moves to n5, next to those clients, and to n4.",
             ],
             ["RaftNetworkV2::full_snapshot", "SnapshotTask"],
@@ -202,8 +202,8 @@ pub(super) const DATA_LOCALITY: Scenario = Scenario {
         caption(
             "transfer",
             [
-                "**n5 takes over**, next to the far clients.",
-                "From now on their writes only travel between machines that are close to each other.",
+                "**n5 takes over**, next to the remote clients.",
+                "From now on their writes only travel between nodes that are close to each other.",
             ],
             ["raft.trigger().transfer_leader(to)", "TransferLeader"],
             |e| matches!(e, EventKind::TransferStarted { to: NodeId(5), .. }),
@@ -211,7 +211,7 @@ pub(super) const DATA_LOCALITY: Scenario = Scenario {
         caption(
             "near",
             [
-                "Clients 3 and 4 get their answers in **a few milliseconds**.",
+                "Clients 3 and 4 now have a latency of **a few milliseconds**.",
                 "Clients 1 and 2 did not notice the move.",
             ],
             ["raft.change_membership_if(RemoveVoters, …)", "placement rules"],
@@ -223,7 +223,7 @@ pub(super) const DATA_LOCALITY: Scenario = Scenario {
 pub(super) const RESOURCE_ISOLATION: Scenario = Scenario {
     name: "resource-isolation",
     title: "What if other clients cause a long queue?",
-    about: "Six busy clients get their own machines, and the quiet client waits less.",
+    about: "Six busy clients get their own nodes, and the quiet client waits less.",
     property: "S10 destroyed is silent · S2 no overlap on a node",
     finds: None,
     speeds_up: true,
@@ -245,8 +245,8 @@ pub(super) const RESOURCE_ISOLATION: Scenario = Scenario {
         caption(
             "shared",
             [
-                "Two shards share one machine, so client 1 **waits behind busy clients**.",
-                "The busy clients use other keys than client 1.",
+                "Two shards share one node, so client 1 **waits behind busy clients**.",
+                "The busy clients use different keys from client 1.",
             ],
             ["", "unified read pool, scheduler"],
             is_split,
@@ -308,7 +308,7 @@ pub(super) const THOUSAND_ASLEEP: Scenario = Scenario {
             "serves",
             [
                 "The other 999 shards have **no timers and send nothing**.",
-                "Machines exchange one heartbeat for all of them. If a machine is silent, the shards that it led wake and elect new leaders.",
+                "Nodes exchange one heartbeat for all of them. If a node is silent, the shards that it led wake and elect new leaders.",
             ],
             ["", "hibernate-regions"],
             |e| matches!(e, EventKind::Completed { .. }),
@@ -317,7 +317,7 @@ pub(super) const THOUSAND_ASLEEP: Scenario = Scenario {
             "another",
             [
                 "A client writes one other key, and **its shard wakes** as well.",
-                "The answer takes a few round trips more than from a shard that is awake.",
+                "The write takes a few more round trips than in a shard that is awake.",
             ],
             ["Raft::new(…)", "wake_up"],
             |e| matches!(e, EventKind::ReplicaWoke { shard: USED_ONCE, .. }),
@@ -325,7 +325,7 @@ pub(super) const THOUSAND_ASLEEP: Scenario = Scenario {
         caption(
             "sleeps",
             [
-                "The shard of that one key is idle again and **falls asleep**.",
+                "That shard is idle again and **falls asleep**.",
                 "Its leader asks the followers first: they sleep only if they have the whole log.",
             ],
             ["", "GroupState::Idle"],

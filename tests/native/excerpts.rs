@@ -1,0 +1,102 @@
+//! Cuts the code that the page shows for each caption of the four phases out of the sources of `core`.
+
+use std::fmt::Write as _;
+
+use serde_json::json;
+use shardscope_sim::CaptionTimes;
+
+use crate::golden::compare_with_golden;
+
+/// An excerpt has about ten to fifteen lines.
+const LINES: std::ops::RangeInclusive<usize> = 8..=16;
+
+/// A caption, its file in `core/src`, and its function. Then the pieces, each by some text of its first and of its last line.
+type Excerpt = (&'static str, &'static str, &'static str, &'static [(&'static str, &'static str)]);
+
+#[rustfmt::skip]
+const EXCERPTS: &[Excerpt] = &[
+    ("start", "raft/handle.rs", "start", &[("pub async fn start", ".map_err(")]),
+    ("leader", "replica/mod.rs", "campaign", &[("/// Campaigns now", END)]),
+    ("commit", "raft/handle.rs", "propose", &[("/// Proposes an entry", END)]),
+    ("hot", "node/operation_queue.rs", "serve_queue", &[("async fn serve_queue", END)]),
+    ("propose-split", "replica/orders.rs", "split", &[("/// Proposes a split", "check_working_quorum"), ("raft.propose(", "raft.propose(")]),
+    ("apply-split", "raft/state_machine.rs", "apply_split", &[("fn apply_split", "fn apply_split"), ("let parent_members", "let parent_members"), ("let SplitResult", "let child_membership")]),
+    ("split", "raft/state_machine.rs", "apply_split", &[("fn apply_split", "fn apply_split"), ("let meta", "self.0.disk.write(batch")]),
+    ("child-leads", "node/split.rs", "start_child", &[("/// Starts the new shard's", "let campaigns"), ("let start = ", END)]),
+    ("stale-route", "client/attempt.rs", "handle_reply", &[("fn handle_reply", "fn handle_reply"), ("Reply::EpochNotMatch", "router.repair("), ("if !repairs.is_empty() {", "record_failure"), ("}", "}")]),
+    ("two-shards", "node/operation_queue.rs", "enqueue", &[("pub(super) fn enqueue", "let context"), ("if operations.service_time", END)]),
+    ("room", "node/catalog.rs", "admit", &[("pub(super) fn admit", ") -> Admission"), ("let address = self.address(shard, replica)", "let address"), ("self.start_replica(", END)]),
+    ("snapshot", "raft/state_machine.rs", "install_snapshot", &[("async fn install_snapshot", "batch.put("), ("let durable", "durable.await")]),
+    ("add-learner", "raft/handle.rs", "add_learner", &[("/// Adds a learner", END)]),
+    ("caught-up", "placement/plan.rs", "has_caught_up", &[("/// Whether a replica is close", "\n}\n")]),
+    ("promote", "raft/handle.rs", "promote", &[("/// Makes learners voters", END)]),
+    ("leave-joint", "raft/handle.rs", "change", &[("async fn change(", END)]),
+    ("transfer", "replica/orders.rs", "execute_order", &[("async fn execute_order", "async fn execute_order"), ("PlacementOrder::Transfer", "raft.transfer("), ("}", "}")]),
+    ("remove", "raft/handle.rs", "remove", &[("pub async fn remove", ") -> Result"), ("let change = if", END)]),
+    ("destroy", "node/catalog.rs", "destroy", &[("pub(super) fn destroy(", "fn destroy("), ("if needs_tombstone {", "batch.delete_range(replica"), ("let record = Record", END)]),
+    ("won-back", "client/attempt.rs", "choose_target", &[("/// Chooses the shard and node", "} else {"), ("let (shard, version)", END)]),
+];
+
+/// The last line of a method.
+const END: &str = "\n    }\n";
+
+/// The lines of a source file without its planted bugs, each between line breaks.
+fn lines_without_plants(source: &str) -> Vec<String> {
+    let (mut lines, mut open) = (Vec::new(), 0);
+    for line in source.lines() {
+        if open > 0 || line.trim_start().starts_with("plant!(") {
+            open = open + line.matches('(').count() - line.matches(')').count();
+        } else {
+            lines.push(format!("\n{line}\n"));
+        }
+    }
+    lines
+}
+
+fn cut(&(id, file, function, pieces): &Excerpt) -> String {
+    let path = format!("{}/../core/src/{file}", env!("CARGO_MANIFEST_DIR"));
+    let lines = lines_without_plants(&std::fs::read_to_string(path).expect(file));
+    let find = |from: usize, text: &str| {
+        let found = lines[from..].iter().position(|line| line.contains(text));
+        from + found.unwrap_or_else(|| panic!("{id}: {file} has no {text:?} after line {from}"))
+    };
+    let indent = |line: &str| line.len() - line.trim_start().len();
+    let (mut shown, mut next): (Vec<String>, usize) = (Vec::new(), 0);
+    let line = |at: usize| lines[at].trim_matches('\n');
+    let gap = |at: usize| format!("{}// …", " ".repeat(indent(line(at))));
+    for (first, last) in pieces {
+        let from = find(next, first);
+        let to = find(from, last);
+        shown.extend((next > 0 && from > next).then(|| gap(from)));
+        shown.extend((from..=to).map(|at| line(at).to_owned()));
+        next = to + 1;
+    }
+    let margin =
+        shown.iter().filter(|line| !line.is_empty()).map(|line| indent(line)).min().unwrap_or(0);
+    shown.extend((indent(line(next - 1)) > margin).then(|| gap(next - 1)));
+    let code: Vec<&str> = shown.iter().map(|line| line.get(margin..).unwrap_or("")).collect();
+    assert!(LINES.contains(&code.len()), "{id} has {} lines:\n{}", code.len(), code.join("\n"));
+    let code = code.join("\n");
+    assert!(code.contains(&format!("fn {function}")) && !code.contains("plant"), "{id}:\n{code}");
+    code
+}
+
+#[test]
+fn the_code_that_the_page_shows_is_up_to_date() {
+    let ids: Vec<String> = CaptionTimes::default().captions(4).into_iter().map(|c| c.id).collect();
+    assert!(
+        ids.iter().eq(EXCERPTS.iter().map(|excerpt| excerpt.0)),
+        "each caption has its code: {ids:?}"
+    );
+    let mut text = String::from(
+        "// The code behind each caption of the four phases. Cut from the sources by tests/native/excerpts.rs; do not edit.\n\
+         // To update it: cargo xtask renew\n\n\
+         /** @type {Record<string, import('../types.d.ts').Excerpt>} */\nexport const EXCERPTS = {\n",
+    );
+    for excerpt @ (id, file, name, _) in EXCERPTS {
+        let excerpt =
+            json!({ "file": format!("core/src/{file}"), "name": name, "code": cut(excerpt) });
+        writeln!(text, "  '{id}': {excerpt},").expect("text");
+    }
+    compare_with_golden("../../www/view/excerpts.js", &(text + "};\n"));
+}

@@ -1,0 +1,214 @@
+// Each stop of the story shows what its sentence says, with its evidence and its code, on a phone and with a clicker.
+
+import { expectAccessible } from './axe.js';
+import { button, expect, open, placement, reachPhase, runPhases, test } from './scope.js';
+
+/** @import { Page } from '@playwright/test' */
+
+/** @typedef {(page: Page, sentence: string) => Promise<unknown>} Check */
+
+/**
+ * The chips of a shard, or its chip on one node.
+ * @param {Page} page
+ * @param {'a' | 'b'} shard
+ */
+const chips = (page, shard, node = 'n') =>
+  page.locator(`.chip:not(.tombstone)[aria-label^="shard_${shard} on ${node}"]`);
+/** @param {string} sentence */
+const nodeIn = (sentence) => /n\d/.exec(sentence)?.[0];
+/** @param {Page} page */
+const evidence = (page) => page.locator('#evidence');
+/**
+ * @param {Page} page
+ * @param {RegExp} cells of shard_b in the placement table
+ */
+const expectRow = (page, cells) =>
+  expect.poll(async () => (await placement(page)).shard_b).toMatch(cells);
+
+/** What the picture has to show at each stop. */
+/** @type {Record<string, Check>} */
+const PICTURES = {
+  async 'propose-split'(page) {
+    await expect(page.locator('.chip.leader .entry.split.open')).toHaveCount(1);
+    await expect(page.locator('.entry.split')).toHaveCount(1);
+    await expect(chips(page, 'b')).toHaveCount(0);
+  },
+  async 'apply-split'(page, sentence) {
+    await expect(chips(page, 'a', nodeIn(sentence)).locator('.entry.split.applied')).toHaveCount(1);
+    await expect(chips(page, 'b')).toHaveCount(1);
+    await expect(chips(page, 'b', nodeIn(sentence))).toBeVisible();
+    await expect(page.locator('.entry.split.open').first()).toBeVisible();
+  },
+  async split(page) {
+    await expect(page.locator('.entry.split.applied')).toHaveCount(3);
+    await expectRow(page, /^([LFC] ){3}– –$/);
+  },
+  'child-leads': (page) => expectRow(page, /L/),
+  'stale-route': (page) =>
+    expect(evidence(page)).toHaveText(
+      /^Client \d:shard_a 1–200 v1→ EpochNotMatch→ shard_a 1–100 v2/,
+    ),
+  'two-shards': (page) =>
+    expect.poll(() => placement(page)).toEqual({ shard_a: 'L F F – –', shard_b: 'L F F – –' }),
+  async room(page, sentence) {
+    await expect(chips(page, 'b', nodeIn(sentence))).toHaveClass(/uninitialized/);
+    await expect(evidence(page)).toContainText(`${nodeIn(sentence)}: no keys yet`);
+  },
+  snapshot: (page, sentence) =>
+    expect(evidence(page)).toContainText(`${nodeIn(sentence)}: 100 keys from the snapshot, lacks`),
+  'add-learner': (page) => expectRow(page, /[NU] [NU]$/),
+  async 'caught-up'(page) {
+    await expectRow(page, /N N$/);
+    await expect(evidence(page)).toHaveText(
+      /^n4: 100 keys.* (no|\d) entr.*n5: 100 keys.* (no|\d) entr/,
+    );
+  },
+  async promote(page) {
+    await expectRow(page, /F F$/);
+    for (const node of ['n4', 'n5'])
+      await expect(chips(page, 'b', node).locator('.entry.membership').first()).toBeVisible();
+  },
+  'leave-joint': (page) =>
+    expect(chips(page, 'b', 'n1').locator('.entry.membership.applied').nth(1)).toBeVisible(),
+  transfer: (page, sentence) =>
+    expect(chips(page, 'b', nodeIn(sentence))).toContainText('hands over'),
+  async remove(page) {
+    await expect(chips(page, 'b').filter({ hasText: 'removed' })).toHaveCount(3);
+    await expect(chips(page, 'b', 'n4').locator('.entry.membership.applied').nth(1)).toBeVisible();
+  },
+  destroy: (page) => expectRow(page, /^– – – /),
+  async 'won-back'(page) {
+    await expect(evidence(page)).toContainText('throughput');
+    const [before = 0, now = 0, slow = 0, fast = 0] =
+      ((await evidence(page).textContent()) ?? '').match(/\d+/g)?.map(Number) ?? [];
+    expect(now).toBeGreaterThan(before * 1.2);
+    expect(fast).toBeLessThan(slow * 0.8);
+    // The two shards show the same throughput.
+    const rates = await page.locator('.range text[text-anchor="end"]').allTextContents();
+    expect(rates.reduce((sum, rate) => sum + Number.parseInt(rate, 10), 0)).toBe(now);
+  },
+};
+
+/**
+ * Goes to the next stop, and returns its id.
+ * @param {Page} page
+ * @param {() => Promise<unknown>} press
+ */
+async function nextStop(page, press) {
+  const headline = page.locator('#headline');
+  const before = (await headline.getAttribute('data-caption')) ?? '';
+  await press();
+  await page.locator(`#headline:not([data-caption="${before}"])`).waitFor();
+  await button(page, 'Play').waitFor();
+  return (await headline.getAttribute('data-caption')) ?? '';
+}
+
+const VIEWS = /** @type {const} */ ([
+  ['a clicker', 1280, 720, 'light', []],
+  ['a phone', 375, 667, 'dark', []],
+  ['a clicker', 1280, 720, 'dark', '@nightly'],
+  ['a phone', 375, 667, 'light', '@nightly'],
+  ['a keyboard', 1440, 900, 'light', '@nightly'],
+  ['a keyboard', 1440, 900, 'dark', '@nightly'],
+]);
+
+for (const [device, width, height, colorScheme, tag] of VIEWS) {
+  test(`with ${device}, each stop shows what its sentence says, ${colorScheme}`, {
+    tag: [tag].flat(),
+  }, async ({ page }) => {
+    await page.setViewportSize({ width, height });
+    await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' });
+    await open(page, device === 'a clicker' ? '?lecture&speed=1/50' : '?speed=1/50');
+    const press = () =>
+      device === 'a phone'
+        ? button(page, 'Next sentence').click()
+        : page.keyboard.press('PageDown');
+    const seen = [];
+    while (seen.at(-1) !== 'won-back') {
+      const stop = await nextStop(page, press);
+      seen.push(stop);
+      const sentence = (await page.locator('#headline').textContent()) ?? '';
+      await test.step(sentence, () => PICTURES[stop]?.(page, sentence));
+      const overflows = await evidence(page).evaluate(
+        (p) =>
+          p.clientHeight > (p.parentElement?.clientHeight ?? 0) || p.scrollWidth > p.clientWidth,
+      );
+      expect(overflows, sentence).toBe(false);
+      if (device === 'a phone' || tag.length > 0) await expectAccessible(page);
+    }
+    // With some seeds, phase 2 ends before a client is refused.
+    expect(new Set([...seen, 'stale-route'])).toEqual(new Set(Object.keys(PICTURES)));
+    // The story ends here: one more click breaks nothing.
+    await page.keyboard.press('PageDown');
+    await page.keyboard.press('PageUp');
+    await expect(page.locator('#headline')).toHaveAttribute('data-caption', 'destroy');
+    await expect(page.getByRole('button', { name: /^Restart/ })).toHaveCount(0);
+  });
+}
+
+test('on a phone, the first view says what this is, and each sentence opens its code', async ({
+  page,
+}) => {
+  await page.setViewportSize({ width: 375, height: 667 });
+  const loaded = /** @type {string[]} */ ([]);
+  page.on('request', (request) => loaded.push(request.url()));
+  await open(page, '?speed=1/50');
+  await expect(evidence(page)).toHaveText(/ShardScope.*Raft/);
+  expect(loaded.filter((url) => url.includes('excerpts'))).toEqual([]);
+  await button(page, 'Tell me more').click();
+  const dialog = page.getByRole('dialog');
+  await expect(dialog).toContainText('async fn serve_queue');
+  await dialog.getByRole('button', { name: 'Next step' }).click();
+  await expect(dialog).toContainText('Proposal::Split');
+  await button(page, 'Play').waitFor({ state: 'attached' });
+  await dialog.getByRole('button', { name: 'Next step' }).click();
+  await expect(dialog).toContainText('fn apply_split');
+  await expect(dialog).toContainText('TiKV: exec_batch_split');
+  await expectAccessible(page);
+  await page.keyboard.press('Escape');
+  await expect(page.locator('.range').last()).toContainText('101–200');
+});
+
+test('the ending compares nothing that a fault has disturbed', async ({ page }) => {
+  await open(page);
+  await runPhases(page, 3);
+  await button(page, 'Crash n5').click();
+  await button(page, 'Play').waitFor();
+  await button(page, 'Next phase').click();
+  await button(page, 'Fix it').click();
+  await reachPhase(page, 4);
+  await expect(evidence(page)).toContainText('cannot be compared');
+});
+
+test('Fix it completes the running phase, and starts no other', async ({ page }) => {
+  await open(page, '?speed=1');
+  await runPhases(page, 2);
+  await nextStop(page, () => page.keyboard.press('n'));
+  await page.getByRole('link', { name: /joins shard_b/ }).click();
+  await expect(page.locator('body')).toHaveAttribute('data-phase', 'busy');
+  await button(page, 'Crash n1').click();
+  await expect(page.locator('#headline')).toContainText('took over');
+  await expect.poll(async () => (await placement(page)).shard_b).toMatch(/N N$/);
+  await button(page, 'Play').waitFor();
+  await button(page, 'Fix it').click();
+  await reachPhase(page, 3);
+  await expect(button(page, 'Next phase')).toContainText('Move shard_b');
+  await expect(button(page, 'Play')).toBeVisible();
+});
+
+test('on a phone, a tab opens in sight', async ({ page }) => {
+  await page.setViewportSize({ width: 375, height: 667 });
+  await open(page);
+  await button(page, 'Show everything').click();
+  await page
+    .getByRole('tab', { name: 'Numbers' })
+    .evaluate((tab) => tab.scrollIntoView({ block: 'end' }));
+  await page.getByRole('tab', { name: 'Numbers' }).click();
+  await expect(page.getByRole('table', { name: 'Phases' })).toBeInViewport();
+});
+
+test('with many shards, each replica names its shard, and all have leaders', async ({ page }) => {
+  await open(page, '?shards=64');
+  await expect(page.locator('#headline')).not.toContainText('cannot');
+  await expect(page.locator('.chip.leader').first().locator('.line-1')).toContainText('shard_a');
+});

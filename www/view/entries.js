@@ -1,0 +1,17 @@
+// How log entries look, in the Log panel and in the replicas of the scene.
+
+/** @import { LogEntry, Replica } from '../types.d.ts' */
+
+/** The selector after a symbol keeps phones from drawing an emoji. */
+/** @type {Record<LogEntry['kind'], string>} */
+export const GLYPHS = { data: '·', membership: '⚙\ufe0e', split: '✂\ufe0e', blank: '∅' };
+
+/**
+ * How far an entry has come on a replica.
+ * @param {number} index
+ * @param {Replica} replica
+ */
+export function stateOf(index, { applied, committed }) {
+  const reached = index <= committed ? 'committed' : 'open';
+  return index <= applied ? 'applied' : reached;
+}

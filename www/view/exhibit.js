@@ -1,0 +1,123 @@
+// The line below the cluster. It shows the evidence for the headline of the four phases: how to read the logs, a client's route table, the
+// progress of the learners, or what the move has gained. Its button opens the explanation with the code.
+
+import { buttonById, byId, setText } from '../dom.js';
+import { FIGURES_NS } from '../engine/stops.js';
+import { count, hue, plural, span } from '../format.js';
+import { shardName } from '../selection.js';
+import { html, nothing, render } from '../vendor/lit-html.js';
+import { lagOf } from './chips.js';
+import { GLYPHS } from './entries.js';
+import { ENDING, showsLogs, stopOf } from './headline.js';
+import { sectionOf, seenCaptions } from './story.js';
+
+/** @import { Client, Excerpt, State, View } from '../types.d.ts' */
+
+/** The captions that are about the learners, and the one that the page opens with. */
+const ABOUT_LEARNERS = ['room', 'snapshot', 'add-learner', 'caught-up'];
+const FIRST_VIEW = 'hot';
+/** Such a window has neither the list of sentences nor their details beside the cluster. */
+const IS_NARROW = matchMedia('(max-width: 999px)');
+
+export class Exhibit {
+  /** @param {{ excerptOf(stop: string): Excerpt | undefined }} explanation */
+  constructor(explanation) {
+    this.explanation = explanation;
+    this.root = byId('exhibit');
+    this.evidence = byId('evidence');
+    this.button = buttonById('explain');
+  }
+
+  /** @param {State} state */
+  update(state) {
+    if (!state.view) return;
+    const stop = stopOf(state);
+    this.root.dataset.stop = stop;
+    const name = stop && stop !== FIRST_VIEW && this.explanation.excerptOf(stop)?.name;
+    const code = name ? `Code: ${name}()` : 'Show the code';
+    setText(this.button, IS_NARROW.matches || !stop ? 'Tell me more' : code);
+    render(evidenceFor(stop, state, state.view), this.evidence);
+  }
+}
+
+/**
+ * @param {string} stop
+ * @param {State} state
+ * @param {View} view
+ */
+function evidenceFor(stop, state, view) {
+  if (stop === ENDING) return drawGain(state, view);
+  if (stop === 'stale-route') return drawRoutes(view);
+  if (ABOUT_LEARNERS.includes(stop)) return drawLearners(view);
+  if (showsLogs(state)) return drawLegend(view);
+  if (!IS_NARROW.matches || !stop || state.isLecture) return nothing;
+  if (stop === FIRST_VIEW)
+    return html`<span><b>ShardScope</b> runs a real Raft cluster (OpenRaft) in this tab.</span>`;
+  const { captions, index } = seenCaptions(state);
+  const { section } = sectionOf(captions, index);
+  const step = section.findIndex(({ id }) => id === stop) + 1;
+  return html`<span>Step ${step} of ${section.length} in this phase. Tap ‹ to see the earlier ones.</span>`;
+}
+
+/** @param {View} view */
+function drawLegend({ phase }) {
+  const cell = (/** @type {string} */ state, /** @type {string} */ word) =>
+    html`<span><i class="key hue-0 ${state}"></i>${word}</span>`;
+  const at = phase.running || phase.completed;
+  const special = at === 4 ? `${GLYPHS.membership} membership` : `${GLYPHS.split} split`;
+  return html`<b>Log entries:</b>${cell('open', 'appended')}${cell('committed', 'committed')}${cell('applied', 'applied')}${at > 1 ? html`<span>${special}</span>` : nothing}`;
+}
+
+/**
+ * The route table of the client that was refused first. Until the split, its only route was the whole key space.
+ * @param {View} view
+ */
+function drawRoutes(view) {
+  const [parent] = view.shards;
+  const isUpdated = (/** @type {Client} */ { routes }) => routes[0]?.version === parent?.version;
+  const since = (/** @type {Client} */ client) => client.sinceRouteUpdateNs ?? 0;
+  const [client] = view.clients.filter(isUpdated).sort((a, b) => since(b) - since(a));
+  if (!client || !parent) return nothing;
+  const old = { ...view.keySpace, shard: parent.id, version: parent.version - 1 };
+  const route = (/** @type {typeof old | Client['routes'][number]} */ r) =>
+    html`<span class="route ${hue(r.shard)} ${r.version < parent.version ? 'stale' : ''}">${shardName(view, r.shard)} ${r.first}–${r.last} v${r.version}</span>`;
+  return html`<b>Client ${client.id}:</b>${route(old)}<span>→ EpochNotMatch</span><span class="routes">→ ${client.routes.map(route)}</span>`;
+}
+
+/** @param {View} view */
+function drawLearners(view) {
+  const { id: shard, voters = [] } = view.shards.at(-1) ?? {};
+  const learners = view.replicas.filter((r) => r.shard === shard && !voters.includes(r.node));
+  return learners.map((replica) => {
+    const { node, keys, applied, snapshot, range } = replica;
+    const lag = lagOf(replica, view);
+    const data = `${plural(keys, 'key', 'keys')}${applied === snapshot ? ' from the snapshot' : ''}`;
+    const rest =
+      lag === null
+        ? ''
+        : lag === 0
+          ? ', lacks no entry'
+          : `, lacks ${plural(lag, 'entry', 'entries')}`;
+    return html`<span><b>n${node}:</b> ${range ? data + rest : 'no keys yet'}</span>`;
+  });
+}
+
+/**
+ * Throughput and latency in the last second of the first phase, and in the last second up to now.
+ * @param {State} state
+ * @param {View} view
+ */
+function drawGain({ phaseEndNs }, { phase, incidents, timeNs }) {
+  const [before, now] = [phase.costs.at(0), phase.costs.at(-1)];
+  const [, firstNs = 0, , thirdNs = 0, lastNs = 0] = phaseEndNs;
+  if (!before || !now) return nothing;
+  // The engine stops measuring a phase at its first fault.
+  if (incidents.some(({ atNs, endedNs }) => atNs < firstNs || (endedNs ?? timeNs) >= thirdNs))
+    return html`<span>A fault disturbed this run, so its phases cannot be compared.</span>`;
+  if (timeNs < lastNs + FIGURES_NS)
+    return html`<span>Measuring throughput and latency for one second…</span>`;
+  const [from, to] = [before, now].map(({ operationsPerSecond }) => count(operationsPerSecond));
+  return html`<span>Before the split → now:</span>
+    <span class="gain">throughput <b>${from} → ${to}</b> requests/s</span>
+    <span class="gain">latency <b>${span(before.latencyNs)} → ${span(now.latencyNs)}</b></span>`;
+}

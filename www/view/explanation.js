@@ -1,0 +1,83 @@
+// The dialog that explains the headline: its details, the Rust code that has just run, and the names that OpenRaft and TiKV use. The code
+// is loaded when it is first needed.
+
+import { buttonById, byId } from '../dom.js';
+import { html, nothing, render } from '../vendor/lit-html.js';
+import { stopOf } from './headline.js';
+import { drawNames, emphasize, seenCaptions } from './story.js';
+
+/** @import { CaptionSteps } from '../controls/captions.js' */
+/** @import { Session } from '../session.js' */
+/** @import { Store } from '../state.js' */
+/** @import { Excerpt, State } from '../types.d.ts' */
+
+export class Explanation {
+  /**
+   * @param {Store} store
+   * @param {Session} session
+   * @param {CaptionSteps} steps
+   */
+  constructor(store, session, steps) {
+    this.store = store;
+    this.steps = steps;
+    this.dialog = /** @type {HTMLDialogElement} */ (byId('explain-dialog'));
+    /** @type {Record<string, Excerpt>} */
+    this.excerpts = {};
+    /** @type {Promise<void> | null} */
+    this.loading = null;
+    const button = buttonById('explain');
+    button.disabled = false;
+    button.addEventListener('click', () => {
+      session.pause();
+      // After a failure, opening the dialog tries again.
+      this.loading = null;
+      this.dialog.showModal();
+      store.set({});
+    });
+  }
+
+  /**
+   * The code of a caption; `undefined` until it is loaded.
+   * @param {string} stop
+   */
+  excerptOf(stop) {
+    this.loading ??= import('./excerpts.js').then(
+      ({ EXCERPTS }) => {
+        this.excerpts = EXCERPTS;
+        this.store.changed();
+      },
+      () => {},
+    );
+    return this.excerpts[stop];
+  }
+
+  /** @param {State} state */
+  update(state) {
+    const { view } = state;
+    const { headline } = seenCaptions(state);
+    const stop = stopOf(state);
+    const body = byId('explain-body');
+    if (!this.dialog.open || !view || !headline) return render(nothing, body);
+    const excerpt = stop ? this.excerptOf(stop) : undefined;
+    const move = (/** @type {1 | -1} */ by, /** @type {string} */ name) => {
+      const isOff = buttonById(`caption-${name.toLowerCase()}`).disabled;
+      return html`<button type="button" aria-disabled=${isOff} @click=${() => isOff || this.steps.move(by)}>${name} step</button>`;
+    };
+    return render(
+      html`<p class="sentence">${emphasize(headline.text, view)}</p>
+        <p>${headline.details}</p>
+        ${excerpt ? drawExcerpt(excerpt) : nothing}
+        <p class="calls">${drawNames(headline, view)}</p>
+        <p class="row">${move(-1, 'Previous')}${move(1, 'Next')}</p>`,
+      body,
+    );
+  }
+}
+
+/** @param {Excerpt} excerpt */
+function drawExcerpt({ file, name, code }) {
+  const line = (/** @type {string} */ text) =>
+    html`<span class=${text.trimStart().startsWith('//') ? 'soft' : nothing}>${`${text}\n`}</span>`;
+  return html`<h3>The code that ran: <code>${name}()</code> <span class="soft">in ${file}</span></h3>
+    <pre><code>${code.split('\n').map(line)}</code></pre>`;
+}
