@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use shardscope_engine::cluster::SimulatedCluster as _;
 use shardscope_sim::view::{Handover, LogEntryKind, LogView, RoleView, View};
 use shardscope_sim::{Budget, CaptionTimes, Command, Condition, Options, Simulation};
 

@@ -133,7 +133,7 @@ test('a report has the faults of a seed as a test, and the settings of the appli
   await openTab(page, 'Messages');
   const messages = page.getByRole('tabpanel', { name: 'Messages' });
   await messages.getByLabel('Time shown').selectOption({ label: 'the whole run' });
-  await expect(messages).toContainText('folded away');
+  await expect(messages).toContainText('are hidden');
   await expect(messages.getByRole('button', { name: /^election on n/ })).not.toHaveCount(0);
 });
 

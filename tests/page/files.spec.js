@@ -60,6 +60,10 @@ const TOLERANCE = 24;
  * @param {string} shown what the picture shows
  */
 async function differences(page, name, shown) {
+  // After a pause, clients still glide to their places.
+  await page.waitForFunction(
+    () => document.getElementById('scene')?.getAnimations({ subtree: true }).length === 0,
+  );
   const picture = (await saved(page, name)).toString('base64');
   await page.keyboard.press('Escape');
   await expect(page.locator('#share-dialog')).toBeHidden();

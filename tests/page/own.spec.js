@@ -229,7 +229,7 @@ plain('a script is read from an address that allows it, and no other', async ({ 
     await expect(page).toHaveURL(/\?speed=100$/);
 
     for (const [path, reason] of /** @type {const} */ ([
-      ['/closed.txt', 'does not allow it to other pages'],
+      ['/closed.txt', 'does not allow other pages to load it'],
       ['/page.html', 'it is not a text file, but text/html'],
       ['/long.txt', 'it is longer than 100 KB'],
     ])) {

@@ -40,7 +40,7 @@ test('the Numbers panel shows the cost of phases and faults, and the traffic', a
   await openTab(page, 'Numbers');
   const numbers = page.locator('#panel-numbers');
   await expect(numbers.getByRole('row', { name: /^1 One hot shard/ })).toContainText('KB');
-  await expect(numbers.getByRole('row', { name: /^2 Split it/ })).toContainText('round trips');
+  await expect(numbers.getByRole('row', { name: /^2 Split the/ })).toContainText('round trips');
   await expect(numbers.getByRole('row', { name: /^append/ })).toContainText('KB');
   const crash = numbers.getByRole('row', { name: /n1 crashed/ });
   await expect(crash).not.toContainText('not yet', { timeout: 30_000 });

@@ -2,36 +2,48 @@
 
 import { writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
-import { button, expect, open, openTab, reachPhase, runPhases, test } from './scope.js';
+import { button, expect, open, openTab, runPhases, test } from './scope.js';
 import { animation, frameOf } from './webp.js';
 
 /** The greatest size of the animation, so that the README loads quickly. */
 const BYTES_MAX = 400_000;
 const QUALITY = 0.4;
-/** Frames of a phase while it runs. */
-const FRAMES_A_PHASE = 3;
+/** The stops of the story that it shows, and for how many milliseconds. */
+/** @type {Record<string, number>} */
+const STOPS = {
+  hot: 2600,
+  'propose-split': 2600,
+  'apply-split': 2600,
+  split: 2600,
+  snapshot: 2200,
+  'add-learner': 2200,
+  promote: 2200,
+  remove: 2200,
+  'won-back': 4000,
+};
 
 /** @param {string} name */
 const file = (name) => fileURLToPath(new URL(`../../docs/${name}`, import.meta.url));
 
-test('the animation of the four phases stays small', async ({ page }) => {
+test('the animation of the four phases stays small', { tag: '@nightly' }, async ({ page }) => {
   await page.emulateMedia({ colorScheme: 'light' });
   await page.setViewportSize({ width: 1080, height: 640 });
-  await open(page, '?speed=auto');
-  const frames = [{ frame: await frameOf(page, QUALITY), ms: 2600 }];
-  for (let phase = 2; phase <= 4; phase += 1) {
-    await button(page, 'Next phase').click();
-    for (let shot = 0; shot < FRAMES_A_PHASE; shot += 1) {
-      await page.waitForTimeout(1200);
-      frames.push({ frame: await frameOf(page, QUALITY), ms: 700 });
-    }
-    await reachPhase(page, phase);
-    await expect(button(page, 'Play')).toBeVisible({ timeout: 30_000 });
-    await page.waitForTimeout(500);
-    frames.push({ frame: await frameOf(page, QUALITY), ms: phase === 4 ? 4000 : 2200 });
+  await open(page, '?speed=1/50');
+  const headline = page.locator('#headline');
+  const frames = [];
+  for (;;) {
+    const stop = (await headline.getAttribute('data-caption')) ?? '';
+    const ms = STOPS[stop];
+    // Replicas glide to their places.
+    await page.waitForTimeout(600);
+    if (ms) frames.push({ frame: await frameOf(page, QUALITY), ms });
+    if (stop === 'won-back') break;
+    await page.keyboard.press('n');
+    await expect(headline).not.toHaveAttribute('data-caption', stop);
+    await expect(button(page, 'Play')).toBeVisible();
   }
   const picture = animation(frames);
-  expect(frames.length).toBeGreaterThan(8);
+  expect(frames.length).toBe(Object.keys(STOPS).length);
   expect(picture.length).toBeLessThan(BYTES_MAX);
   if (process.env.UPDATE_PICTURES) await writeFile(file('split.webp'), picture);
 });

@@ -7,7 +7,8 @@ const chromium = process.env.SHARDSCOPE_CHROMIUM;
 export default defineConfig({
   testDir: '.',
   fullyParallel: true,
-  workers: '100%',
+  // Each test also waits for its page, so more workers than cores keep them busy.
+  workers: '150%',
   // Each single wait gives up within a minute.
   timeout: 180_000,
   expect: { timeout: 15_000 },

@@ -57,7 +57,7 @@ test('settings are changed by hand, and the link of the report opens its run', a
   const median = (/** @type {string} */ name) =>
     report.getByRole('row', { name }).getByRole('cell').first();
   await expect(median('pre_vote = off')).toHaveText(/^\d+\sms$/, { timeout: 60_000 });
-  await expect(median('as it was')).toHaveText(/^[\d.]+\ss$/);
+  await expect(median('unchanged')).toHaveText(/^[\d.]+\ss$/);
 
   const copied = () => page.evaluate(() => navigator.clipboard.readText());
   await button(page, 'Copy the test for your application').click();

@@ -78,7 +78,7 @@ const PICTURES = {
   },
   destroy: (page) => expectRow(page, /^– – – /),
   async 'won-back'(page) {
-    await expect(evidence(page)).toContainText('throughput');
+    await expect(evidence(page)).toContainText('requests/s');
     const [before = 0, now = 0, slow = 0, fast = 0] =
       ((await evidence(page).textContent()) ?? '').match(/\d+/g)?.map(Number) ?? [];
     expect(now).toBeGreaterThan(before * 1.2);
@@ -188,8 +188,11 @@ test('Fix it completes the running phase, and starts no other', async ({ page })
   await expect(page.locator('body')).toHaveAttribute('data-phase', 'busy');
   await button(page, 'Crash n1').click();
   await expect(page.locator('#headline')).toContainText('took over');
-  await expect.poll(async () => (await placement(page)).shard_b).toMatch(/N N$/);
-  await button(page, 'Play').waitFor();
+  // Now the phase waits only for n1.
+  await button(page, 'Play').click();
+  await expectRow(page, /N N$/);
+  await page.waitForTimeout(500);
+  await button(page, 'Pause').click();
   await button(page, 'Fix it').click();
   await reachPhase(page, 3);
   await expect(button(page, 'Next phase')).toContainText('Move shard_b');
@@ -209,6 +212,8 @@ test('on a phone, a tab opens in sight', async ({ page }) => {
 
 test('with many shards, each replica names its shard, and all have leaders', async ({ page }) => {
   await open(page, '?shards=64');
-  await expect(page.locator('#headline')).not.toContainText('cannot');
+  await expect(page.locator('#headline')).toHaveText(
+    'No client has sent a request in the last second.',
+  );
   await expect(page.locator('.chip.leader').first().locator('.line-1')).toContainText('shard_a');
 });

@@ -174,7 +174,7 @@ test('the Compare panel shows how two branches differ', async ({ page }) => {
   await runPhases(page, 2);
   await openTab(page, 'Compare');
   const compare = page.locator('#panel-compare');
-  await expect(compare).toContainText('then there are two branches to compare');
+  await expect(compare).toContainText('give a different command to create a branch');
   await select(page, 'node:1');
   await clickAndMove(page, 'Crash');
   await clickAndMove(page, 'Step forward');
@@ -183,7 +183,7 @@ test('the Compare panel shows how two branches differ', async ({ page }) => {
   const first = compare.getByRole('table', { name: 'Differences' }).locator('tbody tr').first();
   await expect(first).toContainText('n1 crashed');
   await expect(first.getByRole('cell').first()).toHaveText('–');
-  await expect(compare).toContainText(/There: not writable since [\d.]+ s/);
+  await expect(compare).toContainText(/There: unavailable since [\d.]+ s/);
 });
 
 test('a run is compared with another seed', async ({ page }) => {
@@ -452,7 +452,7 @@ test('the Messages panel zooms from the whole run to an election, and moves in t
   const messages = page.getByRole('tabpanel', { name: 'Messages' });
   const shown = messages.getByLabel('Time shown');
   await shown.selectOption({ label: 'the whole run' });
-  await expect(messages).toContainText('folded away');
+  await expect(messages).toContainText('are hidden');
   await messages
     .getByRole('button', { name: /^election on n/ })
     .last()

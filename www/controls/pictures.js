@@ -12,6 +12,7 @@ const ATTRIBUTES = [
   'dominant-baseline',
   'fill-rule',
   'filter',
+  'dominant-baseline',
   'font-family',
   'font-size',
   'font-stretch',

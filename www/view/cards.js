@@ -204,7 +204,7 @@ function drawHead(node, geometry, look, isSelected, isDetailed) {
       aria-label="${status === 'down' ? 'Restart' : 'Crash'} ${name}"
       .style=${`transform: translate(${power.x}px, ${power.y}px)`}
     >
-      <rect class="tap" x="-25" y=${-tall / 2} width="50" height=${tall} rx="8"></rect>
+      <rect class="tap" x="-25" y=${-tall / 2} width="52" height=${tall} rx="8"></rect>
       <rect class="track" x="-15" y="-8" width="30" height="16" rx="8"></rect>
       <circle class="thumb" r="5.5"></circle>
     </g>

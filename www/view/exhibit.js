@@ -52,11 +52,11 @@ function evidenceFor(stop, state, view) {
   if (showsLogs(state)) return drawLegend(view);
   if (!IS_NARROW.matches || !stop || state.isLecture) return nothing;
   if (stop === FIRST_VIEW)
-    return html`<span><b>ShardScope</b> runs a real Raft cluster (OpenRaft) in this tab.</span>`;
+    return html`<span class="tip"><b>ShardScope</b> runs a real Raft cluster (OpenRaft) in this tab.</span>`;
   const { captions, index } = seenCaptions(state);
   const { section } = sectionOf(captions, index);
   const step = section.findIndex(({ id }) => id === stop) + 1;
-  return html`<span>Step ${step} of ${section.length} in this phase. Tap ‹ to see the earlier ones.</span>`;
+  return html`<span class="tip">Step ${step} of ${section.length} in this phase. Tap ‹ to see the earlier ones.</span>`;
 }
 
 /** @param {View} view */

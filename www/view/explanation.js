@@ -79,5 +79,5 @@ function drawExcerpt({ file, name, code }) {
   const line = (/** @type {string} */ text) =>
     html`<span class=${text.trimStart().startsWith('//') ? 'soft' : nothing}>${`${text}\n`}</span>`;
   return html`<h3>The code that ran: <code>${name}()</code> <span class="soft">in ${file}</span></h3>
-    <pre><code>${code.split('\n').map(line)}</code></pre>`;
+    <pre tabindex="0" role="region" aria-label="Rust code"><code>${code.split('\n').map(line)}</code></pre>`;
 }

@@ -290,7 +290,9 @@ function drawContents(view, strips, { node }) {
 function drawProgress({ role, node, progress, lastLog }, view) {
   const others = role === 'leader' ? progress.filter((other) => other.node !== node) : [];
   const texts = others.map(({ node: other, matched }) => {
-    return `${nodeName(view, other)} ${matched >= lastLog ? '✓' : `−${lastLog - matched}`}`;
+    // A new leader knows nothing of the others at first.
+    const missing = matched === 0 ? '?' : `−${lastLog - matched}`;
+    return `${nodeName(view, other)} ${matched >= lastLog ? '✓' : missing}`;
   });
   if (texts.length === 0) return nothing;
   return html`<i title="Entries that each replica has not confirmed yet" .style=${`--index: ${lastLog - 1}`}>${texts.join(' · ')}</i>`;

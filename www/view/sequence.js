@@ -120,7 +120,7 @@ export class SequenceDiagram {
       return html`<p class="soft">Nothing was sent.</p>`;
     const goBack = () => this.session.seek(toNs < this.period.nowNs ? toNs : completeFromNs);
     return html`<p class="soft">
-        Press any line or dot to see what led to it, or a name to zoom to it.
+        Select a line or a dot to see what caused it, or a name to zoom to it.
         ${folded > 0 ? `${count(folded)} heartbeats, entries and their replies are hidden.` : nothing}
       </p>
       <p class="soft" ?hidden=${isComplete}>

@@ -111,15 +111,16 @@ impl Phases {
             costs: self.costs.iter().map(|cost| cost.view(observer, now)).collect(),
         };
         let scenario = self.scenario.as_ref().map(|(scenario, _)| ScenarioView::from(*scenario));
-        Narration { phase, scenario, captions: self.captions() }
+        Narration { phase, scenario, captions: self.captions(&cluster.options) }
     }
 
-    fn captions(&self) -> Vec<CaptionView> {
+    fn captions(&self, options: &Options) -> Vec<CaptionView> {
         if let Some((scenario, times)) = &self.scenario {
             let captions = scenario.captions.iter().enumerate();
             return captions.map(|(i, c)| c.view(times.get(i).copied())).collect();
         }
-        self.captions.captions(self.last_started())
+        // They describe five nodes and one shard.
+        self.captions.captions(if options.supports_phases() { self.last_started() } else { 0 })
     }
 
     /// Records an event for the captions. The captions of a scenario are shown one after the other.

@@ -137,7 +137,7 @@ impl Present<'_> {
         let is_news = match newest.map(|(told_ns, at)| (told_ns, self.view.captions[at].phase)) {
             // A scenario shows its title until its first caption, and a phase has none until its first event.
             None if self.view.scenario.is_some() => false,
-            None => changed_ns.is_some() || self.view.phase.names.is_empty(),
+            None => changed_ns.is_some() || self.view.phase.next.is_none(),
             Some((told_ns, 1..)) => severity > Severity::Change || changed_ns >= Some(told_ns),
             // The author of a script describes its faults, and how they end.
             Some((told_ns, 0)) => match script_ended {
