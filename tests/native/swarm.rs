@@ -34,6 +34,12 @@ fn ten_runs_pass() {
 /// hold, and the cluster recovers.
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
+fn sixty_runs_pass() {
+    assert_passes(60, 10);
+}
+
+#[test]
+#[ignore = "longest: runs with `cargo xtask test --all`"]
 fn two_hundred_runs_pass_and_check_every_property() {
     let coverage = assert_passes(200, 10).coverage;
     println!("{}", coverage.table());

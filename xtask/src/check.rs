@@ -12,7 +12,7 @@ use crate::layers;
 use crate::page::{self, Build, TOOLS_PROFILE as PROFILE};
 use crate::setup::rust::{self, WASM};
 use crate::setup::{cargo_tools, npm};
-use crate::test::{EXAMPLE, EXAMPLE_MANIFEST};
+use crate::test::EXAMPLE_MANIFEST;
 use xtask::process;
 use xtask::project::Project;
 use xtask::step::Summary;
@@ -70,7 +70,8 @@ fn clippy(project: &Project) -> Result<()> {
     };
     // The code for builds without these features is linted with the page's engine.
     lint(&["--profile", PROFILE, "--workspace", "--all-features"])?;
-    lint(&EXAMPLE)
+    // With the workspace's profile and folder, it shares the macros and most dependencies.
+    lint(&["--manifest-path", EXAMPLE_MANIFEST, "--profile", PROFILE, "--target-dir=target"])
 }
 
 fn clippy_for_wasm(project: &Project) -> Result<()> {

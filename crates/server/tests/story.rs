@@ -177,7 +177,7 @@ fn a_large_shard_moves_over_a_slow_link_while_another_one_keeps_its_leader() {
 /// The same with a shard of the maximum size, 64 MB, and 20 Mbit/s. No node ever needs more than twice the memory of the
 /// shard's keys, which have 24 bytes each.
 #[test]
-#[ignore = "long: runs with `cargo xtask test --ci`"]
+#[ignore = "longest: runs with `cargo xtask test --all`"]
 fn a_shard_of_maximum_size_needs_at_most_twice_its_memory_to_move() {
     let keys = 4_350_000;
     let memory = move_over_slow_link(keys, 2_500_000);

@@ -38,7 +38,7 @@ const SIMULATOR: [&str; 1] = ["--package=openraft-simulator"];
 pub(crate) const EXAMPLE_MANIFEST: &str = "examples/bank/Cargo.toml";
 
 /// Cargo's arguments to build that application.
-pub(crate) const EXAMPLE: [&str; 5] = [
+const EXAMPLE: [&str; 5] = [
     "--manifest-path",
     EXAMPLE_MANIFEST,
     "--target-dir=target/example",
@@ -50,6 +50,8 @@ pub(crate) const EXAMPLE: [&str; 5] = [
 const OLD_COMMIT: &str = "9a94c08";
 /// The names of the tests that need that server contain this.
 const UPGRADE_TESTS: &str = "upgrade::";
+/// The names of the tests that take a minute or more contain one of these. They run only at night.
+const LONGEST_TESTS: [&str; 2] = ["two_hundred_runs", "a_shard_of_maximum_size"];
 /// The names of the tests that write a file if `UPDATE_GOLDEN` is set contain this.
 const GOLDEN_TESTS: &str = "_up_to_date";
 
@@ -103,9 +105,19 @@ pub(super) fn usual(&Context { project, selection }: &Context<'_>) -> Result<Tal
     }
 }
 
-/// The tests that are marked `#[ignore]`.
+/// The tests that are marked `#[ignore]`, without those of other suites.
 pub(super) fn long(context: &Context<'_>) -> Result<Tally> {
-    cargo_test(context.project, &WORKSPACE, &["--ignored", "--skip", UPGRADE_TESTS])
+    let skipped =
+        LONGEST_TESTS.into_iter().chain([UPGRADE_TESTS]).flat_map(|name| ["--skip", name]);
+    cargo_test(
+        context.project,
+        &WORKSPACE,
+        &["--ignored"].into_iter().chain(skipped).collect::<Vec<_>>(),
+    )
+}
+
+pub(super) fn longest(context: &Context<'_>) -> Result<Tally> {
+    cargo_test(context.project, &WORKSPACE, &[&["--ignored"], &LONGEST_TESTS[..]].concat())
 }
 
 pub(super) fn simulator(context: &Context<'_>) -> Result<Tally> {
