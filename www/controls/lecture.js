@@ -1,6 +1,6 @@
 // Lecture view: only the sentence, the one button, the cluster and playback, in large type. Frames always look like this.
 
-import { buttonById } from '../dom.js';
+import { buttonById, byId, setAttribute } from '../dom.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
 import { drawFullScreenButton } from './full-screen.js';
 
@@ -10,6 +10,7 @@ import { drawFullScreenButton } from './full-screen.js';
 /** @param {Store} store */
 export function wireLecture(store) {
   const button = buttonById('lecture');
+  const headline = byId('headline');
   const nav = document.createElement('nav');
   nav.className = 'whole';
   nav.setAttribute('aria-label', 'Lecture view');
@@ -34,6 +35,9 @@ export function wireLecture(store) {
     /** @param {State} state */
     update({ isLecture }) {
       document.body.classList.toggle('lecture', isLecture);
+      // The heading of the page is hidden then.
+      setAttribute(headline, 'role', isLecture ? 'heading' : null);
+      setAttribute(headline, 'aria-level', isLecture ? 1 : null);
     },
   };
 }
