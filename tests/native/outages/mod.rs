@@ -182,3 +182,25 @@ fn an_outage_outlasts_the_patience_of_its_clients_only_if_they_go_on() {
     let [outage, state] = once.interruptions()[..] else { panic!("{:?}", once.interruptions()) };
     assert!(outage.is_abandoned && state.is_open() && !state.is_measured());
 }
+
+/// The headline at the end of a script, with its details.
+fn headline(script: &str) -> String {
+    let captions = run(script).view().captions;
+    let newest = captions.last().expect("there is a headline");
+    format!("{} {}", newest.say, newest.more).replace("**", "").replace('\u{a0}', " ")
+}
+
+#[test]
+fn a_leader_in_the_minority_is_no_loss_of_the_quorum() {
+    let partition = "phase 1\nseparate groups=n1,n4,n5/n2,n3\n";
+    let text = headline(&format!("{partition}wait 500 ms"));
+    assert!(text.contains("n1 leads, but cannot reach a majority"), "{text}");
+    let text = headline(&format!("{partition}when stepped_down\nwait 10 ms"));
+    assert!(!text.contains("probably on n1"), "{text}");
+}
+
+#[test]
+fn a_leader_that_applies_nothing_still_counts_for_the_quorum() {
+    let text = headline("phase 1\nfill_disk n3\nhold_apply n1 shard_a\nwait 600 ms");
+    assert!(text.contains("n1 leads, but applies no entries"), "{text}");
+}

@@ -23,7 +23,7 @@ fn fault(rng: &mut Rng) -> (String, String) {
     let other = if other == node { 4 } else { other };
     let (n, link) = (format!("n{node}"), format!("n{node} n{other}"));
     let pair = |begin: &str, end: &str, of: &str| (format!("{begin} {of}"), format!("{end} {of}"));
-    match rng.below(11) {
+    match rng.below(12) {
         0 | 1 => pair("crash", "restart", &n),
         2 => pair("pause", "resume", &n),
         3 => pair("isolate", "heal_node", &n),
@@ -38,6 +38,14 @@ fn fault(rng: &mut Rng) -> (String, String) {
         9 => {
             let flush = |ms| format!("slow_disk {n} flush_latency_ns={ms}ms");
             (flush(20 + rng.below(400)), flush(1))
+        }
+        10 => {
+            let others = (1..=5).filter(|n| ![node, 5].contains(n)).map(|n| format!("n{n}"));
+            let minority = if node == 5 { n } else { format!("{n},n5") };
+            (
+                format!("separate groups={minority}/{}", others.collect::<Vec<_>>().join(",")),
+                "heal".into(),
+            )
         }
         _ => (
             format!("lossy_link {link} loss_permille={}", 300 + rng.below(700)),

@@ -228,6 +228,10 @@ impl Claims<'_> {
             Obstacle::NoQuorum { left, missing, needed } => {
                 let quorum = shard.voters.len() / 2 + 1;
                 self.expect(*needed == quorum && left.len() < quorum, || format!("{say}: quorum"));
+                let electable = shard.voters.iter().find(|node| self.reaches_quorum(**node, shard));
+                self.expect(electable.is_none(), || {
+                    format!("{say}: n{electable:?} reaches a quorum")
+                });
                 for voter in missing {
                     self.check_trouble(*voter, left, shard.id, say);
                 }
@@ -242,7 +246,10 @@ impl Claims<'_> {
             Obstacle::StuckLeader { leader } => {
                 let leads = self.ledger.leads(leader.node, Some(shard.id));
                 self.expect(leads, || format!("{say}: it does not lead"));
-                self.check_trouble(*leader, &[], shard.id, say);
+                self.check_trouble(*leader, &shard.voters, shard.id, say);
+                let is_wrong = leader.trouble == Trouble::Unreachable
+                    && self.reaches_quorum(leader.node, shard);
+                self.expect(!is_wrong, || format!("{say}: it reaches a quorum"));
             }
             Obstacle::Campaign { node, term } => {
                 let role = self.ledger.role(*node, shard.id);
@@ -254,7 +261,16 @@ impl Claims<'_> {
                 let leads = self.ledger.leads(*node, Some(shard.id));
                 self.expect(leads, || format!("{say}: it does not lead"));
             }
-            Obstacle::NoLeader { failed, .. } => {
+            Obstacle::NoLeader { failed, next } => {
+                let is_near = |node: u16| {
+                    shard
+                        .voters
+                        .iter()
+                        .filter(|v| !self.ledger.is_apart(node, **v, shard.id))
+                        .count()
+                };
+                let can_win = next.is_none_or(|node| 2 * is_near(node) > shard.voters.len());
+                self.expect(can_win, || format!("{say}: n{next:?} cannot win an election"));
                 let leader = shard.voters.iter().find(|node| {
                     self.ledger.leads(**node, Some(shard.id))
                         && !self.ledger.facts(**node).is_paused
@@ -271,6 +287,19 @@ impl Claims<'_> {
             }
             Obstacle::Handover { .. } | Obstacle::JointConfiguration { .. } => {}
         }
+    }
+
+    /// Whether a voter and a majority that it reaches in both directions can all store entries.
+    fn reaches_quorum(&self, node: u16, shard: &ShardView) -> bool {
+        let works = |node: u16| {
+            let facts = NodeFacts { is_hidden: false, ..self.ledger.facts(node) };
+            let has_data =
+                |r: &ReplicaView| (r.shard, r.node) == (shard.id, node) && r.range.is_some();
+            facts == NodeFacts::default() && self.view.replicas.iter().any(has_data)
+        };
+        let is_reached =
+            |other: &&u16| works(**other) && !self.ledger.is_apart(node, **other, shard.id);
+        works(node) && 2 * shard.voters.iter().filter(is_reached).count() > shard.voters.len()
     }
 
     fn check_trouble(&mut self, voter: MissingVoter, left: &[u16], shard: u64, say: &str) {
