@@ -30,11 +30,11 @@ export function plural(n, one, many) {
 }
 
 /**
- * A point in time: `12.402 s`.
+ * A point in time: `12.402 s`. It is rounded down, as in the engine's texts.
  * @param {number} ns
  */
 export function clock(ns) {
-  return `${(ns / 1e9).toFixed(3)} s`;
+  return `${(Math.floor(ns / 1e6) / 1e3).toFixed(3)} s`;
 }
 
 /**

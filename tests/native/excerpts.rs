@@ -19,9 +19,9 @@ const EXCERPTS: &[Excerpt] = &[
     ("leader", "replica/mod.rs", "campaign", &[("/// Campaigns now", END)]),
     ("commit", "raft/handle.rs", "propose", &[("/// Proposes an entry", END)]),
     ("hot", "node/operation_queue.rs", "serve_queue", &[("async fn serve_queue", END)]),
-    ("propose-split", "replica/orders.rs", "split", &[("/// Proposes a split", "check_working_quorum"), ("raft.propose(", "raft.propose(")]),
-    ("apply-split", "raft/state_machine.rs", "apply_split", &[("fn apply_split", "fn apply_split"), ("let parent_members", "let parent_members"), ("let SplitResult", "let child_membership")]),
-    ("split", "raft/state_machine.rs", "apply_split", &[("fn apply_split", "fn apply_split"), ("let meta", "self.0.disk.write(batch")]),
+    ("propose-split", "replica/orders.rs", "Replica::split", &[("/// Proposes a split", "check_working_quorum"), ("raft.propose(", "raft.propose(")]),
+    ("apply-split", "raft/state_machine.rs", "apply_split", &[("fn apply_split", "fn apply_split"), ("let meta", "self.0.disk.write(batch")]),
+    ("split", "raft/state.rs", "ShardState::split", &[("pub fn split(", "pub fn split("), ("let first_moved", "data: Arc::new(moved)")]),
     ("child-leads", "node/split.rs", "start_child", &[("/// Starts the new shard's", "let campaigns"), ("let start = ", END)]),
     ("stale-route", "client/attempt.rs", "handle_reply", &[("fn handle_reply", "fn handle_reply"), ("Reply::EpochNotMatch", "router.repair("), ("if !repairs.is_empty() {", "record_failure"), ("}", "}")]),
     ("two-shards", "node/operation_queue.rs", "enqueue", &[("pub(super) fn enqueue", "let context"), ("if operations.service_time", END)]),
@@ -77,7 +77,11 @@ fn cut(&(id, file, function, pieces): &Excerpt) -> String {
     let code: Vec<&str> = shown.iter().map(|line| line.get(margin..).unwrap_or("")).collect();
     assert!(LINES.contains(&code.len()), "{id} has {} lines:\n{}", code.len(), code.join("\n"));
     let code = code.join("\n");
-    assert!(code.contains(&format!("fn {function}")) && !code.contains("plant"), "{id}:\n{code}");
+    assert!(
+        code.contains(&format!("fn {}", function.rsplit("::").next().unwrap_or(function)))
+            && !code.contains("plant"),
+        "{id}:\n{code}"
+    );
     code
 }
 

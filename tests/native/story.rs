@@ -36,9 +36,7 @@ fn is_shown(id: &str, sentence: &str, view: &View) -> bool {
         "caught-up" => nodes(view, &[Learner]) == [4, 5],
         "promote" => voters == [1, 2, 3, 4, 5],
         "leave-joint" => child.voters.len() == 5 && !child.is_joint,
-        "transfer" => {
-            child.handover == Some(Handover::Transfer) && is_named(child.leader.as_slice())
-        }
+        "transfer" => child.handover == Some(Handover::Transfer) && is_named(&[4, 5]),
         "remove" => child.voters == [4, 5] && !child.is_joint,
         "destroy" | "won-back" => nodes(view, &[Leader, Follower, Learner]) == [4, 5],
         _ => panic!("no picture is known for {id}"),

@@ -60,7 +60,7 @@ const PICTURES = {
   async 'caught-up'(page) {
     await expectRow(page, /N N$/);
     await expect(evidence(page)).toHaveText(
-      /^n4: 100 keys.* (no|\d) entr.*n5: 100 keys.* (no|\d) entr/,
+      /^n4: 100 keys.*(date|lacks \d ).*n5: 100 keys.*(date|lacks \d )/,
     );
   },
   async promote(page) {
@@ -70,8 +70,7 @@ const PICTURES = {
   },
   'leave-joint': (page) =>
     expect(chips(page, 'b', 'n1').locator('.entry.membership.applied').nth(1)).toBeVisible(),
-  transfer: (page, sentence) =>
-    expect(chips(page, 'b', nodeIn(sentence))).toContainText('hands over'),
+  transfer: (page) => expect(chips(page, 'b', 'n1')).toContainText('handing over'),
   async remove(page) {
     await expect(chips(page, 'b').filter({ hasText: 'removed' })).toHaveCount(3);
     await expect(chips(page, 'b', 'n4').locator('.entry.membership.applied').nth(1)).toBeVisible();
@@ -169,6 +168,18 @@ test('on a phone, the first view says what this is, and each sentence opens its 
   await expect(page.locator('.range').last()).toContainText('101–200');
 });
 
+test('no click is lost, however quickly they come', async ({ page }) => {
+  await open(page, '?lecture&speed=1/50');
+  const headline = page.locator('#headline');
+  for (let clicks = 0; clicks < 2; clicks += 1) await page.keyboard.press('PageDown');
+  await expect(headline).toHaveAttribute('data-caption', 'apply-split');
+  for (let clicks = 0; clicks < 2; clicks += 1) await page.keyboard.press('PageUp');
+  await expect(headline).toHaveAttribute('data-caption', 'hot');
+  // It is the first view again, and not the end of the first phase.
+  await expect(page.getByText('next: split here')).toBeVisible();
+  expect(Number(await page.getByTestId('time').getAttribute('data-ns'))).toBeGreaterThan(2e9);
+});
+
 test('the ending compares nothing that a fault has disturbed', async ({ page }) => {
   await open(page);
   await runPhases(page, 3);
@@ -184,7 +195,7 @@ test('Fix it completes the running phase, and starts no other', async ({ page })
   await open(page, '?speed=1');
   await runPhases(page, 2);
   await nextStop(page, () => page.keyboard.press('n'));
-  await page.getByRole('link', { name: /joins shard_b/ }).click();
+  await page.getByRole('link', { name: /empty replica/ }).click();
   await expect(page.locator('body')).toHaveAttribute('data-phase', 'busy');
   await button(page, 'Crash n1').click();
   await expect(page.locator('#headline')).toContainText('took over');

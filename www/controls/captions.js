@@ -5,7 +5,7 @@ import { seenCaptions } from '../view/story.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
-/** @import { State } from '../types.d.ts' */
+/** @import { Caption, State } from '../types.d.ts' */
 
 export class CaptionSteps {
   /**
@@ -15,23 +15,35 @@ export class CaptionSteps {
   constructor(store, session) {
     this.store = store;
     this.session = session;
-    /** The newest caption when the run began to play to the next one; `null` if it does not. */
-    /** @type {string | null} */
-    this.playsFrom = null;
-    /** Whether it has begun to play since. */
-    this.hasBegun = false;
+    /** While the run plays to the next caption: the newest one before, whether it has begun to play, and what to call at the end. */
+    /** @type {{ from: string, hasBegun: boolean, end(next?: Caption): void } | null} */
+    this.playing = null;
+    /** Settles when the last move is complete. */
+    /** @type {Promise<unknown>} */
+    this.lastMove = Promise.resolve();
+    /** Counts cancellations. Each one drops the moves that still wait. */
+    this.cancellations = 0;
   }
 
   /**
-   * Shows the caption before or after the headline.
+   * Shows the caption before or after the headline, once earlier moves are complete.
    * @param {1 | -1} by
    */
   move(by) {
+    if (by < 0 && this.playing) this.cancel();
+    const { cancellations } = this;
+    const move = () => (cancellations === this.cancellations ? this.#move(by) : undefined);
+    this.lastMove = this.lastMove.then(move, move);
+    return this.lastMove;
+  }
+
+  /** @param {1 | -1} by */
+  #move(by) {
     const { captions, index } = seenCaptions(this.store.state);
     const next = captions[index + by];
     if (next) return this.show(next.id);
-    if (by > 0 && captions[index]?.id === ENDING) return this.show(ENDING);
-    return by > 0 ? this.playToNext() : undefined;
+    if (by < 0) return undefined;
+    return captions[index]?.id === ENDING ? this.show(ENDING) : this.#playToNext();
   }
 
   /**
@@ -55,32 +67,40 @@ export class CaptionSteps {
   }
 
   /** Plays the running phase or script, or else the next phase, up to its next caption. */
-  playToNext() {
-    const { state } = this.store;
-    if (!state.view) return undefined;
-    const { phase, scenario } = state.view;
-    const isStory = !scenario && (phase.next !== null || phase.running > 0);
-    if (!isStory && !state.isRunningScript) return undefined;
-    [this.playsFrom, this.hasBegun] = [state.seenCaptions.at(-1)?.id ?? '', false];
-    return isStory ? this.session.nextPhase() : this.session.play();
+  async #playToNext() {
+    const { store, session } = this;
+    const { view, isRunningScript, seenCaptions: seen } = store.state;
+    if (!view) return;
+    const isStory = !view.scenario && (view.phase.next !== null || view.phase.running > 0);
+    if (!isStory && !isRunningScript) return;
+    /** @type {Promise<Caption | undefined>} */
+    const reached = new Promise((end) => {
+      this.playing = { from: seen.at(-1)?.id ?? '', hasBegun: false, end };
+    });
+    await (isStory ? session.nextPhase() : session.play());
+    // If the run does not play by now, it never will.
+    if (this.playing) this.playing.hasBegun = true;
+    store.changed();
+    const next = await reached;
+    // The run may have played on a little, and several captions may be new.
+    if (next) await session.seek(momentOf(next, store.state.seenCaptions), true);
   }
 
   /** Lets the run play past the next caption. */
   cancel() {
-    this.playsFrom = null;
+    this.cancellations += 1;
+    this.playing?.end();
+    this.playing = null;
   }
 
   /** @param {State} state */
-  update(state) {
-    if (this.playsFrom === null) return;
-    const { seenCaptions: seen } = state;
-    const next = seen[seen.findIndex(({ id }) => id === this.playsFrom) + 1];
-    // The user has paused it.
-    if (!next && this.hasBegun && !state.playing) this.cancel();
-    this.hasBegun ||= state.playing;
-    if (!next) return;
-    this.cancel();
-    // The run may have played on a little, and several captions may be new.
-    this.session.seek(momentOf(next, seen), true);
+  update({ seenCaptions: seen, playing }) {
+    if (!this.playing) return;
+    const { from, hasBegun, end } = this.playing;
+    const next = seen[seen.findIndex(({ id }) => id === from) + 1];
+    if (next) {
+      this.playing = null;
+      end(next);
+    } else if (hasBegun && !playing) this.cancel();
   }
 }

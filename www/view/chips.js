@@ -195,7 +195,9 @@ class Chip {
     const fit = (/** @type {string[]} */ texts) =>
       texts.find((text) => text.length * LETTER_WIDTH <= chipW - x) ?? texts.at(-1) ?? '';
     const word = roomy ? roleWord(replica.role) : shortRole(replica.role);
-    const role = isRemoved(replica, view) ? 'removed' : word;
+    const isUp = view.nodes.some(({ id, status }) => id === replica.node && status === 'up');
+    const isStarting = replica.role === 'asleep' && isUp;
+    const role = isRemoved(replica, view) ? 'removed' : isStarting ? 'starting' : word;
     const term = roomy ? `term ${replica.term}` : `t${replica.term}`;
     // In a single group, replicas have the numbers of their nodes.
     const ids = hasKeys(view) ? [`r${replica.id}`] : [];
@@ -204,8 +206,7 @@ class Chip {
     const room = chipH > 50 ? 3 : chipH > (turned ? 29 : 33) ? 2 : 1;
     const lines = turned || chipW > ROLE_WIDTH ? room : 1;
     const cell = lines > 2 ? 16 : 13;
-    const entries =
-      detail === 'log' && lines > 1 ? entriesOf(replica, view, chipW - x - 2, cell) : [];
+    const entries = detail === 'log' ? entriesOf(replica, view, chipW - x - 2, cell) : [];
     const hasLog = entries.length > 0;
     const task = fit(tasksOf(replica, view));
     const below = detail === 'numbers' ? [id, progress(replica, view, roomy)] : [task];
@@ -240,7 +241,7 @@ function textStart({ disc, inset }) {
  */
 function factsOf(replica, view, row, detail) {
   const { role, term, catchUpPermille, votesGranted, votesHeard, range, awaitsSplit } = replica;
-  const { confVer, handover } = view.shards[row] ?? {};
+  const { confVer, handover, availability } = view.shards[row] ?? {};
   const facts = [
     role,
     term,
@@ -251,6 +252,8 @@ function factsOf(replica, view, row, detail) {
     awaitsSplit,
     confVer,
     handover,
+    availability,
+    view.nodes.find(({ id }) => id === replica.node)?.status,
   ];
   // A log and a learner depend on the other replicas, which change with every step.
   if (detail === 'log' || role === 'learner') return [facts, view.steps, view.logs.length];
@@ -296,10 +299,9 @@ function tasksOf(replica, view) {
     return replica.awaitsSplit
       ? ['awaits the split', 'awaits split']
       : ['awaits a snapshot', 'no snapshot'];
-  // A node that is up may be unable to start a replica, because its disk is stuck.
   if (role === 'asleep') {
     const isDown = view.nodes.find(({ id }) => id === replica.node)?.status === 'down';
-    return [isDown ? 'until restart' : 'not running'];
+    return isDown ? ['until restart'] : [];
   }
   if (role === 'learner') {
     const lag = lagOf(replica, view);
@@ -309,7 +311,9 @@ function tasksOf(replica, view) {
       : [`${plural(lag, 'entry', 'entries')} behind`, `${lag} behind`];
   }
   const shard = view.shards.find(({ id }) => id === replica.shard);
-  if (role === 'leader' && shard?.handover === 'transfer') return ['hands over'];
+  if (role === 'leader' && shard?.handover === 'transfer') return ['handing over'];
+  if (role === 'leader' && shard?.availability !== 'writable')
+    return ['no writes now', 'no writes'];
   const verb = role === 'leader' ? 'serves' : 'stores';
   if (!hasKeys(view) || !range)
     return [role === 'leader' ? 'serves requests' : 'stores the log', ''];
@@ -320,7 +324,7 @@ function tasksOf(replica, view) {
 
 /** @param {Replica['role']} role */
 function shortRole(role) {
-  if (role === 'tombstone') return 'gone';
+  if (role === 'tombstone') return 'deleted';
   if (role === 'asleep') return 'on disk';
   return role === 'uninitialized' ? 'empty' : role;
 }

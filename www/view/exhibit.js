@@ -8,14 +8,12 @@ import { shardName } from '../selection.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
 import { lagOf } from './chips.js';
 import { GLYPHS } from './entries.js';
-import { ENDING, showsLogs, stopOf } from './headline.js';
-import { sectionOf, seenCaptions } from './story.js';
+import { ENDING, FIRST_VIEW, showsLogs, stopOf } from './headline.js';
 
 /** @import { Client, Excerpt, State, View } from '../types.d.ts' */
 
-/** The captions that are about the learners, and the one that the page opens with. */
+/** The captions that are about the learners. */
 const ABOUT_LEARNERS = ['room', 'snapshot', 'add-learner', 'caught-up'];
-const FIRST_VIEW = 'hot';
 /** Such a window has neither the list of sentences nor their details beside the cluster. */
 const IS_NARROW = matchMedia('(max-width: 999px)');
 
@@ -53,10 +51,9 @@ function evidenceFor(stop, state, view) {
   if (!IS_NARROW.matches || !stop || state.isLecture) return nothing;
   if (stop === FIRST_VIEW)
     return html`<span class="tip"><b>ShardScope</b> runs a real Raft cluster (OpenRaft) in this tab.</span>`;
-  const { captions, index } = seenCaptions(state);
-  const { section } = sectionOf(captions, index);
-  const step = section.findIndex(({ id }) => id === stop) + 1;
-  return html`<span class="tip">Step ${step} of ${section.length} in this phase. Tap ‹ to see the earlier ones.</span>`;
+  return stop === 'start'
+    ? nothing
+    : html`<span class="tip">Tap ‹ to see the earlier steps again.</span>`;
 }
 
 /** @param {View} view */
@@ -78,10 +75,11 @@ function drawRoutes(view) {
   const since = (/** @type {Client} */ client) => client.sinceRouteUpdateNs ?? 0;
   const [client] = view.clients.filter(isUpdated).sort((a, b) => since(b) - since(a));
   if (!client || !parent) return nothing;
+  const isNew = (/** @type {{ version: number }} */ { version }) => version >= parent.version;
   const old = { ...view.keySpace, shard: parent.id, version: parent.version - 1 };
   const route = (/** @type {typeof old | Client['routes'][number]} */ r) =>
-    html`<span class="route ${hue(r.shard)} ${r.version < parent.version ? 'stale' : ''}">${shardName(view, r.shard)} ${r.first}–${r.last} v${r.version}</span>`;
-  return html`<b>Client ${client.id}:</b>${route(old)}<span>→ EpochNotMatch</span><span class="routes">→ ${client.routes.map(route)}</span>`;
+    html`<span class="route ${hue(r.shard)} ${isNew(r) ? '' : 'stale'}">${shardName(view, r.shard)} ${r.first}–${r.last} v${r.version}</span>`;
+  return html`<b>Client ${client.id}:</b>${route(old)}<span>→ EpochNotMatch</span><span class="routes">→ ${client.routes.map(route)}${client.routes.every(isNew) ? '' : ' (not refreshed yet)'}</span>`;
 }
 
 /** @param {View} view */
@@ -93,11 +91,7 @@ function drawLearners(view) {
     const lag = lagOf(replica, view);
     const data = `${plural(keys, 'key', 'keys')}${applied === snapshot ? ' from the snapshot' : ''}`;
     const rest =
-      lag === null
-        ? ''
-        : lag === 0
-          ? ', lacks no entry'
-          : `, lacks ${plural(lag, 'entry', 'entries')}`;
+      lag === null ? '' : lag === 0 ? ', up to date' : `, lacks ${plural(lag, 'entry', 'entries')}`;
     return html`<span><b>n${node}:</b> ${range ? data + rest : 'no keys yet'}</span>`;
   });
 }
@@ -119,5 +113,5 @@ function drawGain({ phaseEndNs }, { phase, incidents, timeNs }) {
   const [from, to] = [before, now].map(({ operationsPerSecond }) => count(operationsPerSecond));
   return html`<span>Before the split → now:</span>
     <span class="gain">throughput <b>${from} → ${to}</b> requests/s</span>
-    <span class="gain">latency <b>${span(before.latencyNs)} → ${span(now.latencyNs)}</b></span>`;
+    <span class="gain">median latency <b>${span(before.latencyNs)} → ${span(now.latencyNs)}</b></span>`;
 }

@@ -65,7 +65,7 @@ export class Explanation {
     };
     return render(
       html`<p class="sentence">${emphasize(headline.text, view)}</p>
-        <p>${headline.details}</p>
+        <p>${emphasize(headline.details, view)}</p>
         ${excerpt ? drawExcerpt(excerpt) : nothing}
         <p class="calls">${drawNames(headline, view)}</p>
         <p class="row">${move(-1, 'Previous')}${move(1, 'Next')}</p>`,

@@ -4,8 +4,8 @@ import { FIGURES_NS } from '../engine/stops.js';
 
 /** @import { Caption, Scenario, State } from '../types.d.ts' */
 
-/** The last caption of the four phases. */
-export const ENDING = 'won-back';
+/** The caption that the page opens with, and the last one of the four phases. */
+export const [FIRST_VIEW, ENDING] = ['hot', 'won-back'];
 
 /** The captions of the phases that are about log entries. While one of them is the headline, each replica shows the end of its log. */
 const ABOUT_LOGS = [
@@ -61,14 +61,14 @@ export function showsLogs(state) {
 }
 
 /**
- * The time at which the scene shows what a caption says. At the exact time of its event, that has not happened yet. The ending needs figures
- * from after the last phase, unless something else happens before.
+ * The time at which the scene shows what a caption says. At the exact time of its event, that has not happened yet. The first view and the ending
+ * show the figures of the second after their phase, unless something else happens before.
  * @param {Caption} caption
  * @param {Caption[]} captions all that are known
  */
 export function momentOf(caption, captions) {
   const shownNs = caption.shownNs ?? 0;
-  if (caption.id !== ENDING) return shownNs + 1;
+  if (caption.phase === 0 || ![FIRST_VIEW, ENDING].includes(caption.id)) return shownNs + 1;
   const next = captions.find((other) => (other.shownNs ?? 0) > shownNs);
   return Math.min(shownNs + FIGURES_NS, next?.shownNs ?? Number.POSITIVE_INFINITY);
 }

@@ -12,8 +12,8 @@ const [GAP, EDGE] = [8, 8];
 const MEANINGS = [
   ['.down .power', 'This node is down. Click to restart it from its disk.'],
   ['.power', 'This node is up. Click to crash it.'],
-  ['.link', 'The link in this direction has a fault. Click for details.'],
-  ['.head', 'A node. Click it to inject a fault.'],
+  ['.link', 'The link in this direction has a fault. Select it for details.'],
+  ['.head', 'A node. Select it to inject a fault.'],
   [
     '.chip.leader',
     'The crown marks the leader. It serves requests and replicates each write to the followers.',
@@ -45,7 +45,7 @@ const MEANINGS = [
   ['.shut', 'Red: a write to these keys was waiting, and none was acknowledged.'],
   ['.readable', 'Pale red: a split or a change of the leader paused writes.'],
   ['.owners', 'Who led these keys from here on.'],
-  ['.marks', 'An event. Click its symbol to see what caused it.'],
+  ['.marks', 'An event. Select its symbol to see what caused it.'],
   ['.bands', 'Time runs to the right, and the colour says which shard had these keys.'],
 ];
 
@@ -106,7 +106,9 @@ export function wireHints() {
     // After a tap, it stays until the next one.
     root.addEventListener('click', (event) => {
       if (!(event instanceof PointerEvent) || event.pointerType !== 'touch') return hide();
-      return show(signAt(event.clientX, event.clientY));
+      // A tap on a switch has just changed what its sentence says.
+      const isSwitch = event.target instanceof Element && event.target.closest('.power');
+      return isSwitch ? hide() : show(signAt(event.clientX, event.clientY));
     });
     root.addEventListener('focusin', ({ target }) => {
       if (target instanceof SVGElement && target.matches(':focus-visible')) show(meaningOf(target));

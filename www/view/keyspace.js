@@ -13,7 +13,7 @@ const HEAT_MIN = 5;
 /** Height of the text above the heat. */
 const TITLE = 16;
 /** Approximate width of a letter. */
-const LETTER = 7;
+const LETTER = 6.7;
 /** The least width of a range that has room for more than its name. */
 const DETAILS_WIDTH = 70;
 
@@ -247,7 +247,13 @@ class Range {
     room -= reserved;
     if (shut) write(this.rate, 'unavailable for writes', 'unavailable', '✕');
     else if (waits) write(this.rate, waits, 'no requests');
-    else write(this.rate, ...(isDetailed ? [epoch] : []), `${rate} requests/s`, `${rate}/s`);
+    else
+      write(
+        this.rate,
+        ...(isDetailed ? [epoch] : []),
+        `${rate} ${rate === '1' ? 'request' : 'requests'}/s`,
+        `${rate}/s`,
+      );
     room += reserved;
     // The middle of the only shard is kept free for the note about the split.
     if (alone) room = Math.min(room, w / 2 - left + x - 8);

@@ -52,7 +52,7 @@ export class Notes {
 function notesOf(view, geometry, isDetailed) {
   const notes = nextPhaseNotes(view, geometry);
   if (geometry.turned || !geometry.hasLines || isDetailed) return notes;
-  if (!geometry.hasDots) notes.push(...waitingNotes(view, geometry));
+  notes.push(...(geometry.hasDots ? queueLabels : waitingNotes)(view, geometry));
   notes.push(...switchNote(view, geometry));
   return notes;
 }
@@ -85,6 +85,27 @@ function nextPhaseNotes(view, geometry) {
       copies ? [x + w / 2, top - 7] : [x + w / 2, top + tall / 2 + 4]
     );
     return { look, d: box, text, at, anchor: 'middle' };
+  });
+}
+
+/**
+ * Where clients are only numbered dots, says what they are: beside each queue that has room for it.
+ * @param {View} view
+ * @param {Geometry} geometry
+ * @returns {Note[]}
+ */
+function queueLabels(view, geometry) {
+  return view.nodes.flatMap(({ id, name }) => {
+    const { length } = queueAt(view, id);
+    const isFree = id < view.nodes.length && queueAt(view, id + 1).length === 0;
+    if (length === 0 || !isFree) return [];
+    const { x, y, w, h } = geometry.client(
+      id - 1,
+      Math.min(length, geometry.dotsInLine) - 1,
+      length,
+    );
+    const text = `${length === 1 ? 'a client' : 'clients'} at ${name}`;
+    return [{ d: '', text, at: /** @type {[number, number]} */ ([x + w + 6, y + h / 2 + 4]) }];
   });
 }
 

@@ -130,7 +130,7 @@ function describeOutages(summary, waited) {
   const longest =
     longestNs === null
       ? ''
-      : `, the longest ${unrecovered > 0 ? 'that ended ' : ''}took ${span(longestNs)}`;
+      : `; the longest ${unrecovered > 0 ? 'that ended ' : ''}took ${span(longestNs)}`;
   const rest = unrecovered > 0 ? ` ${unrecovered} did not recover within ${waited}.` : '';
   return `${half}${longest}.${rest}`;
 }

@@ -80,7 +80,7 @@ export class Story {
     const isLast = index === captions.length - 1;
     const goesOn = view.phase.running > 0 || nextPhaseOf(view) || state.isRunningScript;
     setReason(this.nextCaption, isLast && !goesOn ? 'This is the last sentence' : '');
-    setText(this.more, details);
+    render(emphasize(details, view), this.more);
     setAttribute(this.headline, 'data-caption', id);
     const words = emphasize(text, view);
     render(text.length > LONG ? html`<span class="long">${words}</span>` : words, this.headline);
@@ -191,7 +191,7 @@ export function seenCaptions(state) {
  * @param {Caption[]} captions
  * @param {number} index
  */
-export function sectionOf(captions, index) {
+function sectionOf(captions, index) {
   const phase = captions.slice(0, index + 1).findLast((caption) => caption.phase > 0)?.phase ?? 0;
   const first = phase > 0 ? captions.findIndex((caption) => caption.phase === phase) : 0;
   const next = captions.findIndex((caption, i) => i > index && caption.phase > phase);
@@ -238,7 +238,7 @@ export function nextAction(state) {
   if (phase.running > 0) {
     const awaited = remedies.find(({ isAwaited }) => isAwaited);
     if (awaited) {
-      const about = `${awaited.about}: this phase waits for it`;
+      const about = `${awaited.about} to finish this phase`;
       return { label: 'Fix it', about, busy: false, command: awaited.command };
     }
     const name = phase.names[phase.running - 1] ?? '';
@@ -259,7 +259,7 @@ export function nextAction(state) {
   if (remedy) return { label: 'Fix it', about: remedy.about, busy: false, command: remedy.command };
   const leader = nodes.find((node) => node.id === view.shards[0]?.leader) ?? nodes[0];
   const command = /** @type {const} */ ({ type: 'crash', node: leader?.id ?? 1 });
-  const about = `Crash the leader, ${leader?.name}`;
+  const about = `Crash ${leader?.name}, a leader`;
   return { label: 'Break something', about, busy: false, command };
 }
 
@@ -315,7 +315,7 @@ function drawCall(call, version) {
   if (!name || !version) return html`<code>${call}</code>`;
   const href = `https://docs.rs/openraft/${version}/openraft/?search=${encodeURIComponent(name)}`;
   const title = `${name} in the documentation of OpenRaft ${version}, in another tab`;
-  return html`<a href=${href} title=${title} target="_blank" rel="noreferrer"><code>${call}</code></a>`;
+  return html`<span><span class="soft">OpenRaft:</span> <a href=${href} title=${title} target="_blank" rel="noreferrer"><code>${call}</code></a></span>`;
 }
 
 /**

@@ -145,7 +145,7 @@ export class Timeline {
       <g class="bands">${[...bands].map(([shard, d]) => svg`<path class="band ${hue(shard)}" d=${d}></path>`)}</g>
       <g class="shut"><path class="readable hue-none" d=${pause}></path><path class="shut leaderless" d=${noLeader}></path><path class="shut" d=${outage}></path></g>
       <g class="ticks">${this.#drawTicks(scale, view.timeNs)}</g>
-      <g class="marks">${repeat(withRoom(inside, scale), seqOf, (mark) => this.#drawMark(mark, scale))}</g>
+      <g class="marks">${repeat(withRoom(inside, scale), seqOf, (mark) => this.#drawMark(mark, scale, view))}</g>
       <g class="owners">${repeat(elections, seqOf, (mark) => this.#drawLeader(mark, elections, histories, scales, endNs))}</g>
       <g class="lengths">${interruptions.map((one) => drawGapLabel(one, interruptions, scales, endNs))}</g>`;
   }
@@ -167,8 +167,14 @@ export class Timeline {
   /**
    * @param {Mark} mark
    * @param {Scale} scale
+   * @param {View} view
    */
-  #drawMark({ seq, name, glyph, text, timeNs }, { x, width }) {
+  #drawMark({ seq, name, glyph, text: own, timeNs }, { x, width }, { incidents }) {
+    // One command can cut many links. Its incident names them together.
+    const links = incidents.find(
+      ({ atNs, fault }) => atNs === timeNs && ['links', 'isolation'].includes(fault.kind),
+    );
+    const text = (name.startsWith('link_') && links?.text) || own;
     const isFault = /crash|cut|pause|held|lost|violation/.test(name);
     const kind = name === 'phase_completed' ? 'phase' : isFault ? 'fault' : '';
     // Its causes are listed under Events.

@@ -57,7 +57,10 @@ impl CaptionTimes {
         for (caption, own) in CAPTIONS.iter().zip(&mut self.captions) {
             let is_due = caption.phase <= started && Some(caption.phase) > complete;
             if own.shown.is_none() && is_due && (caption.is_shown_by)(&event.kind) {
-                own.node = event.kind.node();
+                own.node = match event.kind {
+                    EventKind::TransferStarted { to, .. } => Some(to),
+                    _ => event.kind.node(),
+                };
                 own.nodes |=
                     own.node.and_then(|node| 1_u32.checked_shl(node.0.into())).unwrap_or(0);
                 own.shown = (own.nodes.count_ones() >= caption.on_nodes).then_some(event.time);

@@ -19,7 +19,7 @@ pub(crate) struct Caption {
     pub(crate) id: &'static str,
     /// The phase, from 1 to 4; 0 in a built-in scenario.
     pub(crate) phase: u8,
-    /// One sentence for everybody. `**…**` marks important words, and `{node}` stands for the node of its event.
+    /// One sentence for everybody. `**…**` marks important words, and `{node}` stands for the node of its event, or the target of a transfer.
     pub(crate) say: &'static str,
     /// More details.
     pub(crate) more: &'static str,
@@ -162,8 +162,8 @@ pub(crate) const CAPTIONS: &[Caption] = &[
     Caption {
         id: "commit",
         phase: 1,
-        say: "A write is **committed** once two of three nodes have stored it.",
-        more: "Each replica then applies the entry to its data. Any one node can now fail without losing \
+        say: "A write is **committed** once two of three replicas have stored it.",
+        more: "The leader knows that first, and applies the entry to its data. The followers learn it from its next message. Any one node can now fail without losing \
                the write.",
         call: "raft.client_write(operation)",
         tikv: "Propose, Commit, Apply",
@@ -196,8 +196,8 @@ pub(crate) const CAPTIONS: &[Caption] = &[
     Caption {
         id: "apply-split",
         phase: 2,
-        say: "The entry is committed. **{node}** applies it and **splits** its replica.",
-        more: "A majority has stored the entry. A replica that applies it keeps the keys below {split}, and \
+        say: "A majority has the entry. **{node}** applies it and **splits** its replica.",
+        more: "The entry is committed. A replica that applies it keeps the keys below {split}, and \
                creates a replica of shard_b with the rest. The others follow when they learn of the commit.",
         call: "RaftStateMachine::apply(entries)",
         tikv: "exec_batch_split",
@@ -220,9 +220,8 @@ pub(crate) const CAPTIONS: &[Caption] = &[
     Caption {
         id: "child-leads",
         phase: 2,
-        say: "**shard_b** is a new Raft group, and has elected its own leader.",
-        more: "The node that led before the split starts an election at once, so the keys of the new shard \
-               are available again after one round trip.",
+        say: "**shard_b** is a new Raft group and has elected its own leader.",
+        more: "The node that led before the split starts an election at once. Even a replica that still awaits the split can vote. Writes resume when the new leader has committed its first entry.",
         call: "Raft::new(…), then raft.trigger().elect(false)",
         tikv: "RAFT_INIT_LOG_TERM, maybe_campaign",
         is_shown_by: |e| {
@@ -233,11 +232,9 @@ pub(crate) const CAPTIONS: &[Caption] = &[
     Caption {
         id: "stale-route",
         phase: 2,
-        say: "A client with an **old route** is refused, updates it and retries.",
-        more: "Each request names the version of its shard, and a split raises that version. A request with \
-               the old one has no effect. The refusal carries the new key range, so nothing is lost and \
+        say: "A client with an **old route** is refused, refreshes it and retries.",
+        more: "A route is a client's cached key range of a shard, with its version (v1). A split raises the version, and a request with the old one has no effect. The refusal, EpochNotMatch, carries the new key range, so nothing is lost and \
                nothing is applied twice.",
-        call: "Each request names its epoch, which is checked at propose and again at apply",
         tikv: "EpochNotMatch",
         is_shown_by: |e| matches!(e, EventKind::RouteRepaired { from: 1, to: 2, .. }),
         ..Caption::BLANK
@@ -257,7 +254,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
     Caption {
         id: "room",
         phase: 3,
-        say: "**{node}** joins shard_b as a **learner**, with an empty replica.",
+        say: "**{node}** creates an empty replica of shard_b, to join as a **learner**.",
         more: "A learner receives the log but does not vote. A node creates the replica when the first \
                message for it arrives, and serves nothing from it until it has data.",
         call: "Raft::new(…) on an empty log",
@@ -269,7 +266,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
     Caption {
         id: "snapshot",
         phase: 3,
-        say: "The leader has sent **{node}** a **snapshot**, not its whole history.",
+        say: "The leader has sent **{node}** a **snapshot**, not the whole log.",
         more: "A snapshot holds all keys, values and members of the shard at one log index. The learner \
                then receives the entries after that index.",
         call: "RaftNetworkV2::full_snapshot, install_full_snapshot",
@@ -283,7 +280,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
     Caption {
         id: "add-learner",
         phase: 3,
-        say: "Learners have **no vote**, so no write waits while they catch up.",
+        say: "Learners have **no vote**, so writes do not wait for them.",
         more: "A write still needs two of n1, n2 and n3. As voters, n4 and n5 would raise the majority to \
                three before they could store anything, and one more failure would stop all writes.",
         call: "raft.change_membership_if(AddNodes, …)",
@@ -295,7 +292,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
     Caption {
         id: "caught-up",
         phase: 3,
-        say: "n4 and n5 have **caught up**. Only now is it safe to let them vote.",
+        say: "n4 and n5 have **caught up**. Now it is safe to let them vote.",
         more: "A learner that is close behind the leader can acknowledge new entries at once. So it no \
                longer delays a majority that includes it.",
         call: "raft.metrics().replication",
@@ -307,7 +304,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
     Caption {
         id: "promote",
         phase: 4,
-        say: "A **membership entry** (⚙) makes n4 and n5 voters.",
+        say: "A **membership entry** (⚙) promotes n4 and n5 to voting followers.",
         more: "The entry starts a joint consensus: each decision needs a majority of the old voters and a \
                majority of the new ones. So the two groups can never decide differently.",
         call: "raft.change_membership_if(AddVoterIds, …)",
@@ -329,7 +326,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
     Caption {
         id: "leave-joint",
         phase: 4,
-        say: "Old and new voters have agreed. A **second entry** ends the change.",
+        say: "Old and new voters agree. **Another entry** completes the change.",
         more: "Once both majorities have stored the first entry, OpenRaft appends one that names only the \
                new voters. From then on, a write needs three of the five.",
         call: "raft.change_membership_if(AddVoterIds, …)",
@@ -340,7 +337,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
     Caption {
         id: "transfer",
         phase: 4,
-        say: "**{node}** starts to **hand over** shard_b, so no timeout has to expire.",
+        say: "The leader **hands** shard_b **over** to {node}, without any timeout.",
         more: "The leader tells its successor to start an election at once. Otherwise, writes would stop \
                until an election timeout expired.",
         call: "raft.trigger().transfer_leader(to)",
@@ -377,7 +374,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
         id: "won-back",
         phase: 4,
         say: "**n1** and **n4** share the load now: **two queues** instead of one.",
-        more: "Each client sends its request to the leader of its key, so two nodes serve requests at the \
+        more: "Each client sends its request to the leader of the key's shard, so two nodes serve requests at the \
                same time. But shard_b has only two replicas: if one fails, its keys are unavailable.",
         tikv: "qps and duration by store",
         names: &[1, 4],

@@ -301,8 +301,15 @@ impl Incidents {
     /// What an outage began with: more than one incident only if they happened at the same moment.
     fn first_causes(&self, outage: &Outage) -> Vec<usize> {
         let can_cause = |(_, incident): &(usize, &Incident)| incident.can_cause(outage);
-        let possible: Vec<(usize, &Incident)> =
+        let mut possible: Vec<(usize, &Incident)> =
             self.last.iter().enumerate().filter(can_cause).collect();
+        // A node deposes its leader because of a fault of its own, however many others came later.
+        let hits_rival = |(_, one): &(usize, &Incident)| {
+            outage.deposed_by.is_some_and(|node| one.fault.is_at(node))
+        };
+        if possible.iter().any(hits_rival) {
+            possible.retain(hits_rival);
+        }
         let last_at = possible.iter().map(|(_, incident)| incident.at).max();
         let last = possible.into_iter().filter(|(_, incident)| Some(incident.at) == last_at);
         let hits_leader = |(_, incident): &(usize, &Incident)| {

@@ -140,7 +140,7 @@ pub(super) fn section(
         text.push("Only quorum reads rule out stale reads. Other changes can hide them.".into());
     }
     text.push(format!(
-        "Each row replays the whole script with the same {} seeds, and counts are runs. A run's outage is its longest one. If it had no working leader for longer, \
+        "Each row replays the whole script with the same {} seeds. Its counts are numbers of runs. A run's outage is its longest one. If it had no working leader for longer, \
          and no write was waiting for part of that time, that time counts instead. Wait and latency are medians of the runs; a run's latency is the median of all its operations. An election \
          is spurious if the leader was still accepting writes.",
         before.summary.counted + before.summary.refused

@@ -10,6 +10,11 @@ pub(super) fn describe(outage: &Interruption, facts: &Facts) -> Vec<String> {
     let name = if outage.is_measured() { "outage" } else { "time without a leader" };
     let alike = facts.failures.iter().filter(|one| one.kind == outage.kind).count();
     let name = if alike > 1 { format!("longest {name}") } else { name.into() };
+    let is_elsewhere = |one: &Interruption| (one.first, one.last) != (outage.first, outage.last);
+    let name = match facts.failures.iter().any(is_elsewhere) {
+        true => format!("{name}, on keys {}–{},", outage.first, outage.last),
+        false => name,
+    };
     let lasts =
         |fault: &&IncidentView| fault.at_ns < to_ns && fault.ended_ns.is_none_or(|ns| ns > from_ns);
     let lasting: Vec<&IncidentView> = facts.faults.iter().filter(lasts).collect();

@@ -65,6 +65,8 @@ pub(super) struct Circumstances {
     /// Whether the statement's past interruptions were measured, and whether all of them had the same keys.
     pub(super) is_measured: bool,
     pub(super) is_one_range: bool,
+    /// When the first of them began.
+    pub(super) recent_since_ns: u64,
 }
 
 impl Circumstances {
@@ -106,6 +108,7 @@ impl Circumstances {
             emptied,
             is_awaited: node.is_some() && node == awaited,
             is_asked: node.is_some() && view.clients.iter().any(|client| client.asks == node),
+            recent_since_ns: recent.iter().map(|one| one.from_ns).min().unwrap_or(0),
             is_measured: recent.iter().any(Interruption::is_measured),
             is_one_range: recent
                 .windows(2)

@@ -4,7 +4,7 @@
 
 use super::circumstances::emptied_nodes;
 use super::obstacle::{obstacle, own_trouble, replica_on};
-use super::wording::{UNCONFIRMED, list, node_names, number, troubles, word};
+use super::wording::{UNCONFIRMED, leader_trouble, list, node_names, number, troubles, word};
 use crate::status::LEARNER_LAG_MAX;
 use crate::view::{
     ClientView, ExplanationView, Handover, Obstacle, ReplicaView, RoleView, ShardView, View,
@@ -60,11 +60,7 @@ fn unwritable_shard(view: &View, shard: &ShardView) -> Option<ExplanationView> {
             format!("A write must be stored by {needed} voters, and {left}: {}.", troubles(missing))
         }
         Obstacle::StuckLeader { leader } => {
-            format!(
-                "n{} is the leader, but cannot serve writes: {}.",
-                leader.node,
-                troubles(std::slice::from_ref(leader))
-            )
+            format!("n{} leads, but {}.", leader.node, leader_trouble(leader.trouble))
         }
         Obstacle::Campaign { node, term } => format!("n{node} asks for votes in term {term}."),
         Obstacle::UnconfirmedLeader { node } => {

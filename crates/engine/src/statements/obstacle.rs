@@ -26,23 +26,26 @@ pub(super) fn obstacle(view: &View, shard: &ShardView) -> Option<Obstacle> {
     if shard.voters.is_empty() {
         return Some(Obstacle::NoLeader { failed: None, next: None });
     }
-    if let Some(obstacle) = missing_quorum(view, shard) {
-        return Some(obstacle);
+    let needed = shard.voters.len() / 2 + 1;
+    let can_lead = |node: u16| reached_by(view, shard, node).len() >= needed;
+    if !shard.voters.iter().copied().any(can_lead) {
+        return Some(missing_quorum(view, shard, needed));
     }
     let replicas: Vec<&ReplicaView> =
         shard.voters.iter().filter_map(|node| replica_on(view, shard.id, *node)).collect();
     if let Some(node) = shard.leader {
-        return Some(match own_trouble(view, shard, node) {
+        let cut_off = || (!can_lead(node)).then_some(Trouble::Unreachable);
+        return Some(match own_trouble(view, shard, node).or_else(cut_off) {
             Some(trouble) => Obstacle::StuckLeader { leader: MissingVoter { node, trouble } },
             None => Obstacle::UnconfirmedLeader { node },
         });
     }
-    let is_up = |r: &&&ReplicaView| own_trouble(view, shard, r.node).is_none();
-    let candidate = replicas.iter().filter(is_up).find(|r| r.role == RoleView::Candidate);
+    let can_win = |r: &&&ReplicaView| can_lead(r.node);
+    let candidate = replicas.iter().filter(can_win).find(|r| r.role == RoleView::Candidate);
     if let Some(candidate) = candidate {
         return Some(Obstacle::Campaign { node: candidate.node, term: candidate.term });
     }
-    let next = replicas.iter().filter(is_up).filter(|r| r.election_left_permille.is_some());
+    let next = replicas.iter().filter(can_win).filter(|r| r.election_left_permille.is_some());
     let next = next.min_by_key(|r| r.election_left_permille).map(|r| r.node);
     let failed = shard.last_leader.filter(|node| own_trouble(view, shard, *node).is_some());
     Some(Obstacle::NoLeader { failed, next })
@@ -84,34 +87,31 @@ fn is_broken(link: &LinkView, from: u16, to: u16, shard: u64) -> bool {
     is_it && has_entries && link.shard.is_none_or(|only| only == shard)
 }
 
-/// The largest group of voters that can store a write together, if it is too small.
-fn missing_quorum(view: &View, shard: &ShardView) -> Option<Obstacle> {
-    let needed = shard.voters.len() / 2 + 1;
-    let is_connected = |a: u16, b: u16| {
-        let is_broken =
-            |link: &LinkView| is_broken(link, a, b, shard.id) || is_broken(link, b, a, shard.id);
-        a == b || !view.links.iter().any(is_broken)
+/// The voters that can store an entry which this node sends as their leader. One that applies nothing still stores entries.
+fn reached_by(view: &View, shard: &ShardView, by: u16) -> Vec<u16> {
+    let stores =
+        |node: u16| own_trouble(view, shard, node).is_none_or(|t| t == Trouble::ApplyStuck);
+    let is_connected = |node: u16| {
+        let is_broken = |link: &LinkView| {
+            is_broken(link, by, node, shard.id) || is_broken(link, node, by, shard.id)
+        };
+        node == by || !view.links.iter().any(is_broken)
     };
-    let is_healthy = |node: &u16| own_trouble(view, shard, *node).is_none();
-    let healthy: Vec<u16> = shard.voters.iter().copied().filter(is_healthy).collect();
-    let reached = |by: u16| -> Vec<u16> {
-        healthy.iter().copied().filter(|node| is_connected(by, *node)).collect()
-    };
-    // A leader that is in place decides who is reached.
-    let leader = shard.leader.filter(|leader| healthy.contains(leader));
-    let left = match leader {
-        Some(leader) => reached(leader),
-        None => {
-            healthy.iter().map(|node| reached(*node)).rev().max_by_key(Vec::len).unwrap_or_default()
-        }
-    };
-    if left.len() >= needed {
-        return None;
-    }
+    let is_reached = |node: &u16| stores(by) && stores(*node) && is_connected(*node);
+    shard.voters.iter().copied().filter(is_reached).collect()
+}
+
+/// No voter reaches a quorum. Names the largest group that is left, and of equal ones that of the leader.
+fn missing_quorum(view: &View, shard: &ShardView, needed: usize) -> Obstacle {
+    let groups =
+        shard.voters.iter().rev().chain(&shard.leader).map(|by| reached_by(view, shard, *by));
+    let left = groups.max_by_key(Vec::len).unwrap_or_default();
     let missing =
         shard.voters.iter().filter(|node| !left.contains(node)).map(|node| MissingVoter {
             node: *node,
-            trouble: own_trouble(view, shard, *node).unwrap_or(Trouble::Unreachable),
+            trouble: own_trouble(view, shard, *node)
+                .filter(|t| *t != Trouble::ApplyStuck)
+                .unwrap_or(Trouble::Unreachable),
         });
-    Some(Obstacle::NoQuorum { missing: missing.collect(), left, needed })
+    Obstacle::NoQuorum { missing: missing.collect(), left, needed }
 }

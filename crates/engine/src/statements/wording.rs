@@ -5,7 +5,7 @@
 
 use super::circumstances::{Circumstances, Writes};
 use crate::id::ShardId;
-use crate::time_text::span;
+use crate::time_text::{clock, span};
 use crate::view::{DiskFault, Fault, MissingVoter, Obstacle, Statement, Trouble};
 
 /// More ranges than this are counted, not listed.
@@ -61,7 +61,7 @@ pub(super) fn words(statement: &Statement, facts: &Circumstances) -> (String, St
         Statement::WasNotWritable { keys, times, longest_ns, leaders, is_new_leader, deposed_by } => {
             let names: Vec<String> = leaders.iter().map(|node| format!("**n{node}**")).collect();
             let then = match *is_new_leader && !names.is_empty() {
-                true => format!(", then {} took over", list(&names, "and")),
+                true => format!("; then {} took over", list(&names, "and")),
                 false => String::new(),
             };
             let more = match deposed_by {
@@ -105,14 +105,13 @@ fn past(keys: &[(u64, u64)], times: u32, facts: &Circumstances) -> String {
     let keys = keys_text(keys);
     let length = if times > 1 || !facts.is_one_range { "for up to" } else { "for" };
     match (facts.is_measured, facts.has_keys) {
+        // The count leaves out the outages before an earlier fault.
         (true, has_keys) if times > 1 => {
-            let most = if facts.is_one_range { "" } else { "up to " };
-            let who = if has_keys { &keys } else { "The group" };
-            let longest = if times == 2 { "longer" } else { "longest" };
-            format!(
-                "{who} had {most}**{} write outages**; the {longest} lasted",
-                number(times as usize)
-            )
+            let who = if has_keys { keys.to_ascii_lowercase() } else { "the group".into() };
+            let count = if facts.is_one_range { number(times as usize) } else { "several".into() };
+            let longest = if times == 2 && facts.is_one_range { "longer" } else { "longest" };
+            let since = clock(facts.recent_since_ns);
+            format!("Since {since}, {who} had **{count} write outages**; the {longest} lasted")
         }
         (true, true) => format!("{keys} could not be written {length}"),
         (true, false) => format!("**No client** could write {length}"),
@@ -168,7 +167,7 @@ fn not_writable(
             (format!("{shut}: {}.", troubles(missing)), format!("A write needs {needs}. {remedy}."))
         }
         Obstacle::StuckLeader { leader } => (
-            format!("{shut}: n{} leads, but {}.", leader.node, own_trouble(leader.trouble)),
+            format!("{shut}: n{} leads, but {}.", leader.node, leader_trouble(leader.trouble)),
             if is_out_of_reach(leader.trouble) {
                 LEASE.into()
             } else {
@@ -312,6 +311,7 @@ fn remedy(missing: &[MissingVoter], lacking: usize) -> String {
         Some(Trouble::DiskFull) => ("has room on its disk", "have room on their disks"),
         Some(Trouble::DiskStuck) => ("can store data", "can store data"),
         Some(Trouble::NoData) => ("has the data", "have the data"),
+        Some(Trouble::CutOff | Trouble::Unreachable) => ("can be reached", "can be reached"),
         Some(_) => ("is back", "are back"),
         None => ("works again", "work again"),
     };
@@ -386,11 +386,12 @@ pub(super) fn word(trouble: Trouble) -> &'static str {
 }
 
 /// What is wrong with a leader, after `but`.
-fn own_trouble(trouble: Trouble) -> &'static str {
+pub(super) fn leader_trouble(trouble: Trouble) -> &'static str {
     match trouble {
         Trouble::Down => "is down",
         Trouble::Paused => "is paused",
-        Trouble::CutOff | Trouble::Unreachable => "is cut off",
+        Trouble::CutOff => "is cut off",
+        Trouble::Unreachable => "cannot reach a majority",
         Trouble::DiskFull => "its disk is full",
         Trouble::DiskStuck => "its disk is stuck",
         Trouble::NoData => "has no data yet",
