@@ -381,7 +381,7 @@ impl Claims<'_> {
             (" is down", |ledger, node| ledger.facts(node).is_down),
             (" are down", |ledger, node| ledger.facts(node).is_down),
             (" is paused", |ledger, node| ledger.facts(node).is_paused),
-            (" are frozen", |ledger, node| ledger.facts(node).is_paused),
+            (" are paused", |ledger, node| ledger.facts(node).is_paused),
             (" is full", |ledger, node| ledger.facts(node).has_full_disk),
             (" are full", |ledger, node| ledger.facts(node).has_full_disk),
             (" leads", |ledger, node| ledger.leads(node, None)),
@@ -395,7 +395,7 @@ impl Claims<'_> {
                 }
             }
         }
-        if text.contains("Writes still succeed") || text.contains("nobody has to wait") {
+        if text.contains("Writes still succeed") || text.contains("no client has to wait") {
             let all = self.view.shards.iter().all(|s| s.availability == Availability::Writable);
             self.expect(all, || format!("\"{text}\": some keys cannot be written"));
             let is_served = self.view.shards.iter().any(|shard| shard.ops_per_second > 0);
