@@ -109,11 +109,12 @@ impl<'a> Outages<'a> {
         if let Some(Statement::WasNotWritable { keys, times, longest_ns, .. }) = &headline.statement
         {
             self.expect(say.contains(&span(*longest_ns)), || say.clone());
-            if say.contains("could not be written") {
+            // Any other wording claims a measured outage.
+            if !say.contains("had no working leader") {
                 self.check_past(keys, *times as usize, *longest_ns, &say);
             }
         }
-        if say.contains("Writes still succeed") || say.contains("nobody has to wait") {
+        if say.contains("Writes still succeed") || say.contains("no client has to wait") {
             let mut acknowledged = self.oracle.writes(0, u64::MAX).filter_map(|(_, ns)| ns);
             let is_recent = acknowledged.any(|ns| ns + SECOND_NS >= self.now_ns);
             self.expect(is_recent || headline.statement.is_none(), || say.clone());
