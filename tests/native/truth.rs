@@ -181,8 +181,8 @@ fn a_harmless_fault_is_named_for_what_it_is() {
         said("cut n1 n2; after 1 s cut n2 n3; after 100 ms heal; wait 1 s"),
         "2 links work again."
     );
-    assert_eq!(said("crash n3; wait 1 s; restart n3; wait 1 s"), "n3 is back, and has caught up.");
-    assert_eq!(said("crash n1; wait 5 s; restart n1; wait 1 s"), "n1 is back, and has caught up.");
+    assert_eq!(said("crash n3; wait 1 s; restart n3; wait 1 s"), "n3 is back.");
+    assert_eq!(said("crash n1; wait 5 s; restart n1; wait 1 s"), "n1 is back.");
     assert_eq!(
         said("cut_off node=n1 from=clients; wait 1 s; crash n5; wait 1 s"),
         "No client can reach n1, which leads."

@@ -106,7 +106,7 @@ test('with several shards from the start, there are no phases, and the headline 
   await button(page, 'Run it now').click();
   // The other nodes lead the rest of the shards.
   await expect(page.locator('#headline')).toHaveText(
-    /^\d+ keys cannot be written until the others elect a new leader\.$/,
+    /^\d+ keys cannot be written: the last leader, n1, is down\.$/,
   );
 });
 

@@ -55,12 +55,12 @@ const PICTURES = {
     await expect(evidence(page)).toContainText(`${nodeIn(sentence)}: no keys yet`);
   },
   snapshot: (page, sentence) =>
-    expect(evidence(page)).toContainText(`${nodeIn(sentence)}: 100 keys from the snapshot, lacks`),
+    expect(evidence(page)).toContainText(`${nodeIn(sentence)}: 100 keys from the snapshot, `),
   'add-learner': (page) => expectRow(page, /[NU] [NU]$/),
   async 'caught-up'(page) {
     await expectRow(page, /N N$/);
     await expect(evidence(page)).toHaveText(
-      /^n4: 100 keys.*(date|lacks \d ).*n5: 100 keys.*(date|lacks \d )/,
+      /^n4: 100 keys.*(date|, \d entr).*n5: 100 keys.*(date|, \d entr)/,
     );
   },
   async promote(page) {

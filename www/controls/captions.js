@@ -40,7 +40,10 @@ export class CaptionSteps {
   /** @param {1 | -1} by */
   #move(by) {
     const { captions, index } = seenCaptions(this.store.state);
-    const next = captions[index + by];
+    const nowNs = this.store.state.view?.timeNs ?? 0;
+    // What is said about a fault can return after other captions, which then lie in the past.
+    const isAhead = (/** @type {Caption} */ other) => momentOf(other, captions) >= nowNs;
+    const next = by < 0 ? captions[index - 1] : captions.slice(index + 1).find(isAhead);
     if (next) return this.show(next.id);
     if (by < 0) return undefined;
     return captions[index]?.id === ENDING ? this.show(ENDING) : this.#playToNext();

@@ -79,7 +79,7 @@ function drawRoutes(view) {
   const old = { ...view.keySpace, shard: parent.id, version: parent.version - 1 };
   const route = (/** @type {typeof old | Client['routes'][number]} */ r) =>
     html`<span class="route ${hue(r.shard)} ${isNew(r) ? '' : 'stale'}">${shardName(view, r.shard)} ${r.first}–${r.last} v${r.version}</span>`;
-  return html`<b>Client ${client.id}:</b>${route(old)}<span>→ EpochNotMatch</span><span class="routes">→ ${client.routes.map(route)}${client.routes.every(isNew) ? '' : ' (not refreshed yet)'}</span>`;
+  return html`<b>Client ${client.id}:</b>${route(old)}<span>→ EpochNotMatch</span><span class="routes">→ ${client.routes.map(route)}${client.routes.every(isNew) ? '' : ' (still old)'}</span>`;
 }
 
 /** @param {View} view */
@@ -91,7 +91,11 @@ function drawLearners(view) {
     const lag = lagOf(replica, view);
     const data = `${plural(keys, 'key', 'keys')}${applied === snapshot ? ' from the snapshot' : ''}`;
     const rest =
-      lag === null ? '' : lag === 0 ? ', up to date' : `, lacks ${plural(lag, 'entry', 'entries')}`;
+      lag === null
+        ? ''
+        : lag === 0
+          ? ', up to date'
+          : `, ${plural(lag, 'entry', 'entries')} behind`;
     return html`<span><b>n${node}:</b> ${range ? data + rest : 'no keys yet'}</span>`;
   });
 }

@@ -64,11 +64,11 @@ export class Explanation {
       return html`<button type="button" aria-disabled=${isOff} @click=${() => isOff || this.steps.move(by)}>${name} step</button>`;
     };
     return render(
-      html`<p class="sentence">${emphasize(headline.text, view)}</p>
+      html`<p class="row">${move(-1, 'Previous')}${move(1, 'Next')}</p>
+        <p class="sentence">${emphasize(headline.text, view)}</p>
         <p>${emphasize(headline.details, view)}</p>
         ${excerpt ? drawExcerpt(excerpt) : nothing}
-        <p class="calls">${drawNames(headline, view)}</p>
-        <p class="row">${move(-1, 'Previous')}${move(1, 'Next')}</p>`,
+        <p class="calls">${drawNames(headline, view)}</p>`,
       body,
     );
   }

@@ -10,12 +10,12 @@ import { table } from './table.js';
 /** @import { State, View } from '../types.d.ts' */
 /** @import { Row } from './table.js' */
 
-/** The tables: caption, heads, rows, and what is shown if there are no rows. */
-/** @type {[string, string[], (view: View, state: State) => Row[], string][]} */
+/** The tables: caption, heads, rows, what is shown if there are no rows, and a note. */
+/** @type {[string, string[], (view: View, state: State) => Row[], string, string?][]} */
 const TABLES = [
   [
     'Phases',
-    ['phase', 'time', 'messages', 'bytes', 'longest gap', 'throughput', 'latency'],
+    ['phase', 'time', 'messages', 'bytes', 'longest gap', 'throughput*', 'latency*'],
     ({ phase: { costs, names } }, state) =>
       costs.map((cost) => {
         const { unwritableNs, roundTripNs, operations } = cost;
@@ -35,6 +35,7 @@ const TABLES = [
         };
       }),
     'no phase is complete yet',
+    '* In the last second before the next phase, a fault, or now. That can be after the end of the phase.',
   ],
   [
     'Shards',
@@ -87,11 +88,13 @@ export class Numbers {
     const { view, tab } = state;
     if (!view || tab !== 'numbers') return;
     const draw = () =>
-      (hasKeys(view) ? TABLES : TABLES.slice(1)).map(([caption, heads, rows, placeholder]) => {
-        const isGroup = caption === 'Shards' && !hasKeys(view);
-        const [name, first] = isGroup ? ['The group', ''] : [caption, heads[0] ?? ''];
-        return table(name, [first, ...heads.slice(1)], rows(view, state), placeholder);
-      });
+      (hasKeys(view) ? TABLES : TABLES.slice(1)).map(
+        ([caption, heads, rows, placeholder, note]) => {
+          const isGroup = caption === 'Shards' && !hasKeys(view);
+          const [name, first] = isGroup ? ['The group', ''] : [caption, heads[0] ?? ''];
+          return table(name, [first, ...heads.slice(1)], rows(view, state), placeholder, note);
+        },
+      );
     render(guard([view], draw), this.root);
   }
 }

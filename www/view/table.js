@@ -9,14 +9,16 @@ import { html, nothing } from '../vendor/lit-html.js';
  * @param {string[]} heads
  * @param {Row[]} rows
  * @param {string} placeholder shown if there are no rows
+ * @param {string} [note] shown below the rows
  */
-export function table(caption, heads, rows, placeholder) {
+export function table(caption, heads, rows, placeholder, note = '') {
+  const footer = rows.length > 0 ? note : placeholder;
   const row = (/** @type {Row} */ { hue = '', cells: [name, ...cells] }) =>
     html`<tr class=${hue}><th scope="row">${name}</th>${cells.map((cell) => html`<td>${cell}</td>`)}</tr>`;
   return html`<table>
     <caption>${caption}</caption>
     <thead><tr>${heads.map((head) => html`<th scope="col">${head}</th>`)}</tr></thead>
     <tbody>${rows.map(row)}</tbody>
-    ${rows.length > 0 ? nothing : html`<tfoot><tr><td colspan=${heads.length}>${placeholder}</td></tr></tfoot>`}
+    ${footer ? html`<tfoot><tr><td colspan=${heads.length}>${footer}</td></tr></tfoot>` : nothing}
   </table>`;
 }

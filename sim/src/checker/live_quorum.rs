@@ -78,7 +78,8 @@ impl LiveQuorum {
         }
         let voters = config.voters.iter().flatten().filter_map(|voter| config.node_of(*voter));
         let cannot = voters.filter(|node| !can_apply(*node)).map(|node| node.to_string());
-        let cannot = cannot.collect::<BTreeSet<_>>().into_iter().collect::<Vec<_>>().join(" ");
+        let cannot: BTreeSet<String> = shardscope_core::insertion_sort::collect(cannot);
+        let cannot = cannot.into_iter().collect::<Vec<_>>().join(" ");
         Err(format!(
             "{shard} is split while {cannot} cannot apply the split: it has no quorum then"
         ))

@@ -54,8 +54,10 @@ impl CaptionTimes {
         }
         let ends = CAPTIONS.iter().zip(&self.captions).filter(|(caption, _)| caption.ends_phase);
         let complete = ends.filter_map(|(caption, own)| own.shown.map(|_| caption.phase)).max();
-        for (caption, own) in CAPTIONS.iter().zip(&mut self.captions) {
-            let is_due = caption.phase <= started && Some(caption.phase) > complete;
+        let newest = self.captions.iter().rposition(|own| own.shown.is_some());
+        for (at, (caption, own)) in CAPTIONS.iter().zip(&mut self.captions).enumerate() {
+            let is_late = caption.expires && Some(at) < newest;
+            let is_due = caption.phase <= started && Some(caption.phase) > complete && !is_late;
             if own.shown.is_none() && is_due && (caption.is_shown_by)(&event.kind) {
                 own.node = match event.kind {
                     EventKind::TransferStarted { to, .. } => Some(to),

@@ -35,6 +35,8 @@ pub(crate) struct Caption {
     pub(crate) is_shown_by: fn(&EventKind) -> bool,
     /// On how many different nodes that event must have happened; 0 if any such event is enough.
     pub(crate) on_nodes: u32,
+    /// Whether it is left out if a node lags so much that a later caption comes first.
+    pub(crate) expires: bool,
 }
 
 impl Caption {
@@ -50,6 +52,7 @@ impl Caption {
         ends_phase: false,
         is_shown_by: |_| false,
         on_nodes: 0,
+        expires: false,
     };
 
     /// The caption for the page. `shown` is the time of its event.
@@ -209,8 +212,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
         id: "split",
         phase: 2,
         say: "Each replica divides the keys it already has. **No data is sent**.",
-        more: "All replicas apply the entry at the same log index, where they hold the same data. Each one \
-               saves both halves in one atomic write to its own disk.",
+        more: "All replicas apply the entry at the same log index, where they hold the same data. apply_split divides that data with ShardState::split, and saves both halves in one atomic write to its own disk.",
         call: "RaftStateMachine::apply(entries)",
         tikv: "exec_batch_split, write_initial_apply_state",
         is_shown_by: creates_child,
@@ -232,7 +234,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
     Caption {
         id: "stale-route",
         phase: 2,
-        say: "A client with an **old route** is refused, refreshes it and retries.",
+        say: "An **old route** is refused. The client updates it and retries.",
         more: "A route is a client's cached key range of a shard, with its version (v1). A split raises the version, and a request with the old one has no effect. The refusal, EpochNotMatch, carries the new key range, so nothing is lost and \
                nothing is applied twice.",
         tikv: "EpochNotMatch",
@@ -245,7 +247,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
         say: "Two shards, but **n1** leads both: there is still **one queue**.",
         more: "A split alone does not spread the load, because both shards are still on the same nodes. But \
                each shard can now move on its own.",
-        tikv: "balance-region moves it",
+        tikv: "balance-region scheduler",
         names: &[1],
         ends_phase: true,
         is_shown_by: |e| matches!(e, EventKind::PhaseCompleted { phase: 2 }),
@@ -282,7 +284,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
         phase: 3,
         say: "Learners have **no vote**, so writes do not wait for them.",
         more: "A write still needs two of n1, n2 and n3. As voters, n4 and n5 would raise the majority to \
-               three before they could store anything, and one more failure would stop all writes.",
+               three before they could store anything, and a single failure would stop all writes.",
         call: "raft.change_membership_if(AddNodes, …)",
         tikv: "AddLearner",
         is_shown_by: creates_learner,
@@ -293,7 +295,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
         id: "caught-up",
         phase: 3,
         say: "n4 and n5 have **caught up**. Now it is safe to let them vote.",
-        more: "A learner that is close behind the leader can acknowledge new entries at once. So it no \
+        more: "A learner has caught up if it is only a few entries behind the leader. It can then acknowledge new entries at once. So it no \
                longer delays a majority that includes it.",
         call: "raft.metrics().replication",
         tikv: "pending_peers is empty",
@@ -320,6 +322,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
                 }
             )
         },
+        expires: true,
         on_nodes: 2,
         ..Caption::BLANK
     },
@@ -327,8 +330,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
         id: "leave-joint",
         phase: 4,
         say: "Old and new voters agree. **Another entry** completes the change.",
-        more: "Once both majorities have stored the first entry, OpenRaft appends one that names only the \
-               new voters. From then on, a write needs three of the five.",
+        more: "Once both majorities have stored the first entry, OpenRaft appends one that names the five voters as one group. From then on, a write needs three of them.",
         call: "raft.change_membership_if(AddVoterIds, …)",
         tikv: "LeaveJoint",
         is_shown_by: |e| has_voters(e, 5),
@@ -337,7 +339,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
     Caption {
         id: "transfer",
         phase: 4,
-        say: "The leader **hands** shard_b **over** to {node}, without any timeout.",
+        say: "The leader **hands** shard_b to {node} without waiting for a timeout.",
         more: "The leader tells its successor to start an election at once. Otherwise, writes would stop \
                until an election timeout expired.",
         call: "raft.trigger().transfer_leader(to)",
@@ -362,7 +364,6 @@ pub(crate) const CAPTIONS: &[Caption] = &[
         phase: 4,
         say: "n1, n2 and n3 have **deleted** their replicas of shard_b.",
         more: "Each node keeps a tombstone, so that a late message cannot create the replica again.",
-        call: "the node shuts the replica's Raft down",
         tikv: "PeerState::Tombstone",
         is_shown_by: |e| {
             matches!(e, EventKind::ReplicaDestroyed { node: NodeId(1..=3), shard: SHARD_B, .. })
@@ -376,7 +377,6 @@ pub(crate) const CAPTIONS: &[Caption] = &[
         say: "**n1** and **n4** share the load now: **two queues** instead of one.",
         more: "Each client sends its request to the leader of the key's shard, so two nodes serve requests at the \
                same time. But shard_b has only two replicas: if one fails, its keys are unavailable.",
-        tikv: "qps and duration by store",
         names: &[1, 4],
         ends_phase: true,
         is_shown_by: |e| matches!(e, EventKind::PhaseCompleted { phase: 4 }),

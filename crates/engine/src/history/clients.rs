@@ -204,6 +204,12 @@ impl ClientHistory {
         self.throughput.slowdowns(now_ns, self.pending.len())
     }
 
+    /// The longest time for which a range has kept writes waiting, and acknowledged none, up to now.
+    pub(crate) fn stalled_ns(&self, now_ns: u64) -> u64 {
+        let waiting = self.ranges.iter().filter(|range| range.waiting > 0);
+        waiting.map(|range| now_ns.saturating_sub(range.since_ns)).max().unwrap_or(0)
+    }
+
     /// How many operations are waiting now.
     #[must_use]
     pub fn waiting(&self) -> usize {

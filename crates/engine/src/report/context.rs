@@ -18,7 +18,7 @@ pub(super) fn section(run: &impl SimulatedCluster) -> Option<ReportSection> {
     let names = changed.into_iter().map(|(name, _)| name);
     let kept: Vec<String> = names.filter(|name| !BEHAVIOURS.contains(&&**name)).collect();
     if !kept.is_empty() {
-        text.push(format!("The search for causes does not test {}.", list(&kept, "or")));
+        text.push(format!("The search for causes does not test the option {}.", list(&kept, "or")));
     }
     let work = &run.history().work;
     let counts = [

@@ -79,8 +79,16 @@ pub(super) fn work(run: &impl SimulatedCluster) -> (Vec<(u64, String)>, Option<T
         Some(event.time) == run.history().availability.first_false_election()
             && matches!(event.kind, EventKind::RoleChanged { role: Role::Candidate, .. })
     };
+    // The row of a fault has its end, but not the repair of only some of its links.
+    let faults = run.history().incidents(run.log().time());
+    let is_partial_repair = |event: &Event| {
+        matches!(event.kind, EventKind::LinkReleased { .. } | EventKind::LinkHealed { .. })
+            && faults.iter().all(|fault| fault.ended_ns != Some(event.time.as_nanos()))
+    };
     events.retain(|event| {
-        event.time.as_nanos() >= START_NS && is_work(&event.kind) || is_spurious(event)
+        event.time.as_nanos() >= START_NS && is_work(&event.kind)
+            || is_spurious(event)
+            || is_partial_repair(event)
     });
     // Placement repeats an order until it is carried out.
     events.dedup_by(|next, event| next.kind == event.kind && event.kind.node().is_none());

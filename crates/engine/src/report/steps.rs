@@ -57,7 +57,11 @@ pub(super) fn describe(outage: &Interruption, facts: &Facts) -> Vec<String> {
     crate::insertion_sort::by_key(&mut steps, |(ns, _)| *ns);
     if outage.is_measured() && !outage.is_open() && !outage.is_abandoned {
         let is_early = state.to_ns.is_none_or(|ns| ns > to_ns + OUTAGE_MIN_NS);
-        let although = if is_early { ", although there was no working leader" } else { "" };
+        let although = if is_early {
+            ", although there was no working leader (a follower can answer a retry)"
+        } else {
+            ""
+        };
         steps.push((to_ns, format!("a write was acknowledged{although}")));
     }
     let after = |(ns, text): &(u64, String)| format!("after {}, {text}", span(ns - from_ns));

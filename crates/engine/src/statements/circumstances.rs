@@ -9,6 +9,9 @@ use crate::view::{Availability, Interruption, NodeStatus, Statement, View};
 /// Writes succeed if one was acknowledged within this time.
 const RECENT_NS: u64 = 1_000_000_000;
 
+/// A range that keeps writes waiting for longer than this is not said to succeed.
+const STALLED_NS: u64 = 100_000_000;
+
 /// What clients observe of their writes, while no range has an outage.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Writes {
@@ -17,6 +20,8 @@ pub(super) enum Writes {
     Slow(u64),
     /// Some keys wait for a split or a leader transfer.
     Paused,
+    /// A range has acknowledged none for so many nanoseconds. That may become an outage.
+    Waiting(u64),
     /// One has just begun or given up, and none was acknowledged lately.
     Unanswered,
     None,
@@ -32,6 +37,8 @@ impl Writes {
             Self::Paused
         } else if let Some(slowdown) = slowdown.filter(|last| !last.is_over) {
             Self::Slow(slowdown.percent())
+        } else if let ns @ STALLED_NS.. = history.clients.stalled_ns(view.time_ns) {
+            Self::Waiting(ns)
         } else if is_recent(history.clients.acknowledged_ns) {
             Self::Succeed
         } else if is_recent(history.clients.attempted_ns) {

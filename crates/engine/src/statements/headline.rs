@@ -11,6 +11,9 @@ use crate::view::{
     Obstacle, ShardView, Statement, View,
 };
 
+/// If a phase makes no step for this long, an earlier fault matters more than its last step.
+const STEP_MAX_NS: u64 = 500_000_000;
+
 /// What only the narrator of a run knows.
 #[derive(Clone, Copy, Default)]
 pub struct Story {
@@ -138,7 +141,12 @@ impl Present<'_> {
             // A scenario shows its title until its first caption, and a phase has none until its first event.
             None if self.view.scenario.is_some() => false,
             None => changed_ns.is_some() || self.view.phase.next.is_none(),
-            Some((told_ns, 1..)) => severity > Severity::Change || changed_ns >= Some(told_ns),
+            Some((told_ns, 1..)) => {
+                let is_stuck =
+                    self.view.phase.running > 0 && self.view.time_ns > told_ns + STEP_MAX_NS;
+                let has_fault = self.view.incidents.iter().any(|fault| fault.ended_ns.is_none());
+                severity > Severity::Change || changed_ns >= Some(told_ns) || is_stuck && has_fault
+            }
             // The author of a script describes its faults, and how they end.
             Some((told_ns, 0)) => match script_ended {
                 None => self.view.incidents.last().is_some_and(|fault| fault.at_ns > told_ns),

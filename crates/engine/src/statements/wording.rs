@@ -48,9 +48,9 @@ pub(super) fn words(statement: &Statement, facts: &Circumstances) -> (String, St
             return (format!("**Every node** is down: {effect}."), more.into());
         }
         Statement::NotWritable { keys, obstacle, others } => {
-            let (say, mut more) = not_writable(keys, obstacle, facts);
+            let (mut say, more) = not_writable(keys, obstacle, facts);
             if !others.is_empty() {
-                more += &format!(" {} cannot be written either.", keys_text(others));
+                say += &format!(" Nor can {}.", keys_text(others).to_ascii_lowercase());
             }
             return (say, more);
         }
@@ -107,11 +107,17 @@ fn past(keys: &[(u64, u64)], times: u32, facts: &Circumstances) -> String {
     match (facts.is_measured, facts.has_keys) {
         // The count leaves out the outages before an earlier fault.
         (true, has_keys) if times > 1 => {
-            let who = if has_keys { keys.to_ascii_lowercase() } else { "the group".into() };
+            let (who, have) = if has_keys {
+                (keys.to_ascii_lowercase(), "have")
+            } else {
+                ("the group".into(), "has")
+            };
             let count = if facts.is_one_range { number(times as usize) } else { "several".into() };
             let longest = if times == 2 && facts.is_one_range { "longer" } else { "longest" };
             let since = clock(facts.recent_since_ns);
-            format!("Since {since}, {who} had **{count} write outages**; the {longest} lasted")
+            format!(
+                "Since {since}, {who} {have} had **{count} write outages**; the {longest} lasted"
+            )
         }
         (true, true) => format!("{keys} could not be written {length}"),
         (true, false) => format!("**No client** could write {length}"),
@@ -132,6 +138,7 @@ fn writes(facts: &Circumstances) -> String {
             "Some keys wait for a split or a leader transfer.".into()
         }
         Writes::Paused => "Writes wait for a leader transfer.".into(),
+        Writes::Waiting(ns) => format!("Some writes have been waiting for {}.", span(ns)),
         Writes::Unanswered => "No write was acknowledged in the last second.".into(),
         Writes::None => "No write was attempted in the last second.".into(),
         Writes::Unknown => "The leader reaches a majority.".into(),
@@ -171,14 +178,19 @@ fn not_writable(
             if is_out_of_reach(leader.trouble) {
                 LEASE.into()
             } else {
-                "It hands over, or the others elect a new leader.".into()
+                "It will hand over, or the others will elect a new leader.".into()
             },
         ),
         Obstacle::Handover { .. } | Obstacle::NoLeader { failed: None, .. } => {
             (until_led, election(obstacle))
         }
-        Obstacle::NoLeader { failed: Some(_), .. } => {
-            (format!("{shut} until the others elect a new leader."), election(obstacle))
+        Obstacle::NoLeader { failed: Some(node), .. } => {
+            let what = match (facts.down.contains(node), facts.paused.contains(node)) {
+                (true, _) => "is down",
+                (_, true) => "is paused",
+                _ => "has failed",
+            };
+            (format!("{shut}: the last leader, n{node}, {what}."), election(obstacle))
         }
         Obstacle::Campaign { node, term } => {
             (until_led, format!("n{node} asks for votes in term {term}."))
@@ -268,15 +280,21 @@ fn harmless(fault: &Fault, facts: &Circumstances) -> (String, String) {
         }
         _ => format!(". {}", writes(facts)),
     };
-    (what + &effect, MAJORITY.into())
+    // One fault alone leaves a majority. Several may not.
+    let more = match facts.faults.len() {
+        0 | 1 => MAJORITY.into(),
+        2..=FAULTS_MAX => format!("Active faults: {}.", facts.faults.join("; ")),
+        count => format!("{count} faults are active."),
+    };
+    (what + &effect, more)
 }
 
 /// A fault is over, and no range has an outage.
 fn over(fault: &Fault, is_behind: bool) -> String {
-    let copies = if is_behind { ", and is catching up" } else { ", and has caught up" };
+    let lag = if is_behind { " and is catching up" } else { "" };
     match fault {
-        Fault::Crash { node } | Fault::Pause { node } => format!("**n{node}** is back{copies}."),
-        Fault::Isolation { node } => format!("**n{node}** reaches the others again{copies}."),
+        Fault::Crash { node } | Fault::Pause { node } => format!("**n{node}** is back{lag}."),
+        Fault::Isolation { node } => format!("**n{node}** reaches the others again{lag}."),
         Fault::Links { links } => match &links[..] {
             [(a, b), (c, d)] if (a, b) == (d, c) => {
                 format!("**n{a}** and **n{b}** reach each other again.")

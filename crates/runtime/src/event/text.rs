@@ -229,8 +229,8 @@ fn fault(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
         E::DiskSlowed { node, flush_latency_ns } => {
             write!(f, "{node} takes {} to flush its disk", exact(*flush_latency_ns))
         }
-        E::DiskHeld { node } => write!(f, "{node}'s disk held: nothing becomes durable"),
-        E::DiskReleased { node } => write!(f, "{node}'s disk released"),
+        E::DiskHeld { node } => write!(f, "{node}'s disk is stuck"),
+        E::DiskReleased { node } => write!(f, "{node}'s disk works again"),
         E::DiskFilled { node } => write!(f, "{node}'s disk is full"),
         E::DiskFreed { node } => write!(f, "{node}'s disk has free space again"),
         E::DiskLost { node } => write!(f, "{node}'s disk lost all its data"),
