@@ -50,7 +50,8 @@ fn each_outage_is_as_long_as_a_client_waited() {
 #[test]
 fn a_shard_that_moves_and_sleeps_has_no_faults_for_that() {
     let (faults, outages) = read("shard_b", &[1, 2, 3, 4, 5]);
-    assert_eq!((&faults[..], outages.len()), (&FAULTS[..], 1), "{outages:?}");
+    // When n1 was killed, it was no member any more.
+    assert_eq!((&faults[..], outages.len()), (&FAULTS[..1], 1), "{outages:?}");
 }
 
 #[test]
