@@ -5,6 +5,30 @@
 const THIN = '\u2009';
 
 /**
+ * How the page of a recording names its nodes and its times; `null` for any other page, and in a worker.
+ * @type {{ nodes: Record<number, string>, startOfDayNs: number } | null}
+ */
+const RECORDED = JSON.parse(
+  globalThis.document?.getElementById('film-labels')?.textContent ?? 'null',
+);
+
+/**
+ * `n3`, or the id that the node has in a recorded application.
+ * @param {number | null | undefined} node
+ */
+export function nodeName(node) {
+  return RECORDED?.nodes[node ?? 0] ?? `n${node}`;
+}
+
+/**
+ * The time of day of a recording in UTC, as `05:12:09.250`; `null` for a simulated run.
+ * @param {number} ns
+ */
+export function timeOfDay(ns) {
+  return RECORDED && new Date((RECORDED.startOfDayNs + ns) / 1e6).toISOString().slice(11, 23);
+}
+
+/**
  * The sentence that describes an error.
  * @param {unknown} error
  */
@@ -30,11 +54,11 @@ export function plural(n, one, many) {
 }
 
 /**
- * A point in time: `12.402 s`. It is rounded down, as in the engine's texts.
+ * A point in time: `12.402 s`, or the time of day. It is rounded down, as in the engine's texts.
  * @param {number} ns
  */
 export function clock(ns) {
-  return `${(Math.floor(ns / 1e6) / 1e3).toFixed(3)} s`;
+  return timeOfDay(ns) ?? `${(Math.floor(ns / 1e6) / 1e3).toFixed(3)} s`;
 }
 
 /**

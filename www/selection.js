@@ -1,5 +1,7 @@
 // Creates selections from short names such as `replica:7`, which the scene, the tables and links use, and describes them.
 
+import { nodeName } from './format.js';
+
 /** @import { Selection, State, View } from './types.d.ts' */
 
 /**
@@ -74,10 +76,10 @@ export function shardName(view, id) {
 export function nameOf(view, { kind, id, node }) {
   const shard = shardName(view, shardOf(view, { kind, id, node }));
   if (kind === 'none') return '';
-  if (kind === 'node') return `n${id}`;
+  if (kind === 'node') return nodeName(id);
   if (kind === 'placement') return 'placement';
-  if (kind === 'link') return `n${node} → n${id}`;
-  if (kind === 'place' || kind === 'replica') return `${shard} on n${node}`;
+  if (kind === 'link') return `${nodeName(node)} → ${nodeName(id)}`;
+  if (kind === 'place' || kind === 'replica') return `${shard} on ${nodeName(node)}`;
   if (kind === 'client') return `client ${id}`;
   return kind === 'message' ? 'message' : shard;
 }

@@ -34,7 +34,7 @@ const SIMULATION = [
 ];
 const RECORDED = [
   'what your nodes have recorded',
-  'Your nodes have recorded this while they ran. Their clocks were aligned by the messages between them. A request without a reply may or may not have arrived. The requests of clients are not recorded.',
+  'Your nodes have recorded this while they ran. Their clocks were aligned by the messages between them. Times are in UTC. A link is drawn as cut while requests over it get no answer; they may or may not have arrived. The requests of clients are not recorded.',
 ];
 
 /** Adapts the page to an application that somebody tests with the crate `openraft-simulator`. */

@@ -1,7 +1,7 @@
 // The Events panel: the major events, newest first. Pressing one goes to its moment and lists its causes.
 
 import { byId, setAttribute } from '../dom.js';
-import { hue } from '../format.js';
+import { hue, timeOfDay } from '../format.js';
 import { shardOf } from '../selection.js';
 import { guard, html, nothing, render, repeat } from '../vendor/lit-html.js';
 
@@ -66,5 +66,5 @@ function drawCauses(causes) {
 
 /** @param {number} ns */
 function seconds(ns) {
-  return (ns / 1e9).toFixed(4);
+  return timeOfDay(ns) ?? (ns / 1e9).toFixed(4);
 }

@@ -1,7 +1,7 @@
 // The inspector: facts about the selected thing, and why it is stuck if it is.
 
 import { byId } from '../dom.js';
-import { bytes, clock, count, offset, range, roleWord, span } from '../format.js';
+import { bytes, clock, count, nodeName, offset, range, roleWord, span } from '../format.js';
 import { selectionFor, shardName, shardOf } from '../selection.js';
 import { guard, html, render } from '../vendor/lit-html.js';
 import { faultsOf, linkFaults } from './cards.js';
@@ -69,7 +69,7 @@ const DESCRIPTIONS = {
     const r = view.replicas.find((replica) => replica.id === id);
     if (!r) return undefined;
     const heard = r.leaderHeardNs === null ? '' : `, heard ${span(r.leaderHeardNs)} ago`;
-    const leader = r.leader === null ? 'none' : `n${r.leader}${heard}`;
+    const leader = r.leader === null ? 'none' : `${nodeName(r.leader)}${heard}`;
     /** @type {Fact[]} */
     const facts = [
       ['role', `${roleWord(r.role)} in term ${r.term}`],
@@ -83,16 +83,16 @@ const DESCRIPTIONS = {
     ];
     if (r.role === 'candidate') {
       const votes = votersOf(view, r.shard).map(
-        ({ node }) => `n${node} ${VOTE_WORDS[voteOf(r, node)]}`,
+        ({ node }) => `${nodeName(node)} ${VOTE_WORDS[voteOf(r, node)]}`,
       );
       facts.push(['votes', votes.join(' · ')]);
     }
     if (r.progress.length > 0) {
-      const followers = r.progress.map((p) => `n${p.node} up to ${p.matched}`);
+      const followers = r.progress.map((p) => `${nodeName(p.node)} up to ${p.matched}`);
       facts.push(['followers', followers.join(' · ')]);
     }
     return {
-      title: `${shardName(view, r.shard)} on n${r.node}${hasKeys(view) ? ` · r${r.id}` : ''}`,
+      title: `${shardName(view, r.shard)} on ${nodeName(r.node)}${hasKeys(view) ? ` · r${r.id}` : ''}`,
       facts,
     };
   },
@@ -109,7 +109,7 @@ const DESCRIPTIONS = {
       facts: [
         ['range', range([shard.first, shard.last])],
         ['epoch', `${shard.version}.${shard.confVer} (splits . membership changes)`],
-        ['leader', shard.leader === null ? 'none' : `n${shard.leader}`],
+        ['leader', shard.leader === null ? 'none' : nodeName(shard.leader)],
         ['load', `${count(shard.opsPerSecond)} requests/s${shard.hot ? ', hot' : ''}`],
         ['latency', shard.latencyNs > 0 ? latencyOf(shard) : 'no operation in the last second'],
         ['writable', `${isWritable ? 'for' : 'not for'} ${span(shard.sinceNs)}${gap}`],
@@ -125,14 +125,14 @@ const DESCRIPTIONS = {
     ],
   }),
   place: (view, { id, node }) => ({
-    title: `${shardName(view, id)} is not on n${node}`,
+    title: `${shardName(view, id)} is not on ${nodeName(node)}`,
     facts: [['to move', 'add a learner or a voter here; placement does the rest step by step']],
   }),
   link(view, { id: to, node: from }) {
     const faults = linkFaults(view, from, to).map(({ text }) => text);
     const messages = view.messages.filter((m) => m.from === `n${from}` && m.to === `n${to}`);
     return {
-      title: `Link n${from} → n${to}`,
+      title: `Link ${nodeName(from)} → ${nodeName(to)}`,
       facts: [
         ['state', faults.join('\n') || 'clean'],
         ['carries', messages.map((m) => m.summary || m.kind).join('\n') || 'nothing'],
@@ -144,7 +144,7 @@ const DESCRIPTIONS = {
     if (!client) return undefined;
     const { lastRouteUpdate, sinceRouteUpdateNs, attempts, pending, latencyNs, home } = client;
     const routes = client.routes.map((r) => {
-      const leader = r.leader === null ? '?' : `n${r.leader}`;
+      const leader = r.leader === null ? '?' : nodeName(r.leader);
       return `${range([r.first, r.last])} ${shardName(view, r.shard)} @ ${r.version} → ${leader}${r.stale ? ' (stale)' : ''}`;
     });
     const updated =
@@ -159,7 +159,7 @@ const DESCRIPTIONS = {
           pending ? pending + (attempts > 1 ? `, attempt ${attempts}` : '') : 'nothing',
         ],
         ['latency', latencyNs > 0 ? span(latencyNs) : 'no answer yet'],
-        ['runs', home === null ? 'on its own machine' : `on the machine of n${home}`],
+        ['runs', home === null ? 'on its own machine' : `on the machine of ${nodeName(home)}`],
         [
           'done',
           `${count(client.ok)} succeeded · ${client.failed} failed · ${client.unknown} unknown`,
@@ -170,8 +170,11 @@ const DESCRIPTIONS = {
   message(view, { id }) {
     const m = view.messages.find((message) => message.id === id);
     if (!m) return { title: 'The message is no longer in flight', facts: [] };
+    const ends = [m.from, m.to].map((end) =>
+      end[0] === 'n' ? nodeName(Number(end.slice(1))) : end,
+    );
     return {
-      title: `${m.reply ? 'Reply to' : 'Message'} ${m.kind.replace('_', '-')} · ${m.from} → ${m.to}`,
+      title: `${m.reply ? 'Reply to' : 'Message'} ${m.kind.replace('_', '-')} · ${ends.join(' → ')}`,
       facts: [
         ['content', m.reply ? `${m.ok ? 'yes' : 'no'}: ${m.summary}` : m.summary],
         ['shard', m.shard === null ? 'none' : shardName(view, m.shard)],
@@ -235,7 +238,10 @@ export class Inspector {
 function describeGone(view, id) {
   if (view.nodes.find((n) => n.id === id)?.status !== 'down')
     return { title: 'It no longer exists', facts: [] };
-  return { title: `On n${id}, which is down`, facts: [['kept', 'what its disk had flushed']] };
+  return {
+    title: `On ${nodeName(id)}, which is down`,
+    facts: [['kept', 'what its disk had flushed']],
+  };
 }
 
 /**
@@ -252,7 +258,7 @@ function choicesFrom(view, { kind, id, node: from }) {
       return {
         pick: `link:${from}-${node.id}`,
         text: `→ ${node.name}${marks.join('')}`,
-        label: `link n${from} to ${node.name}${marks.join('')}`,
+        label: `link ${nodeName(from)} to ${node.name}${marks.join('')}`,
         isSelected: kind === 'link' && id === node.id,
       };
     });

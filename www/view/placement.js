@@ -1,7 +1,7 @@
 // The placement table: a column for each node and a row for each shard, as in the scene.
 
 import { byId } from '../dom.js';
-import { hue } from '../format.js';
+import { hue, nodeName } from '../format.js';
 import { selectionFor, shardOf } from '../selection.js';
 import { guard, html, render, repeat } from '../vendor/lit-html.js';
 import { hasKeys } from './scale.js';
@@ -65,7 +65,7 @@ export class Placement {
     const cell = (/** @type {string} */ letter, /** @type {number} */ i) => {
       const node = i + 1;
       const pick = `place:${shard}-${node}`;
-      const label = `${name} on n${node}: ${ROLES[letter] ?? letter}`;
+      const label = `${name} on ${nodeName(node)}: ${ROLES[letter] ?? letter}`;
       const select = () => this.#select(pick);
       // Other tools read the text of a cell: there is no space in it.
       return html`<td class=${letter === '–' ? 'none' : `is-${letter}`}><button type="button" data-cell=${pick} aria-label=${label} aria-pressed=${node === selectedNode} @click=${select}>${letter}</button></td>`;

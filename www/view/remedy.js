@@ -13,7 +13,14 @@ export function remediesFor({ nodes, links, replicas, placementDown, phase, shar
   const needed = [...shards.flatMap(({ voters }) => voters), ...(phase.next?.nodes ?? [])];
   /** @type {Remedy[]} */
   const remedies = [];
-  for (const { id: node, name, status, diskHeld, diskFull, noPlacement, noClients } of nodes) {
+  // The nodes of a shard that cannot be written come first.
+  const urgent = shards.flatMap((shard) =>
+    shard.availability === 'unavailable' ? shard.voters : [],
+  );
+  const inOrder = nodes.toSorted(
+    (a, b) => Number(urgent.includes(b.id)) - Number(urgent.includes(a.id)),
+  );
+  for (const { id: node, name, status, diskHeld, diskFull, noPlacement, noClients } of inOrder) {
     const add = (/** @type {string} */ about, /** @type {Command} */ command, isAwaited = false) =>
       remedies.push({ about, command, isAwaited });
     if (status === 'down') add(`Restart ${name}`, { type: 'restart', node }, needed.includes(node));

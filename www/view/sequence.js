@@ -2,7 +2,7 @@
 // and numbers them in the diagram.
 
 import { byId, watchSize } from '../dom.js';
-import { clock, count, hue, span } from '../format.js';
+import { clock, count, hue, nodeName, span } from '../format.js';
 import { html, nothing, render, repeat, svg } from '../vendor/lit-html.js';
 import { drawCauses, LoadedMoment } from './recent.js';
 import { ticks } from './scale.js';
@@ -144,7 +144,7 @@ export class SequenceDiagram {
     return activities.map(({ kind, node, shard, fromNs, toNs }) => {
       const lengthNs = (toNs ?? period.nowNs) - fromNs;
       const [start, end] = [Math.max(0, x(fromNs)), Math.min(right, x(fromNs + lengthNs))];
-      const name = `${kind} on n${node}, ${span(lengthNs)}${toNs === null ? ' so far' : ''}`;
+      const name = `${kind} on ${nodeName(node)}, ${span(lengthNs)}${toNs === null ? ' so far' : ''}`;
       const nameX = Math.min(start + NUMBER_WIDTH, right - NAME_WIDTH);
       const hasRoom = nameX >= (taken.get(node) ?? 0);
       if (hasRoom) taken.set(node, nameX + NAME_WIDTH);
@@ -171,7 +171,7 @@ export class SequenceDiagram {
       `translate(${x(timeNs)} ${y(node)})`;
     const isCause = new Set(causes.map(({ seq }) => seq));
     const line = (/** @type {number} */ node) =>
-      svg`<path d="M0 ${y(node)}H${right}"></path><text x=${right + 10} y=${y(node) + 4}>n${node}</text>`;
+      svg`<path d="M0 ${y(node)}H${right}"></path><text x=${right + 10} y=${y(node) + 4}>${nodeName(node)}</text>`;
     const message = (/** @type {SentMessage} */ message) => {
       const { seq, arrived, kind, reply, shard, from, to, sentNs, endedNs } = message;
       const { along, across, tip } = endOf(message);
@@ -184,7 +184,7 @@ export class SequenceDiagram {
       const angle = (Math.atan2(dy, dx) * 180) / Math.PI;
       const look = `${reply ? ' reply' : ''}${arrived !== null && isCause.has(arrived) ? ' traced' : ''}`;
       return svg`<g class="sent-message ${hue(shard)}${look}" @click=${() => this.#explain(arrived ?? seq)}>
-        <title>${kind.replace('_', '-')}${reply ? ' reply' : ''}, n${from} to n${to}</title>
+        <title>${kind.replace('_', '-')}${reply ? ' reply' : ''}, ${nodeName(from)} to ${nodeName(to)}</title>
         <path d=${d}></path>
         <path class="tip" d=${tip} transform="translate(${startX + dx} ${startY + dy}) rotate(${angle})"></path>
         <path class="reach" d=${d}></path>

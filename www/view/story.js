@@ -166,7 +166,7 @@ export class Story {
     const counts = `${plural(properties, 'property', 'properties')} · ${plural(checks, 'check', 'checks')}`;
     const [verdict, detail] = this.safety.children;
     if (!verdict || !detail) return;
-    setText(verdict, holds ? 'Safety holds' : 'Violation');
+    setText(verdict, holds ? (isRecorded() ? 'No violation so far' : 'Safety holds') : 'Violation');
     const checked = isDetailed ? counts : 'no committed data lost';
     setText(detail, holds ? (isRecorded() ? 'equal entries, durable logs' : checked) : found);
     setAttribute(this.safety, 'class', `safety ${holds ? 'holds' : 'violated'}`);

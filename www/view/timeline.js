@@ -1,7 +1,7 @@
 // The timeline: which keys could be written when, who led them, and the major events. Its cursor shows the time of the run, and moves it.
 
 import { byId, createSvg, fieldOf, setAttribute, watchSize } from '../dom.js';
-import { clock, hue, span } from '../format.js';
+import { clock, hue, nodeName, span } from '../format.js';
 import { html, nothing, render, repeat, svg } from '../vendor/lit-html.js';
 import { partOf, ticks } from './scale.js';
 
@@ -204,7 +204,7 @@ export class Timeline {
     return svg`<g class=${hue(shard)} transform="translate(${x(timeNs)} ${top})">
       <title>${clock(timeNs)} ${text}</title>
       <path class="lead" d="M0 0V${height}"></path>
-      <text class="owner" x="4" y=${height / 2 + 3.5}>${isCrowded || height < TEXT_HEIGHT ? '' : `n${node}`}</text>
+      <text class="owner" x="4" y=${height / 2 + 3.5}>${isCrowded || height < TEXT_HEIGHT ? '' : nodeName(node)}</text>
     </g>`;
   }
 }

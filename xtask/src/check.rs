@@ -37,7 +37,9 @@ pub(crate) fn run(project: &Project) -> Result<()> {
             process::run(&format.dir(&project.root), "cargo fmt")
                 .with_context(|| format!("run `cargo fmt {}`", selection.join(" ")))?;
         }
-        Ok(())
+        // Its manifests are generated, so cargo does not know of it.
+        let versions = cmd!("rustfmt", "--check", "--edition=2024", "tests/versions/main.rs");
+        process::run(&versions.dir(&project.root), "rustfmt")
     });
     check("clippy", &|| clippy(project));
     check("clippy for wasm32", &|| clippy_for_wasm(project));
@@ -70,6 +72,13 @@ fn clippy(project: &Project) -> Result<()> {
     };
     // The code for builds without these features is linted with the page's engine.
     lint(&["--profile", PROFILE, "--workspace", "--all-features"])?;
+    // With all features, the newest version of OpenRaft counts.
+    let for_0_9 = [
+        "--package=openraft-recorder",
+        "--no-default-features",
+        "--features=openraft-0.9,storage-v2",
+    ];
+    lint(&[&["--profile", PROFILE], &for_0_9[..]].concat())?;
     // With the workspace's profile and folder, it shares the macros and most dependencies.
     lint(&["--manifest-path", EXAMPLE_MANIFEST, "--profile", PROFILE, "--target-dir=target"])
 }

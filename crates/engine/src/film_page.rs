@@ -39,6 +39,16 @@ pub struct FilmPage<'a> {
     pub report: Option<ReportView>,
 }
 
+/// How the page of a recording names its nodes and its times.
+#[derive(serde::Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct RecordedLabels {
+    /// The name of each node, by its number.
+    pub nodes: BTreeMap<u16, String>,
+    /// The time 0 of the film, in nanoseconds since midnight UTC.
+    pub start_of_day_ns: u64,
+}
+
 impl PageFiles {
     /// The files in the page's folder.
     ///
@@ -74,6 +84,16 @@ impl PageFiles {
     /// The page with a film, as a single file. `None` if a file of the page is missing.
     #[must_use]
     pub fn with_film(&self, film: &FilmPage<'_>) -> Option<String> {
+        self.with_recording(film, None)
+    }
+
+    /// Like [`with_film`](Self::with_film), but the page shows the names of recorded nodes, and times of day.
+    #[must_use]
+    pub fn with_recording(
+        &self,
+        film: &FilmPage<'_>,
+        labels: Option<&RecordedLabels>,
+    ) -> Option<String> {
         let read = |name: &str| self.0.get(name);
         let modules =
             self.0.iter().filter(|(name, _)| name.ends_with(".js")).map(|(name, source)| {
@@ -90,9 +110,11 @@ impl PageFiles {
         let packed = pack(format!("[{}]", film.parts.join(",")).as_bytes());
         // Text of users must not end the block.
         let report = serde_json::to_string(&film.report).ok()?.replace('<', "\\u003c");
+        let labels = serde_json::to_string(&labels).ok()?.replace('<', "\\u003c");
         let data = format!(
             "<script type=\"text/plain\" id=\"film\" data-opens-at-ns=\"{}\">{packed}</script>\n\
-             <script type=\"application/json\" id=\"film-report\">{report}</script>",
+             <script type=\"application/json\" id=\"film-report\">{report}</script>\n\
+             <script type=\"application/json\" id=\"film-labels\">{labels}</script>",
             film.opens_at.as_nanos()
         );
         let index = read("index.html")?;

@@ -9,7 +9,7 @@ use std::ops::Bound::{Excluded, Unbounded};
 
 use openraft_recorder::{Content, Outcome, Record, Request};
 use shardscope_runtime::id::NodeId;
-use shardscope_runtime::time_text::milliseconds;
+use shardscope_runtime::time_text::span;
 
 use crate::sources::{Process, Source, Sources};
 
@@ -162,6 +162,8 @@ impl Clocks {
             return clocks;
         };
         clocks.of.insert(first, Clock::default());
+        // By how much the times of each process can be wrong.
+        let mut errors: BTreeMap<Process, u64> = BTreeMap::new();
         // The most certain difference first.
         let width = |periods: &BTreeMap<u64, Limits>| {
             periods
@@ -183,23 +185,11 @@ impl Clocks {
             });
             let (new, to) = if is_first_known { (b, a) } else { (a, b) };
             let clock = Clock { to: Some(to), offsets: offsets.collect() };
-            let offset = clock.offsets.first().map_or(0, |(_, offset)| *offset);
-            let way = if offset < 0 { "ahead of" } else { "behind" };
-            let uncertain = width(periods).unsigned_abs() / 2;
-            if offset.unsigned_abs().max(uncertain) > NOTABLE_NS {
-                clocks.notes.push(format!(
-                    "{}'s clock was {} {way} {}'s, give or take {}",
-                    new.0,
-                    milliseconds(offset.unsigned_abs(), 2),
-                    to.0,
-                    milliseconds(uncertain, 2)
-                ));
-            }
+            let uncertain = width(periods).unsigned_abs() / 2 + errors.get(&to).unwrap_or(&0);
+            errors.insert(new, uncertain);
             clocks.of.insert(new, clock);
         }
-        if !clocks.notes.is_empty() {
-            clocks.notes.push(format!("all times are those of {}'s clock", first.0));
-        }
+        clocks.note_offsets(first.0, &errors, &spans);
         for process in spans.keys().copied() {
             if clocks.of.contains_key(&process) {
                 continue;
@@ -215,6 +205,36 @@ impl Clocks {
             }
         }
         clocks
+    }
+
+    /// Notes which clocks differ much from that of the node `first`. Later processes of a node are named only if they differ again.
+    fn note_offsets(
+        &mut self,
+        first: NodeId,
+        errors: &BTreeMap<Process, u64>,
+        spans: &BTreeMap<Process, (u64, u64)>,
+    ) {
+        let mut noted: BTreeMap<NodeId, i64> = BTreeMap::new();
+        for (&(node, start), &error) in errors {
+            let began = spans[&(node, start)].0;
+            let offset = self.time((node, start), began).wrapping_sub(began).cast_signed();
+            let before = noted.insert(node, offset);
+            if offset.abs_diff(before.unwrap_or(0)).max(error) > NOTABLE_NS {
+                let way = if offset < 0 { "ahead of" } else { "behind" };
+                let when = if before.is_some() || node == first {
+                    " in another of its processes"
+                } else {
+                    ""
+                };
+                let (offset, error) = (span(offset.unsigned_abs()), span(error));
+                self.notes.push(format!(
+                    "{node}'s clock was {offset} {way} {first}'s{when}, give or take {error}"
+                ));
+            }
+        }
+        if !self.notes.is_empty() {
+            self.notes.push(format!("all times are those of {first}'s clock"));
+        }
     }
 
     /// Moves a process between the one before it and the next one of its node: somebody may have set the clock while none of them ran.
@@ -283,5 +303,11 @@ fn narrowest(mut all: Vec<Limits>) -> BTreeMap<u64, Limits> {
             limits.high = limits.high.min(new.high);
         }
     }
+    // While a link is slow in one direction, the middle of the limits is far from the truth.
+    let width = |limits: &Limits| limits.high.saturating_sub(limits.low);
+    let best = periods.values().map(width).min().unwrap_or(0).max(0);
+    periods.retain(|_, limits| {
+        width(limits) <= best.saturating_mul(2).saturating_add_unsigned(NOTABLE_NS)
+    });
     periods
 }

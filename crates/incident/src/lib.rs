@@ -1,34 +1,49 @@
-//! Shows what several nodes have recorded with [`openraft_recorder`], as one run.
+//! Shows what several nodes have recorded with [`openraft_recorder`].
 //!
-//! The recordings are put on one clock (`clocks`), cut to a time without gaps (`window`), and then read together (`facts`): which processes ran, which messages got lost, and when
-//! nobody could write. `replay` repeats that on the engine of the simulator, which finds causes and makes the page's sentences.
+//! The recordings are put on one clock (`clocks`), cut to a time without gaps (`window`), and merged (`timeline`). `observe` finds what the
+//! records show about each node, and `outages` finds when no write completed. Neither knows of the other. Only then does `explain` look for
+//! the likely cause of each outage. `report` and `page` tell the result, in the sentences of `wording`.
 
+mod analysis;
 mod clocks;
-mod cluster;
-mod facts;
-mod replay;
+mod explain;
+mod faults;
+mod observe;
+mod outages;
+mod page;
+mod report;
+mod same_group;
 mod sources;
+mod timeline;
 mod window;
+mod wording;
 
 use openraft_recorder::Recording;
 use shardscope_engine::cluster::Filmed;
+use shardscope_engine::film_page::RecordedLabels;
+use shardscope_engine::report::Report;
 use shardscope_engine::view::{IncidentView, Outage};
-use shardscope_runtime::runtime::Time;
 
-use clocks::{Clocks, Effects};
-use facts::Facts;
-use replay::Replay;
-use sources::Sources;
+pub use analysis::Analysis;
+pub use explain::{Cause, Explanation};
+pub use observe::{Observation, SafetyChecks, Seen, Traffic};
+pub use outages::WriteOutage;
+pub use same_group::group_of;
+pub use sources::RecordedNode;
+pub use timeline::Period;
 
-/// What several recordings tell together.
+/// How long before the most important moment the page opens.
+const BEFORE_NS: u64 = 500_000_000;
+
+/// What several recordings tell together, in the terms of the engine. [`Analysis`] has the evidence.
 pub struct Incident {
     /// The time 0 of all others, in nanoseconds since 1970.
     pub start_ns: u64,
     /// How long the recordings are, in nanoseconds.
     pub length_ns: u64,
-    /// When nobody could write.
+    /// When no write completed.
     pub outages: Vec<Outage>,
-    /// The last faults, and the outages that they caused.
+    /// The faults, and the outages that they likely caused.
     pub faults: Vec<IncidentView>,
     /// What has to be known about the recordings, such as how far the clocks were apart, in sentences.
     pub notes: Vec<String>,
@@ -36,11 +51,26 @@ pub struct Incident {
     pub film: String,
 }
 
+/// An analysis with everything that its page needs.
+#[non_exhaustive]
+pub struct Presentation {
+    /// What was found.
+    pub analysis: Analysis,
+    /// The same for people, with a test that injects the faults.
+    pub report: Report,
+    /// What the page plays.
+    pub film: String,
+    /// How it names nodes and times.
+    pub labels: RecordedLabels,
+    /// The moment at which it opens: at the first violation or error, or else shortly before the longest outage or the first fault.
+    pub opens_at_ns: u64,
+}
+
 impl Incident {
     /// Reads the recordings of several nodes, each of another one.
     ///
     /// # Errors
-    /// With a sentence, if there is nothing to show, or if two recordings are of the same node.
+    /// As for [`Analysis::new`].
     pub fn new(recordings: Vec<Recording>) -> Result<Self, String> {
         Self::with_observer(recordings, |_| ())
     }
@@ -53,40 +83,48 @@ impl Incident {
         recordings: Vec<Recording>,
         look: impl FnMut(&dyn Filmed),
     ) -> Result<Self, String> {
-        let mut sources = Sources::new(recordings)?;
-        if sources.all.iter().all(|source| source.recording.records.is_empty()) {
-            return Err("nothing is recorded in these files".into());
-        }
-        let effects = Effects::new(&sources);
-        let clocks = Clocks::align(&sources, &effects);
-        let missing = window::cut(&mut sources, &clocks)?;
-        let facts = Facts::new(&sources, &effects, &clocks);
-        let mut notes = [missing, clocks.notes.clone(), facts.notes.clone()].concat();
-        for node in sources.names.keys().filter(|node| sources.all.iter().all(|s| s.node != **node))
-        {
-            notes.push(format!(
-                "{node} has no recording, so its faults are not known, and an outage may have begun earlier if it led"
-            ));
-        }
-        for source in &sources.all {
-            let Some(since) = source.recording.messages_since else { continue };
-            let since = clocks.time((source.node, since.start), since.time_ns);
-            let Some(since) = since.checked_sub(facts.start_ns) else { continue };
-            let seconds = since / 1_000_000_000;
-            notes.push(format!(
-                "messages and entries of {} are only known from {seconds} s on",
-                source.node
-            ));
-        }
-        let (film, replay) = Replay::film(&facts, &sources, &notes, look);
-        let history = replay.history();
+        let (analysis, (film, mut faults)) =
+            Analysis::and_then(recordings, |analysis, timeline| {
+                let faults = faults::faults(analysis, timeline);
+                (page::film(analysis, timeline, &faults, look), faults)
+            })?;
+        let mut outages = faults::outages(&analysis);
+        faults::use_own_ids(&analysis, &mut faults, &mut outages);
+        let Analysis { start_ns, length_ns, notes, .. } = analysis;
+        Ok(Self { start_ns, length_ns, outages, faults, notes, film })
+    }
+}
+
+impl Presentation {
+    /// Reads the recordings of several nodes, each of another one.
+    ///
+    /// # Errors
+    /// As for [`Analysis::new`].
+    pub fn new(recordings: Vec<Recording>) -> Result<Self, String> {
+        let (analysis, (report, film, first_fault)) =
+            Analysis::and_then(recordings, |analysis, timeline| {
+                let faults = faults::faults(analysis, timeline);
+                let report = analysis.to_report(faults::test(analysis, &faults));
+                (
+                    report,
+                    page::film(analysis, timeline, &faults, |_| ()),
+                    faults.first().map(|fault| fault.at_ns),
+                )
+            })?;
+        let alarm = analysis.first_alarm().map(|alarm| alarm.period.from.min(analysis.length_ns));
+        let longest =
+            analysis.notable_outages().max_by_key(|one| one.period.length(analysis.length_ns));
+        let first = longest.map(|outage| outage.period.from).or(first_fault).unwrap_or(0);
+        let labels = RecordedLabels {
+            nodes: analysis.nodes.iter().map(|node| (node.number.0, node.name.clone())).collect(),
+            start_of_day_ns: analysis.start_ns % wording::DAY_NS,
+        };
         Ok(Self {
-            start_ns: facts.start_ns,
-            length_ns: facts.end,
-            outages: history.availability.outages(),
-            faults: history.incidents(Time::from_nanos(facts.end)),
-            notes,
+            opens_at_ns: alarm.unwrap_or(first.saturating_sub(BEFORE_NS)),
+            analysis,
+            report,
             film,
+            labels,
         })
     }
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::format::{ASLEEP, Kind, NEVER_ANSWERED, Request, State};
+use crate::format::{ALIVE, ASLEEP, Call, Kind, NEVER_ANSWERED, Request, State};
 use crate::recording::Record;
 
 /// What a record says. The other node that it is about is [`Record::peer`], and how it ended is [`Record::ending`].
@@ -36,6 +36,10 @@ pub enum Content<'a> {
     Failed { reason: &'a str },
     /// The disk takes long for a flush, which may be that of another group.
     SlowFlush,
+    /// A call of a store took more than 50 ms, or has not returned.
+    SlowCall(Call),
+    /// The process runs, but raft reports no state: it has stopped, or its threads are blocked.
+    Alive,
     /// Raft has refused so many writes of clients since the last state.
     RefusedWrites { count: u64 },
     /// Something that this version does not understand.
@@ -79,10 +83,26 @@ pub struct Members<'a> {
     pub version: u64,
     /// After how long without its leader the node asks for votes at the latest; 0 if it never does.
     pub election_timeout_ms: u64,
-    /// The interval of its heartbeats.
+    /// The interval of its heartbeats; 0 if it sends none.
     pub heartbeat_ms: u64,
+    records_calls: bool,
     voters: &'a str,
     learners: &'a str,
+    group: &'a str,
+}
+
+impl<'a> Members<'a> {
+    /// The name of the group, if the application has given it one.
+    #[must_use]
+    pub fn group(&self) -> Option<&'a str> {
+        Some(self.group).filter(|name| !name.is_empty())
+    }
+
+    /// Whether every call of the log store is recorded, so that none can hang unseen.
+    #[must_use]
+    pub fn records_calls(&self) -> bool {
+        self.records_calls
+    }
 }
 
 impl Members<'_> {
@@ -108,6 +128,7 @@ impl Record {
         let [a, b, c, d, e] = self.fields;
         match self.kind {
             Kind::Started => Content::Started,
+            Kind::State if self.flag == ALIVE => Content::Alive,
             Kind::State => {
                 let Some(state) = State::from_number(self.flag) else { return Content::Unknown };
                 let quorum_ack = match e as u32 {
@@ -139,17 +160,23 @@ impl Record {
             Kind::SnapshotBuilt => Content::SnapshotBuilt { last: b },
             Kind::SnapshotInstalled => Content::SnapshotInstalled { last: b },
             Kind::Members => {
-                let (voters, learners) = self.text.split_once(';').unwrap_or((&self.text, ""));
+                let mut parts = self.text.splitn(3, ';');
+                let [voters, learners, group] = [(); 3].map(|()| parts.next().unwrap_or_default());
                 Content::Members(Members {
                     version: b,
                     election_timeout_ms: c,
                     heartbeat_ms: d,
+                    records_calls: e & 1 == 1,
                     voters,
                     learners,
+                    group,
                 })
             }
             Kind::Failed => Content::Failed { reason: &self.text },
-            Kind::SlowFlush => Content::SlowFlush,
+            Kind::SlowFlush if self.flag == 0 => Content::SlowFlush,
+            Kind::SlowFlush => {
+                Call::from_number(self.flag).map_or(Content::Unknown, Content::SlowCall)
+            }
             Kind::RefusedWrites => Content::RefusedWrites { count: a },
             Kind::Text => Content::Unknown,
         }

@@ -1,21 +1,35 @@
-//! The file of a recording, format 1.
+//! The file of a recording, format 2.
 //!
-//! All numbers are little-endian, and a word has eight bytes. The first 4,096 bytes are the head. It begins with four words: the magic
-//! number, the size of the file, and for each ring the number of its newest slot. From byte 1,024 on, it has up to 48 names of nodes,
-//! with 64 bytes each. The first name is that of the node itself. A name has its length in the first byte, then its text, and a
-//! checksum in the last four bytes: the lower half of the XXH3 of the other 60.
+//! All numbers are little-endian, and a word has eight bytes. The first 4,096 bytes are the head:
 //!
-//! Two rings of slots follow, with 64 bytes each: a sixth of the space for what happens seldom, and the rest for messages and entries. So
+//! | from byte | contents |
+//! | --- | --- |
+//! | 0 | five words: the magic number, the size of the file, for each ring the number of its newest slot, and the XXH3 of these two numbers |
+//! | 64 | 15 slots for the calls of stores that have not returned yet, each a [`Kind::SlowFlush`] with the number 1 |
+//! | 1,024 | up to 48 names of nodes, with 64 bytes each; the first is that of the node itself |
+//!
+//! A name has its length in the first byte, then its text, and a checksum in the last four bytes: the lower half of the XXH3 of the
+//! other 60.
+//!
+//! Two rings of slots follow, with 64 bytes each: a sixth of the space for rare records, and the rest for messages and entries. So
 //! a busy minute does not overwrite the last elections. See [`Slot`].
+//!
+//! The head is written last, and a reader ignores the slots that are newer. So a slow copy of a live file shows a single moment.
+//!
+//! Format 1 lacks the fifth word, the calls of stores, the flag [`ALIVE`], and the name of the group.
 
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// How the file begins. Its last byte is the number of the format.
-pub(crate) const MAGIC: u64 = u64::from_le_bytes(*b"RAFTREC1");
+pub(crate) const MAGIC: u64 = u64::from_le_bytes(*b"RAFTREC2");
+pub(crate) const MAGIC_1: u64 = u64::from_le_bytes(*b"RAFTREC1");
 /// The size of the head.
 pub(crate) const HEAD: usize = 4096;
 /// Where the head has the number of the newest slot of each ring. A reader sees from it whether the end of a ring is missing.
 pub(crate) const NEWEST_AT: [usize; 2] = [16, 24];
+pub(crate) const NEWEST_CHECK_AT: usize = 32;
+/// The slots of the calls that have not returned yet.
+pub(crate) const OPEN_CALLS: Place = Place { from: 64, slots: 15 };
 pub(crate) const SLOT: usize = 64;
 pub(crate) const NAME: usize = 64;
 pub(crate) const NAMES_FROM: usize = 1024;
@@ -33,6 +47,8 @@ pub(crate) const SIZES: std::ops::RangeInclusive<usize> = 1 << 16..=1 << 30;
 pub const NEVER_ANSWERED: u32 = u32::MAX;
 /// In a [`Kind::State`]: the leader sends nothing, because nobody uses its group.
 pub const ASLEEP: u32 = u32::MAX - 1;
+/// The flag of a [`Kind::State`] that only tells that the process runs. The recorder's own thread writes it while no state is recorded.
+pub const ALIVE: u8 = 8;
 
 /// Declares an enum that is stored as a number.
 macro_rules! stored {
@@ -87,14 +103,16 @@ stored! {
         SnapshotInstalled = 10,
         /// Who belongs to the group. `b`: a number that grows with each change, such as the index of its entry;
         /// `c`: after how many milliseconds without its leader this node asks for
-        /// votes at the latest, or 0 if it never does; `d`: the interval of its heartbeats in milliseconds. It is repeated once a minute, so
-        /// that the ring always has it. Text: the positions of the voters' names, then of the learners': `0,1,2;3`.
+        /// votes at the latest, or 0 if it never does; `d`: the interval of its heartbeats in milliseconds, or 0 without any. It is repeated once a minute, so
+        /// that the ring always has it. `e`: 1 if the calls of the log store are recorded. Text: the positions of the voters' names, those
+        /// of the learners', and the name of the group, if it has one: `0,1,2;3;accounts`.
         Members = 11,
         /// A call of a store has failed, or raft has stopped. The text says what.
         Failed = 12,
         /// More text of the slot before. `flag`: its length; `peer`: its position.
         Text = 13,
-        /// The disk takes long for a flush, which may be that of another group. `d`: see [`Ending`].
+        /// A call of a store took more than 50 ms, or has not returned. `flag`: see [`Call`], or 0 for a flush of the disk, which may be
+        /// that of another group; `d`: see [`Ending`].
         SlowFlush = 14,
         /// Raft has refused writes of clients since the last state. `a`: how many.
         RefusedWrites = 15,
@@ -125,6 +143,69 @@ stored! {
         Absent = 6,
         /// The process runs, and its raft is about to start.
         Starting = 7,
+    }
+}
+
+stored! {
+    /// The flag of a [`Kind::SlowFlush`]: a method of a log store or of a state machine.
+    #[non_exhaustive]
+    Call {
+        /// Appends entries to the log.
+        Append = 1,
+        /// Stores a vote.
+        SaveVote = 2,
+        /// Stores which entry is committed.
+        SaveCommitted = 3,
+        /// Removes the end of the log.
+        Truncate = 4,
+        /// Removes the beginning of the log.
+        Purge = 5,
+        /// Reads entries.
+        ReadEntries = 6,
+        /// Reads the vote, the committed entry, or the bounds of the log; or makes a reader.
+        ReadLogState = 7,
+        /// Applies entries.
+        Apply = 8,
+        /// Reads which entry is applied.
+        ReadAppliedState = 9,
+        /// Takes a snapshot, in a task of its own.
+        BuildSnapshot = 10,
+        /// Receives and installs a snapshot.
+        InstallSnapshot = 11,
+        /// Reads the current snapshot, or makes a snapshot builder.
+        GetSnapshot = 12,
+    }
+}
+
+impl Call {
+    /// Whether it is a call of the log store, and not of the state machine.
+    #[must_use]
+    pub fn is_of_log(self) -> bool {
+        (self as u8) < Self::Apply as u8
+    }
+
+    /// `the log store` or `the state machine`.
+    #[must_use]
+    pub fn store(self) -> &'static str {
+        if self.is_of_log() { "the log store" } else { "the state machine" }
+    }
+
+    /// What it does, as the words after "to". The names of the methods differ between versions of OpenRaft.
+    #[must_use]
+    pub fn action(self) -> &'static str {
+        match self {
+            Self::Append => "append entries",
+            Self::SaveVote => "save a vote",
+            Self::SaveCommitted => "save the committed index",
+            Self::Truncate => "truncate the log",
+            Self::Purge => "purge the log",
+            Self::ReadEntries => "read entries",
+            Self::ReadLogState | Self::ReadAppliedState => "read its state",
+            Self::Apply => "apply entries",
+            Self::BuildSnapshot => "build a snapshot",
+            Self::InstallSnapshot => "install a snapshot",
+            Self::GetSnapshot => "provide a snapshot",
+        }
     }
 }
 
@@ -161,7 +242,7 @@ stored! {
         Done = 1,
         /// The other node answered, and refused.
         Refused = 2,
-        /// No answer came in time.
+        /// No answer came in time, or the sender stopped waiting for it.
         TimedOut = 3,
         /// The other node could not be reached.
         Unreachable = 4,
@@ -192,7 +273,7 @@ impl Ending {
 /// | 2 | `kind`, `flag` and `peer` (8 bits each; the peer 255 is nobody), and `number` (40 bits) |
 /// | 3 to 7 | the fields `a` to `e` |
 ///
-/// A writer sets word 0 to zero, writes the others, and word 0 last.
+/// A slot that is half written has a wrong checksum, and counts as empty.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Slot {
     /// From 1 on.
@@ -243,6 +324,11 @@ impl Slot {
 fn first_word(start: u16, words: &[u64; 7]) -> u64 {
     let bytes = words.map(u64::to_le_bytes);
     u64::from(start) | xxh3_64_with_seed(bytes.as_flattened(), start.into()) & CHECKSUM
+}
+
+/// The checksum of the numbers of the newest slots.
+pub(crate) fn newest_check(newest: [u64; 2]) -> u64 {
+    xxh3_64_with_seed(newest.map(u64::to_le_bytes).as_flattened(), 0)
 }
 
 /// Where a ring begins, and its number of slots.

@@ -1,5 +1,5 @@
-//! A flight recorder for [OpenRaft](openraft): each node keeps its last elections, messages and states in a small file. After an outage,
-//! `shardscope incident` shows what happened, from the files of all nodes.
+//! A flight recorder for [OpenRaft](https://docs.rs/openraft): each node keeps its last elections, messages and states in a small file.
+//! After an outage, `shardscope incident` shows what happened, from the files of all nodes.
 //!
 //! ```text
 //! let recorder = Recorder::open("n1.flight", &id)?;
@@ -7,54 +7,87 @@
 //! recorder.watch(&raft);
 //! ```
 //!
-//! It works with every runtime. It changes nothing about the network and the stores, and writes to memory that is mapped to the file: no
-//! record needs a system call, and all of them survive the process. They contain ids of nodes, terms, positions of
-//! entries and times, but no contents.
+//! It works with every runtime, and changes nothing about the network and the stores. Records go to memory, and a thread of the recorder
+//! copies them to the file every 20 ms, so raft never waits for that file. They contain ids of nodes, terms, positions of entries and
+//! times, but no contents.
+//!
+//! A feature chooses the version of OpenRaft: `alpha-25` to `alpha-37` (the default), or `openraft-0.9`, with `storage-v2` if the
+//! application has that feature of OpenRaft.
 
 // Times and sizes fit: 64 bits of nanoseconds last until the year 2554.
 #![allow(clippy::cast_possible_truncation)]
+// Without a version of OpenRaft, nothing uses the wrappers.
+#![cfg_attr(not(any(feature = "alpha-25", feature = "openraft-0.9")), allow(dead_code))]
 
+mod calls;
 mod content;
 mod format;
-mod log;
-mod machine;
-mod network;
 mod recording;
 mod ring;
-mod watch;
+mod states;
+#[cfg(feature = "alpha-25")]
+mod v0_10;
+#[cfg(all(feature = "openraft-0.9", not(feature = "alpha-25")))]
+mod v0_9;
+mod wrappers;
+mod writer;
 
 use std::fmt::Display;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
-
-use openraft::alias::{CommittedLeaderIdOf, LogIdOf};
-use openraft::errors::{ClientWriteError, RaftError};
-use openraft::raft::ClientWriteResponse;
-use openraft::storage::RaftStateMachine;
-use openraft::vote::{RaftLeaderId, RaftTerm, RaftVote};
-use openraft::{Raft, RaftTypeConfig};
+use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 pub use content::{Content, Members, QuorumAck, RaftState};
-pub use format::{ASLEEP, Ending, Kind, NEVER_ANSWERED, Outcome, Request, State};
-pub use log::RecordedLog;
-pub use machine::{RecordedBuilder, RecordedMachine};
-pub use network::{RecordedConnection, RecordedNetwork};
+pub use format::{ALIVE, ASLEEP, Call, Ending, Kind, NEVER_ANSWERED, Outcome, Request, State};
 pub use recording::{Gap, Record, Recording, Timestamp};
-pub use watch::{STATES_PER_MEMBERS, TICK};
+pub use wrappers::{
+    RecordedBuilder, RecordedConnection, RecordedLog, RecordedMachine, RecordedNetwork,
+};
 
 use ring::{Entry, Open, Ring};
 
 /// The size of a new file: an hour of elections, and the last 200,000 messages and batches of entries.
 pub const SIZE: usize = 16 << 20;
 
-/// Records what a node does. Clones write to the same file.
+/// The longest time between two states in a recording, while its process runs.
+pub const TICK: Duration = Duration::from_millis(100);
+
+/// The members are recorded again after so many states.
+pub const STATES_PER_MEMBERS: u64 = 600;
+
+/// Records what a node does in one raft group. Clones write to the same file.
 #[derive(Clone)]
 pub struct Recorder {
     /// `None` if nothing is recorded.
-    ring: Option<Arc<Ring>>,
+    shared: Option<Arc<Shared>>,
     has_error_texts: bool,
+    group: Option<Arc<str>>,
+}
+
+/// What the clones of a recorder share.
+struct Shared {
+    ring: Arc<Ring>,
+    /// The writes of clients that raft has refused since the last state.
+    refused_writes: AtomicU64,
+    /// Whether a log store is wrapped.
+    has_log: AtomicBool,
+    /// The last entry that was appended; 0 after a truncation.
+    appended: AtomicU64,
+    /// The last committed entry. Only the wrappers for 0.9 need it, because the metrics of that version lack it.
+    #[cfg_attr(feature = "alpha-25", allow(dead_code))]
+    committed: AtomicU64,
+    /// It comes after the ring, so that the file is closed when it is flushed. `None` without a file.
+    file: Option<FlushOnDrop>,
+}
+
+struct FlushOnDrop;
+
+impl Drop for FlushOnDrop {
+    fn drop(&mut self) {
+        writer::flush();
+    }
 }
 
 impl Recorder {
@@ -67,22 +100,50 @@ impl Recorder {
         Self::with_size(path, node, SIZE)
     }
 
-    /// Like [`open`](Self::open), but a new file gets this size, from 64 KiB to 1 GiB.
+    /// Like [`open`](Self::open), but a new file gets this size, from 64 KiB to 1 GiB. The recorder needs as much memory.
     ///
     /// # Errors
     /// As for [`open`](Self::open), and if the size is out of range.
     pub fn with_size(path: impl AsRef<Path>, node: impl Display, size: usize) -> io::Result<Self> {
         let path = path.as_ref();
-        let ring = Ring::open(path, size, &node.to_string()).map_err(|error| {
+        let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+        let began = Instant::now();
+        let clock = Box::new(move || (since_1970 + began.elapsed()).as_nanos() as u64);
+        let ring = writer::open(path, size, &node.to_string(), clock).map_err(|error| {
             io::Error::new(error.kind(), format!("cannot record into {}: {error}", path.display()))
         })?;
-        Ok(Self { ring: Some(Arc::new(ring)), has_error_texts: false })
+        Ok(Self::new(ring, Some(FlushOnDrop)))
+    }
+
+    /// Records without a file or a thread, for simulations. `bytes` are those of an earlier recording, or zeros for a new one, and `clock`
+    /// tells the nanoseconds since 1970. Call [`flush`](Self::flush) every 20 ms in place of the thread.
+    ///
+    /// # Errors
+    /// If the bytes are not a recording of this node, or if their number is out of range.
+    pub fn in_memory(
+        bytes: &[u8],
+        node: impl Display,
+        clock: impl Fn() -> u64 + Send + Sync + 'static,
+    ) -> io::Result<Self> {
+        Ok(Self::new(Arc::new(Ring::new(bytes, &node.to_string(), Box::new(clock))?), None))
+    }
+
+    fn new(ring: Arc<Ring>, file: Option<FlushOnDrop>) -> Self {
+        let shared = Shared {
+            ring,
+            refused_writes: 0.into(),
+            has_log: false.into(),
+            appended: 0.into(),
+            committed: 0.into(),
+            file,
+        };
+        Self { shared: Some(Arc::new(shared)), ..Self::off() }
     }
 
     /// Records nothing.
     #[must_use]
     pub fn off() -> Self {
-        Self { ring: None, has_error_texts: false }
+        Self { shared: None, has_error_texts: false, group: None }
     }
 
     /// Also records the texts of errors. They can contain whatever your stores write into them.
@@ -91,36 +152,25 @@ impl Recorder {
         Self { has_error_texts: true, ..self }
     }
 
-    /// Records requests to other nodes, and how they end.
-    pub fn network<F>(&self, factory: F) -> RecordedNetwork<F> {
-        RecordedNetwork { factory, recorder: self.clone() }
+    /// Names the raft group, for a process with several. Each group needs a recorder and a file of its own. The first 59 bytes count.
+    #[must_use]
+    pub fn with_group(self, name: impl Display) -> Self {
+        Self { group: Some(format::short_name(&name.to_string()).into()), ..self }
     }
 
-    /// Records votes and entries that are stored.
-    pub fn log<L>(&self, store: L) -> RecordedLog<L> {
-        RecordedLog { store, recorder: self.clone() }
-    }
-
-    /// Records when entries are applied, and snapshots. This changes the type of your `Raft`, and an outage can be understood without it.
-    pub fn machine<S>(&self, machine: S) -> RecordedMachine<S> {
-        RecordedMachine { machine, recorder: self.clone() }
-    }
-
-    /// Calls [`Raft::client_write`], and counts the writes that raft refuses. [`watch`](Self::watch) records their number, so a flood of
-    /// retries does not overwrite the messages.
-    ///
-    /// # Errors
-    /// As for [`Raft::client_write`].
-    pub async fn client_write<C: RaftTypeConfig, S: RaftStateMachine<C>>(
-        &self,
-        raft: &Raft<C, S>,
-        request: C::D,
-    ) -> Result<ClientWriteResponse<C>, RaftError<C, ClientWriteError<C>>> {
-        let reply = raft.client_write(request).await;
-        if let Some(ring) = self.ring.as_ref().filter(|_| reply.is_err()) {
-            ring.refused_writes.fetch_add(1, Ordering::Relaxed);
+    /// Waits until the file has all records so far, but at most 250 ms. So does dropping the last clone, and the exit of the process.
+    pub fn flush(&self) {
+        match self.shared.as_deref() {
+            Some(Shared { file: Some(_), .. }) => writer::flush(),
+            Some(Shared { ring, .. }) => ring.note_alive(),
+            None => {}
         }
-        reply
+    }
+
+    /// The recording as it is now, even if its disk hangs. The bytes are those of a file, and empty if nothing is recorded.
+    #[must_use]
+    pub fn to_bytes(&self) -> Vec<u8> {
+        self.ring().map(Ring::to_bytes).unwrap_or_default()
     }
 
     /// Writes a record, for hosts that cannot wrap their network and their stores. [`Kind`] says what the numbers mean, and
@@ -134,92 +184,27 @@ impl Recorder {
         text: &str,
     ) -> OpenRecord {
         let entry = Entry { kind, flag, peer, fields, text };
-        OpenRecord(self.ring.as_ref().map(|ring| (Arc::clone(ring), ring.write(&entry))))
+        OpenRecord(self.shared.as_ref().map(|own| (Arc::clone(own), own.ring.write(&entry))))
     }
 
     /// The number of a node in the file.
     pub fn name(&self, node: &impl Display) -> u32 {
-        self.ring.as_ref().map_or(0, |ring| ring.name(&node.to_string()))
+        self.ring().map_or(0, |ring| ring.name(&node.to_string()))
     }
 
-    fn write(&self, entry: &Entry<'_>) -> Pending<'_> {
-        Pending(self.ring.as_ref().map(|ring| (&**ring, ring.write(entry))))
-    }
-
-    /// Writes a record of something that began at `time_ns`.
-    fn write_at(&self, time_ns: u64, entry: &Entry<'_>) -> Pending<'_> {
-        Pending(self.ring.as_ref().map(|ring| (&**ring, ring.write_at(time_ns, entry))))
-    }
-
-    fn now_ns(&self) -> u64 {
-        self.ring.as_ref().map_or(0, |ring| ring.now_ns())
-    }
-
-    /// Records that a call has failed.
-    fn note_failure(&self, what: &str, error: &dyn Display) {
-        let text = if self.has_error_texts { format!("{what}: {error}") } else { what.to_owned() };
-        self.write(&Entry { text: &text, ..Entry::new(Kind::Failed, [0; 5]) });
+    fn ring(&self) -> Option<&Ring> {
+        self.shared.as_ref().map(|shared| &*shared.ring)
     }
 }
 
 /// A record of [`Recorder::record`]. If it is of something that takes time, it can still get its [`Ending`].
-pub struct OpenRecord(Option<(Arc<Ring>, Open)>);
+pub struct OpenRecord(Option<(Arc<Shared>, Open)>);
 
 impl OpenRecord {
     /// Records that it has ended now.
     pub fn end(self, outcome: Outcome) {
-        Pending(self.0.as_ref().map(|(ring, open)| (&**ring, *open))).end(outcome);
-    }
-}
-
-/// A record that waits for its ending.
-struct Pending<'a>(Option<(&'a Ring, Open)>);
-
-impl Pending<'_> {
-    fn end(&self, outcome: Outcome) {
-        if let Some((ring, open)) = self.0 {
-            ring.end(open, outcome);
+        if let Some((shared, open)) = self.0 {
+            shared.ring.end(open, outcome);
         }
     }
-
-    /// The call of a store has returned.
-    fn returned<T, E>(&self, result: &Result<T, E>) {
-        self.end(if result.is_ok() { Outcome::Done } else { Outcome::Failed });
-    }
-}
-
-fn term_of_vote<V: RaftVote>(vote: &V) -> u64 {
-    vote.leader_id().term().as_u64().unwrap_or(0)
-}
-
-fn index_of<C: RaftTypeConfig>(log_id: Option<&LogIdOf<C>>) -> u64 {
-    log_id.map_or(0, openraft::LogId::index)
-}
-
-/// The term of a leader whose entries are committed. OpenRaft has no method for it: such an id prints as its term, or as `T3-N1`.
-fn term_of_leader<C: RaftTypeConfig>(leader: &CommittedLeaderIdOf<C>) -> u64 {
-    #[derive(Default)]
-    struct Digits {
-        term: u64,
-        is_over: bool,
-    }
-    impl std::fmt::Write for Digits {
-        fn write_str(&mut self, text: &str) -> std::fmt::Result {
-            for byte in text.bytes() {
-                match byte {
-                    b'0'..=b'9' if !self.is_over => {
-                        let digit = u64::from(byte - b'0');
-                        self.term = self.term.wrapping_mul(10).wrapping_add(digit);
-                    }
-                    b'-' => self.is_over = true,
-                    _ => {}
-                }
-            }
-            Ok(())
-        }
-    }
-    let mut digits = Digits::default();
-    // It cannot fail: `write_str` never does.
-    let _ = std::fmt::Write::write_fmt(&mut digits, format_args!("{leader}"));
-    digits.term
 }

@@ -4,8 +4,8 @@ use std::io::{self, Read as _};
 use std::path::Path;
 
 use crate::format::{
-    Ending, HEAD, Kind, MAGIC, NAME, NAMES_FROM, NAMES_MAX, NEWEST_AT, SIZES, SLOT, Slot, TEXT,
-    places, to_words, unpack_name,
+    Ending, HEAD, Kind, MAGIC, MAGIC_1, NAME, NAMES_FROM, NAMES_MAX, NEWEST_AT, NEWEST_CHECK_AT,
+    OPEN_CALLS, SIZES, SLOT, Slot, TEXT, newest_check, places, to_words, unpack_name,
 };
 
 /// A record, with the text that follows it.
@@ -78,6 +78,8 @@ impl Recording {
     /// If it cannot be read, is not a recording, or belongs to a newer version. A damaged file is no error unless the name of its node is
     /// gone: the damaged records are left out.
     pub fn read(path: impl AsRef<Path>) -> io::Result<Self> {
+        // This process may record into the file.
+        crate::writer::flush();
         let limit = *SIZES.end() as u64 + 1;
         let mut bytes = Vec::new();
         std::fs::File::open(path)?.take(limit).read_to_end(&mut bytes)?;
@@ -91,7 +93,7 @@ impl Recording {
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, &'static str> {
         let magic = MAGIC.to_le_bytes();
         match bytes.get(..8) {
-            Some(start) if start == magic => {}
+            Some(start) if start == magic || start == MAGIC_1.to_le_bytes() => {}
             Some(start) if start[..7] == magic[..7] && start[7].is_ascii_digit() => {
                 return Err("a newer version has written this recording: update shardscope");
             }
@@ -109,6 +111,8 @@ impl Recording {
         let known = (1..NAMES_MAX).rev().find(|i| name(*i).is_some()).unwrap_or(0);
         names.extend((1..=known).map(|i| name(i).unwrap_or_default()));
         let mut recording = Self { names, ..Self::default() };
+        let newest = NEWEST_AT.map(word);
+        let is_newest_known = word(NEWEST_CHECK_AT) == newest_check(newest);
         for (ring, place) in places(size).into_iter().enumerate() {
             let slots = bytes.get(place.from..).unwrap_or_default().chunks_exact(SLOT);
             let slots = slots.take(place.slots as usize).enumerate();
@@ -118,10 +122,14 @@ impl Recording {
                 slot.filter(|slot| place.of(slot.number) == place.from + i * SLOT)
             };
             let mut found: Vec<Slot> = slots.filter_map(read).collect();
+            found.retain(|slot| !is_newest_known || slot.number <= newest[ring]);
             found.sort_by_key(|slot| slot.number);
-            recording.add_gaps(&found, word(NEWEST_AT[ring]), ring == 1);
+            recording.add_gaps(&found, newest[ring], ring == 1);
             recording.add(&found);
         }
+        let open_calls = bytes[OPEN_CALLS.from..NAMES_FROM].chunks_exact(SLOT);
+        let open_calls = open_calls.filter_map(|bytes| Slot::read(to_words(bytes)));
+        recording.add(&open_calls.filter(|slot| slot.kind == Kind::SlowFlush).collect::<Vec<_>>());
         recording.records.sort_by_key(|record| record.time_ns);
         Ok(recording)
     }
@@ -181,8 +189,8 @@ mod tests {
     use tempfile::TempDir;
 
     use super::*;
+    use crate::Recorder;
     use crate::format::Outcome;
-    use crate::ring::{Entry, Ring};
 
     const SIZE: usize = 1 << 16;
 
@@ -192,21 +200,20 @@ mod tests {
         (folder, path)
     }
 
-    fn open(path: &Path) -> Ring {
-        Ring::open(path, SIZE, "n1").expect("it can be opened")
+    fn open(path: &Path) -> Recorder {
+        Recorder::with_size(path, "n1", SIZE).expect("it can be opened")
     }
 
     /// Records an election, and then many messages.
-    fn record(ring: &Ring, messages: u64) {
-        let peer = ring.name("n2");
-        let vote = ring.write(&Entry { peer, ..Entry::new(Kind::Vote, [7, 0, 0, 0, 0]) });
-        ring.end(vote, Outcome::Done);
+    fn record(recorder: &Recorder, messages: u64) {
+        let peer = recorder.name(&"n2");
+        recorder.record(Kind::Vote, 0, peer, [7, 0, 0, 0, 0], "").end(Outcome::Done);
         let text = "the log store could not append: no space left on device";
-        ring.write(&Entry { text, ..Entry::new(Kind::Failed, [0; 5]) });
+        recorder.record(Kind::Failed, 0, 0, [0; 5], text);
         for i in 0..messages {
-            let sent =
-                ring.write(&Entry { peer, ..Entry::new(Kind::Exchange, [7, i, i + 1, 0, i]) });
-            ring.end(sent, Outcome::TimedOut);
+            recorder
+                .record(Kind::Exchange, 0, peer, [7, i, i + 1, 0, i], "")
+                .end(Outcome::TimedOut);
         }
     }
 
@@ -265,11 +272,26 @@ mod tests {
     }
 
     #[test]
+    fn a_slow_copy_shows_the_moment_of_its_head() {
+        let (_folder, path) = file();
+        let recorder = open(&path);
+        record(&recorder, 3);
+        let (early, whole) =
+            (recorder.to_bytes(), Recording::read(&path).expect("it is a recording"));
+        record(&recorder, 3);
+        let copy = [&early[..HEAD], &recorder.to_bytes()[HEAD..]].concat();
+        assert_eq!(Recording::from_bytes(&copy).expect("it is a recording").records, whole.records);
+    }
+
+    #[test]
     fn a_node_with_a_long_name_can_start_again() {
         let (_folder, path) = file();
         let (own, other) = ("a".repeat(100), "b".repeat(100));
         for _ in 0..2 {
-            assert_eq!(Ring::open(&path, SIZE, &own).expect("it is its file").name(&other), 1);
+            assert_eq!(
+                Recorder::with_size(&path, &own, SIZE).expect("it is its file").name(&other),
+                1
+            );
         }
     }
 
@@ -277,14 +299,14 @@ mod tests {
     fn a_file_has_one_node_and_one_process() {
         let (_folder, path) = file();
         let first = open(&path);
-        let second = Ring::open(&path, SIZE, "n1").map(drop).expect_err("it is in use");
+        let second = Recorder::with_size(&path, "n1", SIZE).map(drop).expect_err("it is in use");
         assert!(second.to_string().contains("another process"), "{second}");
         drop(first);
-        let other = Ring::open(&path, SIZE, "n2").map(drop).expect_err("it belongs to n1");
+        let other = Recorder::with_size(&path, "n2", SIZE).map(drop).expect_err("it belongs to n1");
         assert!(other.to_string().contains("of node n1"), "{other}");
         for other in [b"note".to_vec(), [&[0; SIZE][..], b"an image of a disk"].concat()] {
             std::fs::write(&path, &other).expect("it can be written");
-            Ring::open(&path, SIZE, "n1").map(drop).expect_err("it is something else");
+            Recorder::with_size(&path, "n1", SIZE).map(drop).expect_err("it is something else");
             assert_eq!(Recording::from_bytes(&other).err(), Some("this is not a recording"));
             assert!(std::fs::read(&path).expect("it is still there") == other);
         }

@@ -1,5 +1,6 @@
 //! Ids of nodes, shards, replicas and clients. Shard, replica and client ids are never reused.
 
+use std::cell::RefCell;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 
@@ -9,7 +10,7 @@ use serde::{Deserialize, Serialize};
 pub use crate::deprecated::id::*;
 
 macro_rules! id {
-    ($(#[$doc:meta])* $name:ident($inner:ty), $prefix:literal) => {
+    ($(#[$doc:meta])* $name:ident($inner:ty) $(, $prefix:literal)?) => {
         $(#[$doc])*
         #[derive(
             Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
@@ -18,18 +19,43 @@ macro_rules! id {
         #[serde(transparent)]
         pub struct $name(pub $inner);
 
-        impl fmt::Display for $name {
+        $(impl fmt::Display for $name {
             fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
                 write!(f, concat!($prefix, "{}"), self.0)
             }
-        }
+        })?
     };
 }
 
 id!(
     /// A node, such as `n1`.
-    NodeId(u16), "n"
+    NodeId(u16)
 );
+
+thread_local! {
+    /// See [`NodeId::with_names`].
+    static NODE_NAMES: RefCell<Vec<(NodeId, String)>> = const { RefCell::new(Vec::new()) };
+}
+
+impl NodeId {
+    /// While `write` runs, these nodes are displayed with these names. Recorded nodes have ids of any kind, and all texts use them.
+    pub fn with_names<T>(names: Vec<(Self, String)>, write: impl FnOnce() -> T) -> T {
+        let before = NODE_NAMES.replace(names);
+        let written = write();
+        NODE_NAMES.set(before);
+        written
+    }
+}
+
+impl fmt::Display for NodeId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        NODE_NAMES.with_borrow(|names| match names.iter().find(|(node, _)| node == self) {
+            Some((_, name)) => f.write_str(name),
+            None => write!(f, "n{}", self.0),
+        })
+    }
+}
+
 id!(
     /// A replica, such as `r9`. A shard that returns to a node gets a new replica id there (TiKV:
     /// peer id).

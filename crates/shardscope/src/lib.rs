@@ -5,6 +5,8 @@
 //! serve          serves them on this machine
 //! replay         runs a recording or a script
 //! replay_study   replays it with many seeds, and compares the outcomes
+//! incident       shows what several nodes have recorded
+//! flight_files   finds their recordings
 //! outputs        keeps outputs from replacing inputs
 //! progress       shows progress during long tasks
 //! ```
@@ -12,6 +14,7 @@
 #[macro_use(print, println, eprintln)]
 extern crate shardscope_io;
 
+mod flight_files;
 pub mod incident;
 mod outputs;
 pub mod page;

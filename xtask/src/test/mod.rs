@@ -8,6 +8,7 @@ mod native;
 mod suites;
 mod tally;
 pub(crate) mod unit_tests;
+mod versions;
 
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicBool, Ordering};

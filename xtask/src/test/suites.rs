@@ -3,7 +3,7 @@
 use anyhow::Result;
 
 use super::tally::Tally;
-use super::{Context, browser, installation, native};
+use super::{Context, browser, installation, native, versions};
 
 /// Tests that one runner runs.
 pub(super) struct Suite {
@@ -59,7 +59,7 @@ const fn suite(
 
 /// All suites, in the order in which they run.
 #[rustfmt::skip]
-pub(super) const SUITES: [Suite; 16] = {
+pub(super) const SUITES: [Suite; 17] = {
     use Level::{Ci, Nightly, Usual};
     use Part::{Native, Page, Wasm};
     [
@@ -73,6 +73,7 @@ pub(super) const SUITES: [Suite; 16] = {
         suite("wasm tests in Firefox", (Nightly, Wasm), &[WASM], browser::wasm_in_firefox),
         suite("faults on real processes", (Nightly, Native), &[NATIVE], native::torture),
         suite("an application with files", (Nightly, Native), &[EXAMPLE], native::example),
+        suite("versions of OpenRaft", (Nightly, Native), &[NATIVE], versions::test),
         suite("upgrades", (Nightly, Native), &[NATIVE, OLD_SERVER], native::upgrades),
         suite("the long swarm", (Nightly, Native), &[NATIVE], native::long_swarm),
         suite("the swarm finds planted bugs", (Nightly, Native), &[NATIVE], native::verify),

@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 
 use super::message_history::SentMessages;
 use super::{RunLog, SimulatedCluster};
+use crate::event::Event;
 use crate::history::OutageHistory;
 use crate::moment::Moment;
 use crate::runtime::{Time, nanos};
@@ -33,6 +34,11 @@ pub trait Filmed {
 
     /// The outages so far, and the faults that caused them.
     fn history(&self) -> &OutageHistory;
+
+    /// What the page says about a major event.
+    fn describe(&self, event: &Event) -> EventView {
+        EventView::from(event)
+    }
 }
 
 impl<C: SimulatedCluster> Filmed for C {
@@ -119,7 +125,7 @@ impl Film {
         run.log().trace().for_each_since(self.seen, |event| {
             self.new.messages.extend(self.messages.note(event));
             if event.kind.is_major() {
-                majors.push(EventView::from(event));
+                majors.push(run.describe(event));
             }
             self.seen = event.seq;
         });

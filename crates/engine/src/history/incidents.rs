@@ -373,7 +373,9 @@ impl Incident {
             at_ns,
             ended_ns: self.ended.map(Time::as_nanos),
             hit: caused.first().map(|outage| (outage.first, outage.last)),
+            // Of several shards, it is that of the outage whose length stands beside it.
             noticed_ns: states
+                .filter(|state| worst.is_none_or(|worst| worst.touches(state.first, state.last)))
                 .filter(|state| at_ns <= state.from_ns)
                 .find_map(|state| Some(state.campaign_ns? - at_ns)),
             recovered_ns: last.map(|ns| ns.saturating_sub(at_ns)),

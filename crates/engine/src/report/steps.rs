@@ -36,7 +36,7 @@ pub(super) fn describe(outage: &Interruption, facts: &Facts) -> Vec<String> {
     let lost = lost_ns.map(|ns| (ns, "no leader was working any more".into()));
     let campaign = state.campaign_ns.map(|ns| (ns, "a node started an election".into()));
     let led = state.to_ns.zip(state.leader_after);
-    let led = led.map(|(ns, node)| (ns, format!("n{node} could commit")));
+    let led = led.map(|(ns, node)| (ns, format!("n{node} could serve writes")));
     // At the same moment, the end of a fault comes before its effect.
     let mut steps: Vec<(u64, String)> = Vec::new();
     steps.extend(

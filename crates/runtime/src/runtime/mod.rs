@@ -41,6 +41,7 @@ pub mod channel;
 
 use std::any::Any;
 use std::cell::{Cell, OnceCell, RefCell};
+#[cfg(feature = "openraft")]
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::task::Waker;

@@ -114,7 +114,13 @@ impl ShardRecorder {
             options.heartbeat_ms,
             0,
         ];
-        self.recorder.record(Kind::Members, 0, 0, fields, &lists.join(";"));
+        self.recorder.record(
+            Kind::Members,
+            0,
+            0,
+            fields,
+            &format!("{};{}", lists.join(";"), descriptor.shard),
+        );
     }
 
     pub(super) fn note_request(&mut self, to: NodeId, rpc: &Rpc) -> Option<OpenRecord> {

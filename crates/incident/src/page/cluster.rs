@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use openraft_recorder::{Content, Members, Outcome, RaftState, State};
+use openraft_recorder::{Content, RaftState, State};
 use shardscope_engine::group::{ALL, GroupReplica, GroupState, Load};
 use shardscope_engine::view::{
-    EventView, LinkView, LogEntryKind, LogEntryView, LogView, MessageView, NodeStatus, NodeView,
-    ProgressView, ReplicaView, RoleView, SafetyView, View, ViolationView,
+    EventView, Fault, IncidentView, LinkView, LogEntryKind, LogEntryView, LogView, MessageView,
+    NodeStatus, NodeView, ProgressView, ReplicaView, RoleView, SafetyView, View, ViolationView,
 };
 use shardscope_runtime::event::{DropReason, EntryKind, EventKind, Role};
 use shardscope_runtime::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
@@ -14,8 +14,11 @@ use shardscope_runtime::key::Epoch;
 use shardscope_runtime::trace::Trace;
 use shardscope_runtime::traffic::{Endpoint, MessageKind, Traffic};
 
-use crate::facts::{Fact, Facts, Flight};
-use crate::sources::Sources;
+use crate::analysis::Analysis;
+use crate::observe::Seen;
+use crate::sources::RecordedNode;
+use crate::timeline::{Fact, Flight, Timeline};
+use crate::wording::describe_members;
 
 const GROUP: ShardId = ShardId::GROUP;
 /// A reply that was sent later than this after its request had arrived is a step of its own.
@@ -28,8 +31,14 @@ const PROPERTIES: u32 = 2;
 
 /// What happens at one moment.
 pub(crate) enum Step {
-    /// These events, at the same time.
-    Events(Vec<EventKind>),
+    Event(EventKind),
+    /// The fault with this position begins or ends.
+    Fault {
+        at: usize,
+        is_over: bool,
+    },
+    /// The observation with this position is a violation or an error.
+    Alarm(usize),
     /// What a node has recorded, by its position.
     Fact(usize),
     /// A request is sent, arrives, and is answered late; its answer arrives, or is missing.
@@ -37,7 +46,7 @@ pub(crate) enum Step {
     Arrived(usize),
     Answered(usize),
     Ended(usize),
-    /// From now on entries can be committed, or no longer.
+    /// An outage begins or ends.
     Writable,
 }
 
@@ -47,21 +56,16 @@ struct Node {
     name: String,
     status: NodeStatus,
     starts: u32,
-    is_slow: bool,
     role: Option<Role>,
     term: u64,
     leader: Option<NodeId>,
     last: u64,
-    /// The last entry that has certainly reached the disk.
-    on_disk: u64,
     committed: u64,
     applied: u64,
     snapshot: u64,
     purged: u64,
     /// The terms of its last entries.
     entries: BTreeMap<u64, u64>,
-    /// The last entry that was on its disk, before its process ended.
-    kept: Option<u64>,
     votes: Vec<u16>,
     /// For a leader: what others have confirmed.
     matched: BTreeMap<NodeId, u64>,
@@ -71,18 +75,15 @@ struct Node {
 
 /// All nodes, links and messages.
 pub(crate) struct Cluster<'a> {
-    facts: &'a Facts<'a>,
+    analysis: &'a Analysis,
+    timeline: &'a Timeline<'a>,
+    faults: &'a [IncidentView],
     trace: Trace,
+    now: u64,
     nodes: Vec<Node>,
-    sources: &'a Sources,
-    voters: Vec<NodeId>,
-    learners: Vec<NodeId>,
-    members_at: Option<u64>,
-    links: Vec<Traffic>,
+    /// The positions of the faults that last.
+    lasting: Vec<usize>,
     in_flight: BTreeMap<u64, MessageView>,
-    /// The term of each applied entry, and a node that has applied it.
-    applied: BTreeMap<u64, (u64, NodeId)>,
-    checks: u64,
     violation: Option<ViolationView>,
     /// A node that has become the leader in this step.
     pub(crate) new_leader: Option<NodeId>,
@@ -90,39 +91,38 @@ pub(crate) struct Cluster<'a> {
 
 /// When a request has arrived: its effect was recorded, or its answer came back.
 pub(crate) fn arrival(flight: &Flight) -> Option<u64> {
-    let middle = |(ended, _)| flight.sent + (ended - flight.sent) / 2;
-    flight
-        .done
-        .map(|at| at.max(flight.sent))
-        .or(flight.ended.filter(|_| flight.is_answered()).map(middle))
+    let done = flight.done_in_time().map(|at| at.max(flight.sent));
+    done.or(flight.answered().map(|ended| flight.sent.midpoint(ended)))
 }
 
 /// When a request was answered, if that was long after its arrival.
 pub(crate) fn late_answer(flight: &Flight) -> Option<u64> {
-    let (ended, _) = flight.ended.filter(|_| flight.is_answered())?;
-    let at = ended.saturating_sub(AT_ONCE_NS / 10);
+    let at = flight.answered()?.saturating_sub(AT_ONCE_NS / 10);
     (at > arrival(flight)? + AT_ONCE_NS).then_some(at)
 }
 
 impl<'a> Cluster<'a> {
-    pub(crate) fn new(facts: &'a Facts<'a>, sources: &'a Sources, trace: Trace) -> Self {
-        let node = |(id, name): (&NodeId, &String)| {
-            let is_recorded = sources.all.iter().any(|source| source.node == *id);
-            let name = if is_recorded { name.clone() } else { format!("{name}, no recording") };
-            Node::new(*id, name)
+    pub(crate) fn new(
+        analysis: &'a Analysis,
+        timeline: &'a Timeline<'a>,
+        faults: &'a [IncidentView],
+        trace: Trace,
+    ) -> Self {
+        let node = |RecordedNode { number, name, is_recorded, .. }: &RecordedNode| {
+            Node::new(
+                *number,
+                if *is_recorded { name.clone() } else { format!("{name}, no recording") },
+            )
         };
         Self {
-            facts,
+            analysis,
+            timeline,
+            faults,
             trace,
-            nodes: sources.names.iter().map(node).collect(),
-            sources,
-            voters: Vec::new(),
-            learners: Vec::new(),
-            members_at: None,
-            links: Vec::new(),
+            now: 0,
+            nodes: analysis.nodes.iter().map(node).collect(),
+            lasting: Vec::new(),
             in_flight: BTreeMap::new(),
-            applied: BTreeMap::new(),
-            checks: 0,
             violation: None,
             new_leader: None,
         }
@@ -133,27 +133,34 @@ impl<'a> Cluster<'a> {
     }
 
     /// The node that leads in the highest term, if it runs.
-    fn leader(&self) -> Option<NodeId> {
+    pub(crate) fn leader(&self) -> Option<NodeId> {
         let leads = |node: &&Node| node.role == Some(Role::Leader) && node.status == NodeStatus::Up;
         let newest = self.nodes.iter().filter(leads).max_by_key(|node| node.term);
         newest.map(|node| node.id)
     }
 
-    /// Whether the leader on a node can commit entries.
-    pub(crate) fn reaches_majority(&self, node: NodeId, at: u64) -> bool {
-        self.leader() == Some(node) && self.facts.is_writable(at)
+    /// Whether a node leads, and there is no outage.
+    pub(crate) fn serves_writes(&self, node: NodeId, at: u64) -> bool {
+        let is_leader = |one: &Node| {
+            one.id == node && one.role == Some(Role::Leader) && one.status == NodeStatus::Up
+        };
+        self.nodes.iter().any(is_leader)
+            && !self.analysis.outages.iter().any(|outage| outage.period.has(at))
     }
 
     pub(crate) fn take(&mut self, at: u64, step: &Step) {
-        let facts = self.facts;
+        let facts = self.timeline;
+        self.now = at;
         match step {
-            Step::Events(events) => events.iter().for_each(|event| self.happen(event.clone())),
+            Step::Event(event) => self.trace.record(event.clone()),
+            Step::Fault { at, is_over } => self.change_fault(*at, *is_over),
+            Step::Alarm(i) => self.raise_alarm(at, *i),
             Step::Fact(i) => self.learn(at, &facts.facts[*i]),
             Step::Sent(i) => self.send(*i, false, at),
             Step::Arrived(i) => {
                 self.deliver(*i, false);
                 let flight = &facts.flights[*i];
-                if flight.is_answered() && late_answer(flight).is_none() {
+                if flight.answered().is_some() && late_answer(flight).is_none() {
                     self.send(*i, true, at);
                 }
             }
@@ -163,34 +170,82 @@ impl<'a> Cluster<'a> {
         }
     }
 
-    /// Something happened to a node or a link.
-    fn happen(&mut self, event: EventKind) {
-        match event {
-            EventKind::ProcessEnded { node, .. } => self.set_status(node, NodeStatus::Down),
-            EventKind::NodePaused { node } => self.set_status(node, NodeStatus::Paused),
-            EventKind::NodeResumed { node } => self.set_status(node, NodeStatus::Up),
-            EventKind::LinkCut { traffic } => self.links.push(traffic),
-            EventKind::LinkHealed { traffic } => self.links.retain(|link| *link != traffic),
-            EventKind::StoreStuck { node } => self.set_slow(node, true),
-            EventKind::StoreReleased { node } => self.set_slow(node, false),
-            _ => {}
+    /// Records the event that marks the start or the end of a fault.
+    fn change_fault(&mut self, at: usize, is_over: bool) {
+        self.lasting.retain(|other| *other != at);
+        self.lasting.extend((!is_over).then_some(at));
+        let link = |(from, to): (u16, u16)| {
+            let traffic = Traffic::between(NodeId(from), NodeId(to));
+            if is_over { EventKind::LinkHealed { traffic } } else { EventKind::LinkCut { traffic } }
+        };
+        let fault = &self.faults[at].fault;
+        let node = NodeId(fault.node().unwrap_or_default());
+        let (event, status) = match (fault, is_over) {
+            (Fault::Crash { .. }, false) => {
+                (EventKind::ProcessEnded { node, may_be_frozen: true }, Some(NodeStatus::Down))
+            }
+            (Fault::Crash { .. }, true) => {
+                (EventKind::ProcessStarted { node }, Some(NodeStatus::Up))
+            }
+            (Fault::Pause { .. }, false) => {
+                (EventKind::NodePaused { node }, Some(NodeStatus::Paused))
+            }
+            (Fault::Pause { .. }, true) => (EventKind::NodeResumed { node }, Some(NodeStatus::Up)),
+            (Fault::Disk { .. } | Fault::Apply { .. }, false) => {
+                (EventKind::StoreStuck { node }, None)
+            }
+            (Fault::Disk { .. } | Fault::Apply { .. }, true) => {
+                (EventKind::StoreReleased { node }, None)
+            }
+            (Fault::SlowLink { from, to }, _) => (link((*from, *to)), None),
+            _ => match self.links_of(fault).first() {
+                Some(first) => (link(*first), None),
+                None => return,
+            },
+        };
+        if let Some((node, status)) = self.node(node).zip(status) {
+            node.status = status;
+            node.role = node.role.filter(|_| status != NodeStatus::Down);
         }
         self.trace.record(event);
     }
 
-    fn set_status(&mut self, id: NodeId, status: NodeStatus) {
-        if let Some(node) = self.node(id) {
-            node.status = status;
-            if status == NodeStatus::Down {
-                (node.role, node.is_slow) = (None, false);
+    /// The links over which a fault lets nothing pass.
+    fn links_of(&self, fault: &Fault) -> Vec<(u16, u16)> {
+        match *fault {
+            Fault::Links { ref links } => links.clone(),
+            Fault::Isolation { node } => {
+                let others = self.timeline.voters(self.now).iter().filter(|other| other.0 != node);
+                others.flat_map(|other| [(node, other.0), (other.0, node)]).collect()
             }
+            _ => Vec::new(),
         }
     }
 
-    fn set_slow(&mut self, id: NodeId, is_slow: bool) {
-        if let Some(node) = self.node(id) {
-            node.is_slow = is_slow;
-        }
+    fn raise_alarm(&mut self, at: u64, position: usize) {
+        let alarm = &self.analysis.observations[position];
+        let text = self.analysis.evidence(alarm);
+        self.note(text.clone());
+        let name = match alarm.seen {
+            Seen::Error { .. } => return,
+            Seen::DifferentEntry { .. } => "equal entries",
+            _ => "durable logs",
+        };
+        let event = EventView {
+            seq: self.trace.seq(),
+            time_ns: at,
+            name: "noted".into(),
+            text: text.clone(),
+            major: true,
+            node: Some(alarm.node.0),
+            shard: None,
+        };
+        self.violation.get_or_insert(ViolationView {
+            id: "Raft".into(),
+            name: name.into(),
+            text,
+            event,
+        });
     }
 
     fn note(&self, text: String) {
@@ -207,21 +262,19 @@ impl<'a> Cluster<'a> {
                 self.trace.record(EventKind::ProcessStarted { node: id });
             }
             Content::Started => {
-                let kept = Some(node.on_disk).filter(|last| *last > 0);
                 // What was on its disk is still there.
                 let fresh = Node::new(id, node.name.clone());
                 let before = std::mem::replace(node, fresh);
                 let Node { entries, purged, snapshot, last, term, .. } = before;
                 (node.entries, node.purged, node.snapshot) = (entries, purged, snapshot);
-                (node.last, node.term, node.kept) = (last, term, kept);
-                (node.status, node.starts) = (NodeStatus::Up, before.starts + 1);
-                self.trace.record(EventKind::ProcessStarted { node: id });
+                (node.last, node.term) = (last, term);
+                // It is down until its raft runs.
+                (node.status, node.starts) = (before.status, before.starts + 1);
             }
             Content::State(raft) => {
-                if node.starts == 0 || node.status == NodeStatus::Down {
+                if node.starts == 0 {
                     // The beginning of its recording is overwritten.
-                    node.status = NodeStatus::Up;
-                    node.starts = node.starts.max(1);
+                    node.starts = 1;
                     self.trace.record(EventKind::ProcessStarted { node: id });
                 }
                 self.learn_state(at, fact, raft);
@@ -253,7 +306,7 @@ impl<'a> Cluster<'a> {
             }
             Content::Truncated { last_kept } => {
                 node.entries.split_off(&last_kept.saturating_add(1));
-                (node.last, node.on_disk) = (last_kept, node.on_disk.min(last_kept));
+                node.last = last_kept;
                 self.note(format!(
                     "{id} removed its entries after {last_kept}: its leader has others"
                 ));
@@ -262,7 +315,7 @@ impl<'a> Cluster<'a> {
                 node.entries = node.entries.split_off(&last.saturating_add(1));
                 node.purged = last;
             }
-            Content::Applied { term, first, last } => self.apply(at, id, term, first, last),
+            Content::Applied { term, last, .. } => self.apply(id, term, last),
             Content::SnapshotBuilt { last } => {
                 node.snapshot = last;
                 self.note(format!("{id} took a snapshot up to entry {last}"));
@@ -271,14 +324,16 @@ impl<'a> Cluster<'a> {
                 (node.snapshot, node.last) = (last, node.last.max(last));
                 self.note(format!("{id} installed a snapshot up to entry {last}"));
             }
-            Content::Members(members) => self.learn_members(id, &members),
-            Content::Failed { reason } => self.note(format!("{id}: {reason}")),
+            Content::Members(_) => {
+                let members = self.timeline.members(at).filter(|members| members.at == at);
+                members.into_iter().for_each(|members| self.note(describe_members(members)));
+            }
             _ => {}
         }
     }
 
     fn learn_state(&mut self, at: u64, fact: &Fact<'_>, raft: RaftState) {
-        let (id, RaftState { term, last, on_disk, committed, applied, .. }) = (fact.node, raft);
+        let (id, RaftState { term, last, committed, applied, .. }) = (fact.node, raft);
         let role = match raft.state {
             State::Learner => Role::Learner,
             State::Follower => Role::Follower,
@@ -293,23 +348,13 @@ impl<'a> Cluster<'a> {
         let is_late = node.role == Some(Role::Leader) && role == Role::Candidate;
         let is_news = is_newer || term == node.term && !is_late;
         node.leader = fact.peer;
-        (node.last, node.on_disk, node.committed) = (last, on_disk, committed);
+        (node.last, node.committed, node.applied) = (last, committed, applied);
         node.progress.retain(|(then, _)| then + SECOND_NS > at);
         node.progress.push((at, applied));
-        let (kept, before) = (node.kept.take(), std::mem::replace(&mut node.applied, applied));
         if is_news {
             self.set_role(id, role, term);
         }
         self.learn_of_unrecorded(fact.peer, term);
-        self.compare_entries(at, id, before.saturating_add(1), applied);
-        let Some(kept) = kept else { return };
-        self.checks += 1;
-        if last < kept {
-            let text = format!(
-                "{id} came back with its log up to entry {last}, and had it up to {kept} before"
-            );
-            self.violate(at, id, "durable logs", text);
-        }
     }
 
     /// A node without records leads if others follow it, and no longer once they are in a later term.
@@ -328,8 +373,7 @@ impl<'a> Cluster<'a> {
     fn remove_copy(&mut self, id: NodeId) {
         let Some(node) = self.node(id) else { return };
         let had_copy = node.role.is_some();
-        *node =
-            Node { starts: node.starts, is_slow: node.is_slow, ..Node::new(id, node.name.clone()) };
+        *node = Node { starts: node.starts, ..Node::new(id, node.name.clone()) };
         if had_copy {
             let (replica, epoch) = (ReplicaId(id.0.into()), Epoch::default());
             self.trace.record(EventKind::ReplicaDestroyed {
@@ -361,35 +405,9 @@ impl<'a> Cluster<'a> {
         self.trace.record(EventKind::RoleChanged { node: id, shard: GROUP, replica, role, term });
     }
 
-    fn learn_members(&mut self, id: NodeId, members: &Members<'_>) {
-        if self.members_at.is_some_and(|known| known >= members.version) {
-            return;
-        }
-        let Some(source) = self.sources.all.iter().find(|source| source.node == id) else { return };
-        let nodes = |names: &mut dyn Iterator<Item = usize>| {
-            let mut found: Vec<NodeId> = names.filter_map(|name| source.peer(name)).collect();
-            found.sort_unstable();
-            found
-        };
-        let (voters, learners) = (nodes(&mut members.voters()), nodes(&mut members.learners()));
-        if voters.is_empty() {
-            return;
-        }
-        let list =
-            |nodes: &[NodeId]| nodes.iter().map(NodeId::to_string).collect::<Vec<_>>().join(", ");
-        let also = if learners.is_empty() {
-            String::new()
-        } else {
-            format!("; learners: {}", list(&learners))
-        };
-        self.note(format!("the voters are now {}{also}", list(&voters)));
-        (self.voters, self.learners, self.members_at) = (voters, learners, Some(members.version));
-    }
-
-    fn apply(&mut self, at: u64, id: NodeId, term: u64, first: u64, last: u64) {
+    fn apply(&mut self, id: NodeId, term: u64, last: u64) {
         let Some(node) = self.node(id) else { return };
         (node.applied, node.committed) = (last, node.committed.max(last));
-        self.compare_entries(at, id, first, last);
         self.trace.record(EventKind::Applied {
             node: id,
             shard: GROUP,
@@ -401,45 +419,13 @@ impl<'a> Cluster<'a> {
         });
     }
 
-    /// Compares entries that a node has applied with those of the others, as far as both are known.
-    fn compare_entries(&mut self, at: u64, id: NodeId, first: u64, last: u64) {
-        let Some(node) = self.node(id).filter(|_| first <= last) else { return };
-        let known = node.entries.range(first..=last).map(|(index, term)| (*index, *term));
-        for (index, term) in known.collect::<Vec<_>>() {
-            self.checks += 1;
-            let (other_term, other) = *self.applied.entry(index).or_insert((term, id));
-            if other_term != term {
-                let text = format!(
-                    "{id} applied an entry of term {term} at index {index}, where {other} applied one of \
-                     term {other_term}"
-                );
-                self.violate(at, id, "equal entries", text);
-            }
-        }
-    }
-
-    fn violate(&mut self, at: u64, id: NodeId, name: &str, text: String) {
-        self.note(text.clone());
-        let event = EventView {
-            seq: self.trace.seq(),
-            time_ns: at,
-            name: "noted".into(),
-            text: text.clone(),
-            major: true,
-            node: Some(id.0),
-            shard: None,
-        };
-        let violation = ViolationView { id: "Raft".into(), name: name.into(), text, event };
-        self.violation.get_or_insert(violation);
-    }
-
     fn message(flight: &Flight, is_reply: bool) -> (Endpoint, Endpoint) {
         let (from, to) = (Endpoint::Node(flight.from), Endpoint::Node(flight.to));
         if is_reply { (to, from) } else { (from, to) }
     }
 
     fn send(&mut self, i: usize, reply: bool, at: u64) {
-        let flight = &self.facts.flights[i];
+        let flight = &self.timeline.flights[i];
         let (from, to) = Self::message(flight, reply);
         let (id, kind, shard) = (number(i, reply), flight.kind, Some(GROUP));
         let due = if reply { flight.ended.map(|(at, _)| at) } else { arrival(flight) };
@@ -448,14 +434,17 @@ impl<'a> Cluster<'a> {
             MessageKind::Append if !reply => format!("entries {}..{last}", before + 1),
             _ => String::new(),
         };
+        // The page finds the nodes by their numbers, not by their names.
+        let (sender, receiver) =
+            if reply { (flight.to, flight.from) } else { (flight.from, flight.to) };
         let view = MessageView {
             id,
             kind,
             reply,
-            ok: matches!(flight.ended, Some((_, Outcome::Done))),
+            ok: flight.is_granted(),
             shard: Some(GROUP.0),
-            from: from.to_string(),
-            to: to.to_string(),
+            from: format!("n{}", sender.0),
+            to: format!("n{}", receiver.0),
             sent_ns: at,
             due_ns: due.or(flight.ended.map(|(at, _)| at)),
             bytes: 0,
@@ -466,7 +455,7 @@ impl<'a> Cluster<'a> {
     }
 
     fn deliver(&mut self, i: usize, reply: bool) {
-        let flight = &self.facts.flights[i];
+        let flight = &self.timeline.flights[i];
         let (from, to) = Self::message(flight, reply);
         let (id, kind, shard) = (number(i, reply), flight.kind, Some(GROUP));
         self.in_flight.remove(&id);
@@ -475,8 +464,8 @@ impl<'a> Cluster<'a> {
 
     /// The sender has its answer, or has stopped to wait for it.
     fn end(&mut self, at: u64, i: usize) {
-        let flight = &self.facts.flights[i];
-        if !flight.is_answered() {
+        let flight = &self.timeline.flights[i];
+        if flight.answered().is_none() {
             let id = number(i, false);
             if self.in_flight.remove(&id).is_some() {
                 let reason = DropReason::Lost;
@@ -485,7 +474,7 @@ impl<'a> Cluster<'a> {
             return;
         }
         self.deliver(i, true);
-        let is_done = matches!(flight.ended, Some((_, Outcome::Done)));
+        let is_done = flight.is_granted();
         if flight.kind == MessageKind::Vote && is_done {
             self.win(at, flight);
         }
@@ -506,21 +495,12 @@ impl<'a> Cluster<'a> {
                 && fact.peer == Some(vote.from)
                 && fact.content == Content::Vote { term: vote.term, is_elected: true }
         };
-        let facts = self.facts;
+        let facts = self.timeline;
         let from = facts.facts.partition_point(|fact| fact.at < at);
         let near = facts.facts[from..].iter().take_while(|fact| fact.at < at + DECIDED_WITHIN_NS);
         if { near }.find(is_won).is_some() {
             self.set_role(vote.from, Role::Leader, vote.term);
         }
-    }
-
-    fn is_cut_off(&self, node: NodeId) -> bool {
-        let mut others = self.nodes.iter().map(|node| node.id).filter(|other| *other != node);
-        let is_cut = |other| {
-            let ways = [Traffic::between(node, other), Traffic::between(other, node)];
-            ways.iter().all(|way| self.links.contains(way))
-        };
-        self.nodes.len() > 1 && others.all(is_cut)
     }
 
     /// What the page draws.
@@ -534,38 +514,47 @@ impl<'a> Cluster<'a> {
             u32::try_from(last.saturating_sub(*first)).unwrap_or(u32::MAX)
         };
         let per_second = self.nodes.iter().find(|node| Some(node.id) == leader).map_or(0, served);
-        let link = |traffic: &Traffic| LinkView {
-            from: traffic.from.0,
-            to: traffic.to.0,
-            cut: true,
-            ..LinkView::default()
-        };
-        let nodes = self.nodes.iter().map(|node| {
-            let load = if Some(node.id) == leader { per_second } else { 0 };
-            node.view(self.is_cut_off(node.id), load)
+        let lasting = || self.lasting.iter().map(|at| &self.faults[*at].fault);
+        let link = |(from, to)| LinkView { from, to, cut: true, ..LinkView::default() };
+        let nodes = self.nodes.iter().map(|node| NodeView {
+            name: node.name.clone(),
+            isolated: lasting().any(|fault| *fault == Fault::Isolation { node: node.id.0 }),
+            disk_held: lasting()
+                .any(|fault| matches!(fault, Fault::Disk { node: at, .. } if *at == node.id.0)),
+            ops_per_second: if Some(node.id) == leader { per_second } else { 0 },
+            ..NodeView::new(node.id, node.status, node.starts)
         });
+        let replica =
+            |node: &Node| {
+                node.replica(lasting().any(
+                    |fault| matches!(fault, Fault::Apply { node: at, .. } if *at == node.id.0),
+                ))
+            };
+        let members = self.timeline.members(self.now).filter(|members| members.at <= self.now);
+        let (voters, learners) =
+            members.map_or((&[][..], &[][..]), |members| (&members.voters, &members.learners));
         let recorded = || {
-            self.nodes.iter().filter(|node| {
-                node.role.is_some() || node.last > 0 || self.voters.contains(&node.id)
-            })
+            self.nodes
+                .iter()
+                .filter(|node| node.role.is_some() || node.last > 0 || voters.contains(&node.id))
         };
         let numbers = |nodes: &[NodeId]| nodes.iter().map(|node| node.0).collect();
         let violation = self.violation.clone();
         GroupState {
             nodes: nodes.collect(),
-            replicas: recorded().map(Node::replica).collect(),
+            replicas: recorded().map(replica).collect(),
             logs: recorded().map(Node::log).collect(),
             messages: self.in_flight.values().take(View::MESSAGES_MAX).cloned().collect(),
             messages_total: self.in_flight.len() as u64,
-            links: self.links.iter().map(link).collect(),
+            links: lasting().flat_map(|fault| self.links_of(fault)).map(link).collect(),
             leader: leader.map(|node| node.0),
-            voters: numbers(&self.voters),
-            learners: numbers(&self.learners),
+            voters: numbers(voters),
+            learners: numbers(learners),
             load: Load { per_second, ..Load::default() },
             safety: SafetyView {
                 holds: violation.is_none(),
                 properties: PROPERTIES,
-                checks: self.checks,
+                checks: self.analysis.checks.restarts.saturating_add(self.analysis.checks.entries),
                 violation,
             },
             ..GroupState::default()
@@ -586,35 +575,22 @@ impl Node {
             // Nothing is known of a node before its first record, so no fault is shown.
             status: NodeStatus::Up,
             starts: 0,
-            is_slow: false,
             role: None,
             term: 0,
             leader: None,
             last: 0,
-            on_disk: 0,
             committed: 0,
             applied: 0,
             snapshot: 0,
             purged: 0,
             entries: BTreeMap::new(),
-            kept: None,
             votes: Vec::new(),
             matched: BTreeMap::new(),
             progress: Vec::new(),
         }
     }
 
-    fn view(&self, isolated: bool, ops_per_second: u32) -> NodeView {
-        NodeView {
-            name: self.name.clone(),
-            isolated,
-            disk_held: self.is_slow,
-            ops_per_second,
-            ..NodeView::new(self.id, self.status, self.starts)
-        }
-    }
-
-    fn replica(&self) -> GroupReplica {
+    fn replica(&self, apply_held: bool) -> GroupReplica {
         let address =
             ReplicaAddress { shard: GROUP, node: self.id, replica: ReplicaId(self.id.0.into()) };
         let role = self.role.map_or(RoleView::Asleep, RoleView::from);
@@ -633,6 +609,7 @@ impl Node {
             catch_up_permille: (role == RoleView::Learner).then_some(1_000),
             votes_granted: self.votes.clone(),
             progress: progress.collect(),
+            apply_held,
             ..ReplicaView::blank(address, role)
         };
         GroupReplica { view, since_quorum_ack: None }

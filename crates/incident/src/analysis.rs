@@ -1,0 +1,168 @@
+//! What the recordings of a group tell together: observations, outages with their likely causes, and what is missing.
+
+use std::collections::BTreeMap;
+
+use openraft_recorder::{Content, Recording};
+use shardscope_runtime::id::NodeId;
+
+use crate::clocks::{Clocks, Effects};
+use crate::explain::Explainer;
+use crate::observe::{Observation, Observed, SafetyChecks};
+use crate::outages::{self, WriteOutage};
+use crate::sources::{RecordedNode, Sources, printable, with_names};
+use crate::timeline::{Membership, Timeline};
+use crate::wording::{list, time_of_day};
+use crate::{same_group, window};
+
+/// A file has room for the names of so many nodes. This position means that a record names none.
+const NAMES_MAX: usize = 48;
+const NOBODY: usize = 255;
+
+/// What several recordings tell together. Times are in nanoseconds since [`start_ns`](Self::start_ns).
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Analysis {
+    /// The time 0 of all others, in nanoseconds since 1970.
+    pub start_ns: u64,
+    /// How long the recordings are.
+    pub length_ns: u64,
+    /// The name of the group, if the application has given it one.
+    pub group: Option<String>,
+    /// All nodes that the recordings mention.
+    pub nodes: Vec<RecordedNode>,
+    /// What the records show, in the order of time.
+    pub observations: Vec<Observation>,
+    /// When no write completed. The first one is the time until a write first could, which is usually just the first election.
+    pub outages: Vec<WriteOutage>,
+    /// How much of the safety properties could be checked.
+    pub checks: SafetyChecks,
+    /// What the recordings lack, and how far their clocks were apart, in sentences.
+    pub notes: Vec<String>,
+    pub(crate) memberships: Vec<Membership>,
+    /// Shorter outages are not found while no entries wait.
+    pub(crate) patience_ns: u64,
+}
+
+impl Analysis {
+    /// Reads the recordings of several nodes of one group, each of another node.
+    ///
+    /// # Errors
+    /// With a sentence, if nothing is recorded, if two recordings are of the same node, or if they are of different groups.
+    pub fn new(recordings: Vec<Recording>) -> Result<Self, String> {
+        Ok(Self::and_then(recordings, |_, _| ())?.0)
+    }
+
+    /// Like [`new`](Self::new), and passes the result to `then`, with all records. There, nodes are displayed with their names.
+    pub(crate) fn and_then<T>(
+        recordings: Vec<Recording>,
+        then: impl FnOnce(&Self, &Timeline<'_>) -> T,
+    ) -> Result<(Self, T), String> {
+        let mut sources = Sources::new(recordings)?;
+        if sources.all.iter().all(|source| source.recording.records.is_empty()) {
+            return Err("nothing is recorded in these files".into());
+        }
+        with_names(&sources.nodes.clone(), || {
+            let effects = Effects::new(&sources);
+            let clocks = Clocks::align(&sources, &effects);
+            let missing = window::cut(&mut sources, &clocks)?;
+            let timeline = Timeline::new(&sources, &effects, &clocks);
+            same_group::check(&sources, &timeline)?;
+            let analysis = Self::of(&sources, &timeline, [missing, clocks.notes].concat());
+            let made = then(&analysis, &timeline);
+            Ok((analysis, made))
+        })
+    }
+
+    fn of(sources: &Sources, timeline: &Timeline<'_>, notes: Vec<String>) -> Self {
+        let Observed { all: observations, presence, hindrances, checks } = Observed::new(timeline);
+        let mut outages = outages::find(timeline, &presence, &hindrances);
+        let explainer = Explainer { timeline, observations: &observations, end: presence.end };
+        outages.iter_mut().for_each(|outage| explainer.explain(outage));
+        let group = sources.all.iter().find_map(|source| same_group::group_of(&source.recording));
+        let mut analysis = Self {
+            start_ns: timeline.start_ns,
+            length_ns: presence.end,
+            group: group.map(printable),
+            nodes: sources.nodes.clone(),
+            observations,
+            outages,
+            checks,
+            notes,
+            memberships: timeline.memberships.clone(),
+            patience_ns: timeline.patience(),
+        };
+        analysis.note_gaps(sources, timeline, &presence.early_ends);
+        analysis.note_refused_writes(timeline);
+        analysis
+    }
+
+    /// The time of day in UTC, such as `05:12:09.250`.
+    #[must_use]
+    pub fn time_of_day(&self, at: u64) -> String {
+        time_of_day(self.start_ns.saturating_add(at))
+    }
+
+    fn note_gaps(
+        &mut self,
+        sources: &Sources,
+        timeline: &Timeline<'_>,
+        early_ends: &[(NodeId, u64)],
+    ) {
+        let mut notes = Vec::new();
+        for RecordedNode { number: node, is_recorded, .. } in &self.nodes {
+            let is_member = self.memberships.is_empty()
+                || self.memberships.iter().any(|members| members.has(*node));
+            if !is_recorded && is_member {
+                notes.push(format!("{node} has no recording, so its faults are not known, and outages can be missed while it leads"));
+            } else if *is_recorded && timeline.states(*node).next().is_none() {
+                notes.push(format!("the recording of {node} has no states: raft never started, or the node does not call `watch`"));
+            }
+        }
+        for &(node, at) in early_ends {
+            let time = self.time_of_day(at);
+            notes.push(match timeline.members(at) {
+                Some(members) if !members.has(node) => format!("the recording of {node} ends at {time}, when it was not a member"),
+                _ => format!("the recording of {node} ends at {time}, and nothing shows why: its file may have been copied earlier"),
+            });
+        }
+        for (node, since) in timeline.messages_since.iter().filter(|(_, since)| **since > 0) {
+            notes.push(format!(
+                "messages and entries of {node} are only known from {} on",
+                self.time_of_day(*since)
+            ));
+        }
+        for source in &sources.all {
+            if source
+                .recording
+                .records
+                .iter()
+                .any(|record| (NAMES_MAX..NOBODY).contains(&record.peer))
+            {
+                let node = source.node;
+                notes.push(format!("{node} has met more than {NAMES_MAX} nodes, and the later ones are left out: give it a new file"));
+            }
+        }
+        self.notes.append(&mut notes);
+    }
+
+    /// Notes how many writes each node has refused in each outage. At other times, it only sends clients on to the leader.
+    fn note_refused_writes(&mut self, timeline: &Timeline<'_>) {
+        let mut counts: BTreeMap<NodeId, u64> = BTreeMap::new();
+        for outage in self.outages.iter().filter(|outage| outage.leader_before.is_some()) {
+            let (from, to) = (outage.period.from, outage.period.to.unwrap_or(self.length_ns));
+            for fact in timeline.nodes().flat_map(|node| timeline.between(node, from, to)) {
+                let Content::RefusedWrites { count: refused } = fact.content else { continue };
+                let count = counts.entry(fact.node).or_default();
+                *count = count.saturating_add(refused);
+            }
+        }
+        let counts: Vec<String> =
+            counts.iter().map(|(node, count)| format!("{count} by {node}")).collect();
+        if !counts.is_empty() {
+            self.notes.push(format!(
+                "during outages, writes of clients were refused: about {}",
+                list(&counts)
+            ));
+        }
+    }
+}

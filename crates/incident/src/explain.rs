@@ -1,0 +1,290 @@
+//! Finds the likely cause of an outage among the observations. It names one only if that is enough to stop writes.
+
+use openraft_recorder::{Call, Content};
+use shardscope_runtime::id::NodeId;
+use shardscope_runtime::traffic::MessageKind;
+
+use crate::observe::{Observation, Seen, Traffic};
+use crate::outages::WriteOutage;
+use crate::timeline::{Fact, Flight, MS, NOTABLE_NS, Timeline};
+
+/// The times of two records about the same moment differ by up to this.
+const NEAR_NS: u64 = 150 * MS;
+
+/// Why an outage happened. The numbers are positions in [`Analysis::observations`](crate::Analysis::observations).
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Explanation {
+    /// What it began with.
+    pub cause: Cause,
+    /// Other observations that together left no majority for a part of it.
+    pub prolonged_by: Vec<usize>,
+}
+
+/// What an outage began with.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+#[allow(missing_docs, reason = "each variant says what its fields are")]
+pub enum Cause {
+    /// The records do not tell.
+    #[default]
+    Unknown,
+    /// This happened to the leader.
+    Leader(usize),
+    /// Together, these kept the leader from a majority; or all nodes, if none had led.
+    NoMajority(Vec<usize>),
+    /// The leader stepped down, because another node had called an election in this term.
+    Election { node: NodeId, term: u64 },
+    /// The leader asked this node to take over.
+    Transfer { node: NodeId },
+    /// The leader was removed from the voters.
+    Removed,
+    /// No node knew any voters: the cluster was not initialized.
+    NoVoters,
+}
+
+impl Cause {
+    /// The observations that it names.
+    #[must_use]
+    pub fn observations(&self) -> &[usize] {
+        match self {
+            Self::Leader(one) => std::slice::from_ref(one),
+            Self::NoMajority(all) => all,
+            _ => &[],
+        }
+    }
+}
+
+impl Seen {
+    /// Whether the node can neither store entries nor answer.
+    fn blocks_raft(&self) -> bool {
+        match *self {
+            // Replication and applying read in tasks of their own.
+            Self::SlowCalls { call, longest_ns, .. } => {
+                longest_ns > NOTABLE_NS
+                    && call.is_none_or(|call| call.is_of_log() && call != Call::ReadEntries)
+            }
+            _ => self.is_absence() || *self == Self::NoRequests,
+        }
+    }
+
+    /// Whether no write completes if the leader is like this.
+    fn stops_leader(&self) -> bool {
+        match *self {
+            Self::SlowCalls {
+                call: Some(Call::Apply | Call::ReadEntries | Call::GetSnapshot),
+                longest_ns,
+                ..
+            } => longest_ns > NOTABLE_NS,
+            _ => self.blocks_raft() || *self == Self::NotApplied,
+        }
+    }
+
+    /// Whether no entries get to its peers in time.
+    fn blocks_entries(&self) -> bool {
+        match *self {
+            Self::Unanswered { traffic, .. } => traffic != Traffic::Snapshots,
+            _ => matches!(self, Self::Delayed { .. }),
+        }
+    }
+}
+
+/// Explains outages.
+pub(crate) struct Explainer<'a> {
+    pub(crate) timeline: &'a Timeline<'a>,
+    pub(crate) observations: &'a [Observation],
+    pub(crate) end: u64,
+}
+
+impl Explainer<'_> {
+    /// Explains an outage. If its cause came shortly after the last sign of a working leader, it begins with that.
+    pub(crate) fn explain(&self, outage: &mut WriteOutage) {
+        let (from, to) = (outage.period.from, outage.period.to.unwrap_or(self.end));
+        let cause = match outage.leader_before {
+            _ if self.timeline.memberships.is_empty()
+                && outage.period.to.is_none()
+                && outage.leader_before.is_none() =>
+            {
+                Cause::NoVoters
+            }
+            Some(leader) => {
+                let within =
+                    if outage.was_busy { NOTABLE_NS } else { self.timeline.patience() + NEAR_NS };
+                self.onset(leader, from, to.min(from + within))
+            }
+            None => self
+                .moments(from, to)
+                .find_map(|at| self.without_any_majority(at))
+                .map_or(Cause::Unknown, Cause::NoMajority),
+        };
+        let began = cause.observations().iter().map(|i| self.observations[*i].period.from).max();
+        if let Some(began) =
+            began.filter(|at| outage.leader_before.is_some() && (from..to).contains(at))
+        {
+            outage.period.from = began;
+        }
+        let later = self.moments(outage.period.from + NEAR_NS, to.saturating_sub(NOTABLE_NS));
+        let mut prolonged_by: Vec<usize> =
+            later.filter_map(|at| self.without_any_majority(at)).flatten().collect();
+        prolonged_by.sort_unstable();
+        prolonged_by.dedup();
+        prolonged_by.retain(|i| !cause.observations().contains(i));
+        outage.explanation = Explanation { cause, prolonged_by };
+    }
+
+    /// `from`, and each later start of an observation before `to`.
+    fn moments(&self, from: u64, to: u64) -> impl Iterator<Item = u64> {
+        let starts =
+            self.observations.iter().map(|one| one.period.from).filter(move |at| *at > from);
+        std::iter::once(from).chain(starts).take_while(move |at| *at < to)
+    }
+
+    /// The observations that hold at a time, and for a while after it.
+    fn active(&self, at: u64) -> impl Iterator<Item = (usize, &Observation)> + Clone {
+        self.observations
+            .iter()
+            .enumerate()
+            .filter(move |(_, one)| one.period.has(at) && one.period.has(at + NEAR_NS))
+    }
+
+    fn onset(&self, leader: NodeId, from: u64, to: u64) -> Cause {
+        let own = |at: u64, is_it: fn(&Seen) -> bool| {
+            let found = self.active(at).filter(|(_, one)| one.node == leader && is_it(&one.seen));
+            // A call tells more than the silence that it causes.
+            found
+                .min_by_key(|(_, one)| matches!(one.seen, Seen::Blocked | Seen::NotApplied))
+                .map(|(i, _)| Cause::Leader(self.error_before(i)))
+        };
+        let deposed = self.deposed(leader, from, to);
+        let until = deposed.as_ref().map_or(to, |(at, _)| *at);
+        let stopped = |at| {
+            own(at, Seen::stops_leader)
+                .or_else(|| self.without_majority(leader, at).map(Cause::NoMajority))
+        };
+        // A restart can be shorter than the outage that it causes.
+        let is_restart = |(_, one): &(usize, &Observation)| {
+            one.node == leader && one.seen.is_absence() && (from..until).contains(&one.period.from)
+        };
+        let restart = || {
+            self.observations
+                .iter()
+                .enumerate()
+                .find(is_restart)
+                .map(|(i, _)| Cause::Leader(self.error_before(i)))
+        };
+        // These stop writes only with some versions of OpenRaft, or under load.
+        let is_slow = |seen: &Seen| {
+            matches!(
+                seen,
+                Seen::NotFlushed
+                    | Seen::SlowCalls {
+                        call: None | Some(Call::Append | Call::SaveCommitted | Call::Apply),
+                        ..
+                    }
+            )
+        };
+        let slow = || self.moments(from, until).find_map(|at| own(at, is_slow));
+        let is_voter = |at: u64| self.timeline.voters(at).contains(&leader);
+        let removed = || {
+            (!is_voter(to) && is_voter(from.saturating_sub(2 * NOTABLE_NS)))
+                .then_some(Cause::Removed)
+        };
+        let found = self.moments(from, until).find_map(stopped).or_else(restart);
+        found.or(deposed.map(|(_, cause)| cause)).or_else(removed).or_else(slow).unwrap_or_default()
+    }
+
+    /// The error with which raft stopped or the process ended; otherwise the observation itself.
+    fn error_before(&self, at: usize) -> usize {
+        let stop = &self.observations[at];
+        let is_its_error = |one: &Observation| {
+            one.node == stop.node
+                && matches!(one.seen, Seen::Error { .. })
+                && one.period.from.abs_diff(stop.period.from) <= NOTABLE_NS
+        };
+        self.observations
+            .iter()
+            .position(is_its_error)
+            .filter(|_| stop.seen.is_absence())
+            .unwrap_or(at)
+    }
+
+    /// What keeps a node from a majority of the voters; `None` if it has one.
+    fn without_majority(&self, node: NodeId, at: u64) -> Option<Vec<usize>> {
+        let voters = self.timeline.voters(at);
+        let obstacle = |voter: &NodeId| {
+            let is_own = |one: &Observation| {
+                one.node == *voter && (one.seen.blocks_raft() || one.seen == Seen::NotFlushed)
+            };
+            let is_link = |one: &Observation| {
+                one.node == node && one.seen.blocks_entries() && one.seen.peers().contains(voter)
+            };
+            let own = self.active(at).find(|(_, one)| is_own(one));
+            own.or_else(|| self.active(at).find(|(_, one)| is_link(one)))
+                .map(|(i, _)| self.error_before(i))
+        };
+        let mut found: Vec<usize> = voters.iter().filter_map(obstacle).collect();
+        let is_lost = !voters.is_empty() && 2 * (voters.len() - found.len()) <= voters.len();
+        found.sort_unstable();
+        found.dedup();
+        is_lost.then_some(found)
+    }
+
+    /// What keeps all voters from a majority. One that sends nothing counts only if another asks for votes in vain.
+    fn without_any_majority(&self, at: u64) -> Option<Vec<usize>> {
+        let is_blocked = |node: NodeId| {
+            self.active(at).any(|(_, one)| one.node == node && one.seen.blocks_raft())
+        };
+        let voters = self.timeline.voters(at).iter().copied();
+        let mut able: Vec<NodeId> = voters.clone().filter(|node| !is_blocked(*node)).collect();
+        // Nodes that were never initialized cannot campaign.
+        able.retain(|node| {
+            self.timeline.of(*node).next().is_none()
+                || self.timeline.states(*node).any(|(_, raft)| raft.term > 0)
+        });
+        if able.is_empty() {
+            return self.without_majority(voters.clone().next()?, at);
+        }
+        let each: Option<Vec<Vec<usize>>> =
+            able.into_iter().map(|node| self.without_majority(node, at)).collect();
+        let mut all = each?.concat();
+        all.sort_unstable();
+        all.dedup();
+        Some(all)
+    }
+
+    /// When the leader gave up its leadership because of another node, and why.
+    fn deposed(&self, leader: NodeId, from: u64, to: u64) -> Option<(u64, Cause)> {
+        let timeline = self.timeline;
+        let is_transfer = |one: &&Flight| one.from == leader && one.kind == MessageKind::Transfer;
+        let transfer = timeline.sent(from.saturating_sub(NEAR_NS), to).iter().find(is_transfer);
+        let led = timeline.between(leader, 0, from).rev().find_map(Fact::raft_state)?.term;
+        let term_of = |content| match content {
+            Content::Vote { term, .. } => Some(term),
+            Content::State(raft) => Some(raft.term),
+            _ => None,
+        };
+        let mut facts = timeline.between(leader, from.saturating_sub(NEAR_NS), to);
+        let newer = facts
+            .find_map(|fact| Some((fact.at, term_of(fact.content).filter(|term| *term > led)?)));
+        let election = newer.and_then(|(at, term)| {
+            let is_campaign = |fact: &&Fact<'_>| {
+                fact.content == Content::Vote { term, is_elected: false }
+                    && fact.peer == Some(fact.node)
+                    && fact.node != leader
+            };
+            let mut earlier =
+                timeline.facts[..timeline.facts.partition_point(|fact| fact.at <= at + MS)].iter();
+            Some((at, Cause::Election { node: earlier.find(is_campaign)?.node, term }))
+        });
+        match transfer {
+            // All voters get the request, and the first candidate after it is the one that it names.
+            Some(one) => match election {
+                Some((_, Cause::Election { node, .. })) => {
+                    Some((one.sent, Cause::Transfer { node }))
+                }
+                _ => None,
+            },
+            None => election,
+        }
+    }
+}

@@ -1,0 +1,306 @@
+//! When raft ran on each node, when it did not, and when nothing is known.
+
+use std::collections::BTreeMap;
+
+use openraft_recorder::{Content, QuorumAck, State, TICK};
+use shardscope_runtime::id::NodeId;
+use shardscope_runtime::traffic::MessageKind;
+
+use super::{Hindrances, Observation, Seen};
+use crate::timeline::{Fact, Flight, MS, NOTABLE_NS, Period, Timeline};
+
+const TICK_NS: u64 = TICK.as_nanos() as u64;
+/// A process that records nothing for so long may miss requests.
+const HICCUP_NS: u64 = 3 * TICK_NS / 2;
+/// After so long, it is reported.
+const SILENCE_NS: u64 = 7 * TICK_NS / 2;
+/// Files that end within this time were copied together.
+const COPYING_NS: u64 = 5 * TICK_NS;
+/// A process that has just started may not listen yet, and others may wait before they try it again.
+const STARTING_NS: u64 = 1_000 * MS;
+/// A node is missed if a request within this time gets no answer, while those before did.
+const MISSED_WITHIN_NS: u64 = 2_500 * MS;
+
+/// What is known about the processes.
+pub(crate) struct Presence {
+    /// The end of the time about which something can be said.
+    pub(crate) end: u64,
+    /// When a recorded node may have run without records.
+    unknown: Vec<(NodeId, Period)>,
+    /// The nodes whose files end early without a sign that they failed, and when.
+    pub(crate) early_ends: Vec<(NodeId, u64)>,
+    /// The last sign of life of each process.
+    lives: BTreeMap<(NodeId, u16), u64>,
+}
+
+impl Presence {
+    pub(super) fn new(
+        timeline: &Timeline<'_>,
+        all: &mut Vec<Observation>,
+        hindrances: &mut Hindrances,
+    ) -> Self {
+        let (unknown, early_ends, lives) = Default::default();
+        let mut presence = Self { end: timeline.last, unknown, early_ends, lives };
+        for node in timeline.nodes() {
+            let mut scan =
+                Scan { timeline, node, presence: &mut presence, found: Vec::new(), hindrances };
+            scan.run();
+            all.append(&mut scan.found);
+        }
+        presence.early_ends.sort_by_key(|(_, at)| *at);
+        // Without a majority of the voters, the others could write unseen.
+        let known = |at: u64| {
+            timeline
+                .voters(at)
+                .iter()
+                .filter(|node| presence.is_known(timeline, **node, at))
+                .count()
+        };
+        let has_majority = |at: u64| 2 * known(at) > timeline.voters(at).len();
+        let is_blinding = |at: &u64| {
+            has_majority(*at) && !has_majority(at + 1) || known(*at) > 0 && known(at + 1) == 0
+        };
+        let blind = presence.early_ends.iter().map(|(_, at)| *at).find(is_blinding);
+        presence.end = presence.end.min(blind.unwrap_or(u64::MAX));
+        hindrances.0.extend(all.iter().map(|one| (one.node, one.period)));
+        presence
+    }
+
+    /// Whether the records tell what a node did at a time.
+    pub(crate) fn is_known(&self, timeline: &Timeline<'_>, node: NodeId, at: u64) -> bool {
+        timeline.of(node).next().is_some()
+            && !self.unknown.iter().any(|(of, period)| *of == node && period.has(at))
+    }
+
+    /// The end of what a process began and never finished; `None` if it lived until the recordings end.
+    pub(super) fn end_of(&self, node: NodeId, start: u16) -> Option<u64> {
+        self.lives.get(&(node, start)).copied().filter(|last| *last < self.end)
+    }
+}
+
+/// Goes through the records of one node.
+struct Scan<'a> {
+    timeline: &'a Timeline<'a>,
+    node: NodeId,
+    presence: &'a mut Presence,
+    found: Vec<Observation>,
+    hindrances: &'a mut Hindrances,
+}
+
+impl Scan<'_> {
+    fn run(&mut self) {
+        let Self { timeline, node, .. } = *self;
+        let mut signs: Vec<(u64, u16)> = Vec::new();
+        for fact in timeline.of(node) {
+            signs.push((fact.at, fact.start));
+            signs.extend(fact.ended.map(|(at, _)| (at, fact.start)));
+        }
+        signs.sort_unstable();
+        self.presence.lives.extend(signs.iter().map(|(at, start)| ((node, *start), *at)));
+        // Without its states, a gap in a recording proves nothing.
+        let Some((first, _)) = timeline.states(node).next() else {
+            return self.presence.unknown.push((node, Period { from: 0, to: None }));
+        };
+        self.hindrances.0.push((node, Period::new(0, first.at)));
+        self.note_start(first.at);
+        self.find_stops();
+        for pair in signs.windows(2).filter(|pair| pair[0].0 >= first.at) {
+            let [(from, start), (to, next)] = [pair[0], pair[1]];
+            if start != next {
+                self.note_restart(from, to);
+            } else if to - from > HICCUP_NS {
+                self.note_gap(from, to, start);
+            }
+        }
+        self.find_blocks();
+        self.note_last(signs.last().map_or(0, |(at, _)| *at));
+    }
+
+    fn add(&mut self, period: Period, seen: Seen) {
+        self.found.push(Observation { node: self.node, period, seen });
+    }
+
+    fn is_explained(&self, at: u64) -> bool {
+        self.found.iter().any(|one| one.period.has(at))
+    }
+
+    /// Raft runs from now on. Until the node has answered, it may not listen yet.
+    fn note_start(&mut self, at: u64) {
+        let requests = self.timeline.sent(at, at + STARTING_NS).iter();
+        let answer = { requests }.find(|one| one.to == self.node && one.answered().is_some());
+        self.hindrances
+            .0
+            .push((self.node, Period::new(at, answer.map_or(at + STARTING_NS, |one| one.sent))));
+    }
+
+    /// When raft next reports a state other than that it has stopped.
+    fn next_run(&self, after: u64) -> Option<u64> {
+        let mut facts = self.timeline.between(self.node, after, u64::MAX);
+        facts
+            .find(|fact| fact.raft_state().is_some_and(|raft| raft.state != State::Stopped))
+            .map(|fact| fact.at)
+    }
+
+    fn find_stops(&mut self) {
+        let Self { timeline, node, .. } = *self;
+        for (stop, _) in timeline.states(node).filter(|(_, raft)| raft.state == State::Stopped) {
+            if self.is_explained(stop.at) {
+                continue;
+            }
+            let to = self.next_run(stop.at + 1);
+            let until = to.unwrap_or(timeline.last);
+            let mut signs =
+                timeline.between(node, until.saturating_sub(COPYING_NS).max(stop.at), until);
+            let did_process_run =
+                signs.any(|fact| fact.content == Content::Alive && fact.start == stop.start);
+            self.add(Period { from: stop.at, to }, Seen::RaftStopped { did_process_run });
+            to.into_iter().for_each(|to| self.note_start(to));
+        }
+    }
+
+    /// Until when the node still ran after its record at `from`, by its answers before `limit`. A killed process loses its last records.
+    fn answered_until(&self, from: u64, limit: u64) -> u64 {
+        let requests =
+            self.timeline.sent(from, limit).iter().rev().filter(|one| one.to == self.node);
+        let is_answered = |at: u64| at.saturating_add(TICK_NS) < limit;
+        { requests }
+            .find(|one| one.answered().is_some_and(is_answered))
+            .map_or(from, |one| one.sent)
+    }
+
+    fn note_restart(&mut self, last: u64, started: u64) {
+        if self.is_explained(started.saturating_sub(1)) {
+            return;
+        }
+        let from = self.answered_until(last, started);
+        if from > last + COPYING_NS {
+            self.presence.unknown.push((self.node, Period::new(last, from)));
+        }
+        let to = self.next_run(started);
+        self.add(Period { from: from + 1, to }, Seen::Restarted);
+        to.into_iter().for_each(|to| self.note_start(to));
+    }
+
+    fn note_gap(&mut self, last: u64, to: u64, start: u16) {
+        let from = self.answered_until(last, to);
+        if from > last + COPYING_NS {
+            return self.presence.unknown.push((self.node, Period::new(last, to)));
+        }
+        self.hindrances.0.push((self.node, Period::new(from, to)));
+        if to - from > SILENCE_NS && !self.is_explained(from + 1) {
+            let before = self.timeline.between(self.node, last.saturating_sub(SILENCE_NS), last);
+            let during = before.rev().find_map(|fact| match fact.content {
+                Content::SlowCall(call) if fact.start == start => {
+                    fact.ended.is_none_or(|(at, _)| at >= to).then_some(call)
+                }
+                _ => None,
+            });
+            self.add(Period::new(from + 1, to), Seen::Paused { during });
+        }
+    }
+
+    /// Finds the times in which only the recorder's own thread wrote states.
+    fn find_blocks(&mut self) {
+        let Self { timeline, node, .. } = *self;
+        let beats = timeline
+            .of(node)
+            .filter(|fact| matches!(fact.content, Content::Alive | Content::State(_)));
+        let beats: Vec<_> = beats.collect();
+        for (i, alive) in
+            beats.iter().enumerate().filter(|(_, fact)| fact.content == Content::Alive)
+        {
+            if self.is_explained(alive.at) {
+                continue;
+            }
+            let before = beats[..i].last().map_or(0, |fact| fact.at);
+            let from = before.max(alive.at.saturating_sub(SILENCE_NS - TICK_NS));
+            let goes_on = |pair: &&[&Fact<'_>]| {
+                pair[0].content == Content::Alive
+                    && pair[0].start == pair[1].start
+                    && pair[1].at - pair[0].at <= SILENCE_NS
+            };
+            let last =
+                beats[i..].windows(2).take_while(goes_on).last().map_or(*alive, |pair| pair[1]);
+            let is_open = last.content == Content::Alive && last.at + COPYING_NS >= timeline.last;
+            let period = Period { from, to: (!is_open).then_some(last.at + 1) };
+            self.hindrances.0.push((node, period));
+            if period.length(timeline.last) > SILENCE_NS {
+                self.add(period, Seen::Blocked);
+            }
+        }
+    }
+
+    /// A file can end because its process did, or because it was copied before the others.
+    fn note_last(&mut self, last: u64) {
+        if last + COPYING_NS >= self.timeline.last {
+            self.presence.end = self.presence.end.min(last);
+            return;
+        }
+        let from = self.answered_until(last, u64::MAX);
+        let is_down =
+            self.found.iter().any(|one| one.period.to.is_none() && one.seen != Seen::Blocked);
+        if is_down && from <= last + COPYING_NS {
+            return;
+        }
+        if from <= last + HICCUP_NS && self.is_missed(from) {
+            return self.add(Period { from: from + 1, to: None }, Seen::Ended);
+        }
+        self.presence.unknown.push((self.node, Period { from: last + 1, to: None }));
+        self.presence.early_ends.push((self.node, last));
+    }
+
+    /// Whether the others lost contact with the node just when its recording ends.
+    fn is_missed(&self, at: u64) -> bool {
+        let Self { timeline, node, .. } = *self;
+        let Some((_, last)) = timeline.states(node).next_back() else { return false };
+        let leads = last.state == State::Leader;
+        let election_ns = timeline.election_ns.unwrap_or(0);
+        let until = match last.quorum_ack {
+            QuorumAck::Asleep => timeline.last,
+            _ => at + election_ns.max(MISSED_WITHIN_NS) + COPYING_NS,
+        };
+        let has_failed = |one: &Flight| {
+            one.ended.is_some()
+                || timeline.between(one.from, one.sent + COPYING_NS, u64::MAX).next().is_some()
+        };
+        // The last requests between the two nodes were answered, so their link worked until then.
+        let was_connected = |other: NodeId| {
+            let before = timeline.sent(at.saturating_sub(MISSED_WITHIN_NS), at).iter().rev();
+            let ended =
+                before.filter(|one| one.ended.is_some_and(|(ended, _)| ended + TICK_NS / 4 < at));
+            let mut between = ended
+                .filter(|one| [(one.from, one.to), (one.to, one.from)].contains(&(other, node)))
+                .take(3);
+            (!leads || last.quorum_ack == QuorumAck::Asleep || between.clone().next().is_some())
+                && between.all(|one| one.answered().is_some())
+        };
+        // A leader runs on if others get more entries, or follow it for longer than they would wait.
+        let is_followed = |other: NodeId| {
+            let states = timeline
+                .between(other, at + COPYING_NS, until)
+                .filter(|fact| fact.peer == Some(node));
+            let mut states = states.filter_map(|fact| Some((fact.at, fact.raft_state()?.last)));
+            let is_awake = last.quorum_ack != QuorumAck::Asleep && !self.has_voted(other, at);
+            states.next().is_some_and(|(_, first)| {
+                states.any(|(then, last)| {
+                    last > first || is_awake && then > at + election_ns + NOTABLE_NS
+                })
+            })
+        };
+        let mut requests = timeline.sent(at + 1, until).iter().filter(|one| one.to == node);
+        requests.any(|one| has_failed(one) && was_connected(one.from))
+            && !(leads && timeline.nodes().any(is_followed))
+    }
+
+    /// Whether a node took part in an election. It may still name its old leader: its pre-votes were in vain, or its store hangs.
+    fn has_voted(&self, node: NodeId, after: u64) -> bool {
+        self.timeline
+            .between(node, after, u64::MAX)
+            .any(|fact| matches!(fact.content, Content::Vote { .. }))
+            || self
+                .timeline
+                .sent(after, u64::MAX)
+                .iter()
+                .any(|one| one.from == node && one.kind == MessageKind::PreVote)
+    }
+}

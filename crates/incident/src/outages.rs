@@ -1,0 +1,324 @@
+//! When no write completed. This reads only the progress of leaders, and knows nothing of faults.
+//!
+//! A write completes when its leader applies it. An idle leader shows that it could, when a majority answers it. An outage is a long
+//! time without either.
+
+use std::collections::BTreeMap;
+
+use openraft_recorder::{Content, QuorumAck, RaftState, State};
+use shardscope_runtime::id::NodeId;
+use shardscope_runtime::runtime::nanos;
+
+use crate::explain::Explanation;
+use crate::observe::{Hindrances, Presence, any_meets};
+use crate::timeline::{Fact, MS, NOTABLE_NS, Period, Timeline};
+
+/// Outages with less time between them are one, unless a write completed in it: a leader that is deposed at once has served nobody.
+const RESPITE_NS: u64 = 100 * MS;
+/// For so long after its last state, a leader that was well still counts as well.
+const AFTER_STATE_NS: u64 = 150 * MS;
+
+/// A time in which no write completed, and no leader showed that one could.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct WriteOutage {
+    /// When it was.
+    pub period: Period,
+    /// Who led until then; `None` if the recordings begin with it.
+    pub leader_before: Option<NodeId>,
+    /// Who ended it.
+    pub leader_after: Option<NodeId>,
+    /// Whether the records would show any write in it. They may not if most files are missing, or if the leader's raft was blocked and
+    /// its state machine is not recorded.
+    pub is_certain: bool,
+    /// Why it happened, as far as that is known.
+    pub explanation: Explanation,
+    /// Whether writes completed until it began. Otherwise, it may have begun up to a few heartbeats later.
+    pub(crate) was_busy: bool,
+}
+
+/// A moment at which a write could complete.
+#[derive(Clone, Copy)]
+struct Proof {
+    at: u64,
+    leader: NodeId,
+    /// Whether one did, around that time.
+    has_written: bool,
+}
+
+/// What the states of leaders show.
+#[derive(Default)]
+struct Progress {
+    proofs: Vec<Proof>,
+    /// Since when a leader had entries and applied none, or did not run.
+    waits: Vec<u64>,
+}
+
+/// The outages, without explanations. The first one is the time until a write first could complete, however short it is.
+pub(crate) fn find(
+    timeline: &Timeline<'_>,
+    presence: &Presence,
+    hindrances: &Hindrances,
+) -> Vec<WriteOutage> {
+    let (mut progress, acks) = (Progress::default(), majority_acks(timeline));
+    for node in timeline.nodes() {
+        progress.add_leader(timeline, node, acks.get(&node).map(Vec::as_slice).unwrap_or_default());
+        progress.add_writes(timeline, node);
+        progress.add_follower(timeline, presence, node, &hindrances.of(node));
+    }
+    let Progress { mut proofs, waits } = progress;
+    proofs.retain(|proof| proof.at <= presence.end);
+    proofs.sort_by_key(|proof| proof.at);
+    let outage = |period, before: Option<&Proof>, after: Option<&Proof>| WriteOutage {
+        period,
+        leader_before: before.map(|proof| proof.leader),
+        leader_after: after.map(|proof| proof.leader),
+        is_certain: true,
+        explanation: Explanation::default(),
+        was_busy: before.is_some_and(|proof| proof.has_written),
+    };
+    let mut all = vec![outage(
+        Period { from: 0, to: proofs.first().map(|first| first.at) },
+        None,
+        proofs.first(),
+    )];
+    let mut written = 0;
+    for (i, before) in proofs.iter().enumerate() {
+        written = if before.has_written { before.at } else { written };
+        let after = proofs.get(i + 1);
+        let mut period = Period { from: before.at + 1, to: after.map(|proof| proof.at) };
+        let length = period.length(presence.end);
+        if length <= timeline.patience() {
+            // With rare heartbeats, a short time without an answer is usual.
+            let mut appends = timeline.between(
+                before.leader,
+                period.from,
+                period.from + length.saturating_sub(NOTABLE_NS),
+            );
+            let appended = appends
+                .find(|fact| matches!(fact.content, Content::Append { .. }))
+                .map(|fact| fact.at);
+            let is_within = |since: &u64| length > NOTABLE_NS && period.has(since + NOTABLE_NS);
+            let Some(since) = waits.iter().copied().chain(appended).filter(is_within).min() else {
+                continue;
+            };
+            period.from = period.from.max(since);
+        }
+        let is_near = |last: &&mut WriteOutage| {
+            last.leader_before.is_some()
+                && last.period.to.is_some_and(|to| to + RESPITE_NS >= period.from && written < to)
+        };
+        match all.last_mut().filter(is_near) {
+            Some(last) => {
+                (last.period.to, last.leader_after) = (period.to, after.map(|proof| proof.leader))
+            }
+            None => all.push(outage(period, Some(before), after)),
+        }
+    }
+    for outage in &mut all {
+        let (from, to) = (outage.period.from, outage.period.to.unwrap_or(presence.end));
+        let voters = timeline.voters(from);
+        let known = voters.iter().filter(|node| presence.is_known(timeline, **node, to)).count();
+        let hides_writes = |leader: NodeId| {
+            let is_long = |fact: &Fact<'_>| {
+                matches!(fact.content, Content::Append { .. } | Content::SlowCall(_))
+                    && fact.ended.is_none_or(|(at, _)| at > from.max(fact.at + RESPITE_NS))
+            };
+            let applies = |fact: &Fact<'_>| matches!(fact.content, Content::Applied { .. });
+            let is_hindered = any_meets(&hindrances.of(leader), from, to);
+            is_hindered
+                && timeline.between(leader, from.saturating_sub(NOTABLE_NS), to).any(is_long)
+                && !timeline.of(leader).any(applies)
+        };
+        outage.is_certain = (voters.is_empty() || 2 * known > voters.len())
+            && !outage.leader_before.is_some_and(hides_writes);
+    }
+    all
+}
+
+/// For each leader, the times at which it got an answer, and a majority had answered it lately.
+fn majority_acks(timeline: &Timeline<'_>) -> BTreeMap<NodeId, Vec<u64>> {
+    let granted = timeline.flights.iter().filter(|one| one.is_append() && one.is_granted());
+    let mut answers: Vec<_> = granted.filter_map(|one| Some((one.answered()?, one))).collect();
+    answers.sort_by_key(|(at, _)| *at);
+    let (mut answered, mut acks) = (BTreeMap::new(), BTreeMap::<NodeId, Vec<u64>>::new());
+    for (at, flight) in answers {
+        let last: &mut BTreeMap<NodeId, u64> =
+            answered.entry((flight.term, flight.from)).or_default();
+        last.insert(flight.to, at);
+        let voters = timeline.voters(at);
+        let is_fresh = |node: &&NodeId| {
+            **node == flight.from
+                || last.get(node).is_some_and(|then| at - then <= timeline.patience())
+        };
+        if voters.contains(&flight.to) && 2 * voters.iter().filter(is_fresh).count() > voters.len()
+        {
+            acks.entry(flight.from).or_default().push(at);
+        }
+    }
+    acks
+}
+
+impl Progress {
+    /// Adds what a node shows while it leads. `acks` are in order.
+    fn add_leader(&mut self, timeline: &Timeline<'_>, leader: NodeId, acks: &[u64]) {
+        let states: Vec<(&Fact<'_>, RaftState)> = timeline.states(leader).collect();
+        let acks_in = |from: u64, to: u64| {
+            &acks[acks.partition_point(|at| *at <= from.min(to))
+                ..acks.partition_point(|at| *at <= to)]
+        };
+        // The first entry of its term, and since when it has had nothing to do or has waited.
+        let (mut own_first, mut idle_since, mut waiting_since) = (0, 0, None);
+        for (i, &(fact, now)) in
+            states.iter().enumerate().filter(|(_, (_, raft))| raft.state == State::Leader)
+        {
+            let same_process = |(other, _): &(&Fact<'_>, RaftState)| other.start == fact.start;
+            let same_lead = |other: &(&Fact<'_>, RaftState)| {
+                same_process(other) && (other.1.state, other.1.term) == (now.state, now.term)
+            };
+            let before = states[..i].last().copied().filter(same_process);
+            if !before.as_ref().is_some_and(same_lead) {
+                let last = before
+                    .filter(|(_, raft)| raft.term > 0)
+                    .map_or(now.last, |(_, raft)| raft.last);
+                (own_first, waiting_since) = (last.saturating_add(1), None);
+            }
+            let from = before.map_or(fact.at, |(fact, _)| fact.at);
+            let has_applied = before.is_some_and(|(_, raft)| now.applied > raft.applied)
+                && now.applied >= own_first;
+            let is_idle = now.last <= now.applied;
+            let mut times: Vec<u64> = Vec::new();
+            if has_applied || is_idle {
+                times.extend(acks_in(from, fact.at));
+                times.extend(
+                    acked(timeline, fact.at, now)
+                        .filter(|at| *at > from || is_idle && *at >= idle_since),
+                );
+                // After a long gap between two states, the entries were applied before it.
+                let applied_at = if fact.at - from > NOTABLE_NS { from } else { fact.at };
+                times.extend(
+                    (has_applied && times.iter().all(|at| *at <= from)).then_some(applied_at),
+                );
+                let next = states
+                    .get(i + 1)
+                    .copied()
+                    .filter(|next| same_lead(next) && next.0.at - fact.at <= NOTABLE_NS);
+                times.extend(acks_in(
+                    fact.at,
+                    if next.is_none() { fact.at + AFTER_STATE_NS } else { 0 },
+                ));
+                self.waits.extend(next.is_none().then_some(fact.at));
+                waiting_since = None;
+            }
+            if !is_idle {
+                idle_since = fact.at;
+                let since = *waiting_since.get_or_insert(fact.at);
+                if fact.at - since > NOTABLE_NS && self.waits.last() != Some(&since) {
+                    self.waits.push(since);
+                }
+            }
+            let has_written = has_applied && now.applied > own_first;
+            self.proofs.extend(times.into_iter().map(|at| Proof { at, leader, has_written }));
+        }
+    }
+
+    /// Adds the writes that the states of a leader show late or never: raft is too busy to report them, or it no longer leads.
+    fn add_writes(&mut self, timeline: &Timeline<'_>, leader: NodeId) {
+        // The entries that it has appended as the leader, and that still wait: the one before them, and the last one.
+        let (mut own, mut leads, mut start) = ((0, 0), false, None);
+        // The commits that no state has shown yet, with their times.
+        // If no state follows, they count if it had kept up with applying.
+        let (mut commits, mut keeps_up): (Vec<(u64, u64)>, bool) = (Vec::new(), false);
+        let (mut written, mut reported): (Vec<u64>, u64) = (Vec::new(), 0);
+        for fact in timeline.of(leader) {
+            if start.replace(fact.start) != Some(fact.start) {
+                (own, leads) = ((0, 0), false);
+                written.extend(commits.drain(..).filter(|_| keeps_up).map(|(at, _)| at));
+            }
+            match fact.content {
+                Content::State(raft) if raft.state == State::Leader => {
+                    let is_new = !std::mem::replace(&mut leads, true) && own.0 >= own.1;
+                    own = (
+                        if is_new { raft.last } else { own.0 }.max(raft.applied),
+                        own.1.max(raft.last),
+                    );
+                    keeps_up = raft.applied >= raft.committed;
+                    let shown = commits.extract_if(.., |(_, index)| *index <= raft.committed);
+                    written.extend(
+                        shown.filter(|(_, index)| *index <= raft.applied).map(|(at, _)| at),
+                    );
+                }
+                Content::State(raft) => {
+                    let at = if fact.at - reported > NOTABLE_NS { reported } else { fact.at };
+                    let late = (own.0 < own.1 && raft.applied > own.0).then_some(at);
+                    written.extend(late);
+                    self.waits.extend(late);
+                    (own.0, leads) = (own.0.max(raft.applied), false);
+                    commits.clear();
+                }
+                Content::Append { last, .. } if leads => own.1 = last,
+                Content::Truncated { last_kept } => own.1 = own.1.min(last_kept),
+                Content::SnapshotInstalled { .. } => own = (0, 0),
+                Content::Exchange { committed, .. }
+                    if leads && committed > commits.last().map_or(own.0, |last| last.1) =>
+                {
+                    commits.push((fact.at, committed));
+                }
+                Content::Applied { last, .. } if own.0 < own.1 && last > own.0 => {
+                    written.extend(fact.ended.map(|(at, _)| at));
+                    self.waits.extend(fact.ended.map(|(at, _)| at).filter(|_| !leads));
+                    own.0 = last;
+                }
+                _ => {}
+            }
+            reported = fact.raft_state().map_or(reported, |_| fact.at);
+        }
+        written.extend(commits.into_iter().filter(|_| keeps_up).map(|(at, _)| at));
+        self.proofs.extend(written.into_iter().map(|at| Proof { at, leader, has_written: true }));
+    }
+
+    /// Adds what a node shows while it follows a leader of which nothing is recorded.
+    fn add_follower(
+        &mut self,
+        timeline: &Timeline<'_>,
+        presence: &Presence,
+        node: NodeId,
+        hindered: &[Period],
+    ) {
+        let states: Vec<(&Fact<'_>, RaftState)> = timeline.states(node).collect();
+        let stints = states
+            .chunk_by(|a, b| (a.0.start, a.0.peer, a.1.term) == (b.0.start, b.0.peer, b.1.term));
+        for stint in stints {
+            let Some(leader) = stint[0].0.peer.filter(|leader| *leader != node) else { continue };
+            let last = stint[stint.len() - 1].0.at;
+            // It may have heard nothing for so long before it gave up on its leader.
+            let heard_until = if last + NOTABLE_NS >= presence.end {
+                last
+            } else {
+                last.saturating_sub(timeline.election_ns.unwrap_or(0))
+            };
+            for pair in
+                stint.windows(2).filter(|pair| !presence.is_known(timeline, leader, pair[1].0.at))
+            {
+                let [(_, before), (fact, now)] = [pair[0], pair[1]];
+                let has_written = now.committed > before.committed;
+                let is_idle = now.last <= now.committed && !any_meets(hindered, fact.at, fact.at);
+                if has_written || is_idle && fact.at <= heard_until {
+                    self.proofs.push(Proof { at: fact.at, leader, has_written });
+                }
+            }
+        }
+    }
+}
+
+/// When a majority last answered a leader, by its state at `at`.
+fn acked(timeline: &Timeline<'_>, at: u64, raft: RaftState) -> Option<u64> {
+    match raft.quorum_ack {
+        // It asks nobody, so nothing shows an outage.
+        QuorumAck::Asleep => Some(at),
+        _ if timeline.heartbeat_ns == Some(0) && raft.last <= raft.applied => Some(at),
+        _ if timeline.voters(at).len() == 1 => Some(at),
+        QuorumAck::Never => None,
+        QuorumAck::Ago(time) => Some(at.saturating_sub(nanos(time))),
+    }
+}

@@ -1,0 +1,173 @@
+//! Repeats what was recorded as a run of the engine, so that its events get causes like those of a simulated one.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use openraft_recorder::Content;
+use shardscope_engine::cluster::{Film, Filmed, RunLog};
+use shardscope_engine::group::GroupHistory;
+use shardscope_engine::history::OutageHistory;
+use shardscope_engine::view::{EventView, IncidentView, OperationsView, View};
+use shardscope_runtime::event::{Event, EventKind};
+use shardscope_runtime::id::ShardId;
+use shardscope_runtime::runtime::{Owner, Runtime, Time, WakeOrder};
+use shardscope_runtime::trace::Trace;
+
+use super::cluster::{Cluster, Step, arrival, late_answer};
+use super::headline::headline;
+use crate::analysis::Analysis;
+use crate::timeline::Timeline;
+
+/// Most messages that the page gets. If there are more, it gets those around what is worth a look.
+const FLIGHTS_MAX: usize = 20_000;
+/// What is around it: before, and after.
+const AROUND_NS: (u64, u64) = (1_000_000_000, 2_000_000_000);
+
+/// The recorded cluster at a moment.
+struct Replay<'a> {
+    runtime: Runtime,
+    log: RunLog,
+    history: GroupHistory,
+    cluster: Cluster<'a>,
+    analysis: &'a Analysis,
+    faults: &'a [IncidentView],
+    /// What the events of faults say, by their numbers. Those of a simulation would claim to know what happened.
+    texts: BTreeMap<u64, String>,
+}
+
+impl Filmed for Replay<'_> {
+    fn log(&self) -> &RunLog {
+        &self.log
+    }
+
+    fn view(&self) -> View {
+        let mut view = self.history.view(&self.log, "0".into(), "", self.cluster.state());
+        let now = view.time_ns;
+        let so_far = |fault: &IncidentView| IncidentView {
+            ended_ns: fault.ended_ns.filter(|ns| *ns <= now),
+            ..fault.clone()
+        };
+        view.incidents =
+            self.faults.iter().take_while(|fault| fault.at_ns <= now).map(so_far).collect();
+        view.captions = vec![headline(self.analysis, now, self.cluster.leader())];
+        view.whys.clear();
+        view
+    }
+
+    fn history(&self) -> &OutageHistory {
+        &self.history.outages
+    }
+
+    fn describe(&self, event: &Event) -> EventView {
+        let view = EventView::from(event);
+        EventView { text: self.texts.get(&event.seq).cloned().unwrap_or(view.text), ..view }
+    }
+}
+
+/// The film of the recordings. `look` sees the run after each step.
+pub(crate) fn film(
+    analysis: &Analysis,
+    timeline: &Timeline<'_>,
+    faults: &[IncidentView],
+    mut look: impl FnMut(&dyn Filmed),
+) -> String {
+    let (runtime, trace) = (Runtime::new(0, WakeOrder::Fifo), Trace::observed());
+    let mut replay = Replay {
+        log: RunLog::start_recorded(runtime.clone(), trace.clone()),
+        history: GroupHistory::default(),
+        cluster: Cluster::new(analysis, timeline, faults, trace),
+        runtime,
+        analysis,
+        faults,
+        texts: BTreeMap::new(),
+    };
+    let mut film = Film::of_length(Duration::from_nanos(analysis.length_ns));
+    for (at, step) in steps_of(analysis, timeline, faults) {
+        replay.take(at, &step);
+        film.follow(&replay);
+        look(&replay);
+    }
+    replay.runtime.fire_next(Time::from_nanos(analysis.length_ns));
+    film.add_frame(&replay);
+    film.take(|_| OperationsView { from_ns: 0, to_ns: 0, clients: 0, operations: Vec::new() })
+}
+
+impl Replay<'_> {
+    /// Carries out a step at its time.
+    fn take(&mut self, at: u64, step: &Step) {
+        let Self { runtime, log, history, cluster, .. } = self;
+        let (time, before) = (Time::from_nanos(at), log.trace().seq());
+        runtime.at(time, Owner::WORLD, || ());
+        log.fire_and(time, || cluster.take(at, step), || ());
+        if let Step::Fault { at: i, is_over } = *step {
+            let what = &self.faults[i].what;
+            let text = if is_over { format!("until here, {what}") } else { what.clone() };
+            self.texts.extend((log.trace().seq() > before).then(|| (log.trace().seq(), text)));
+        }
+        history.update(log, |node| cluster.serves_writes(node, at));
+        // The recordings tell when writes completed, so the leader needs no other proof.
+        let availability = &mut history.outages.availability;
+        match cluster.new_leader.take() {
+            Some(leader) => availability.trust_leader(leader, ShardId::GROUP),
+            None if matches!(step, Step::Writable) => availability.invalidate(),
+            None => return,
+        }
+        history.update(log, |node| cluster.serves_writes(node, at));
+    }
+}
+
+/// Everything that happened, in order.
+fn steps_of(
+    analysis: &Analysis,
+    timeline: &Timeline<'_>,
+    faults: &[IncidentView],
+) -> Vec<(u64, Step)> {
+    let end = analysis.length_ns;
+    let mut steps: Vec<(u64, Step)> = Vec::new();
+    for (at, fault) in faults.iter().enumerate() {
+        steps.push((fault.at_ns, Step::Fault { at, is_over: false }));
+        steps.extend(fault.ended_ns.map(|ns| (ns, Step::Fault { at, is_over: true })));
+    }
+    for (at, alarm) in
+        analysis.observations.iter().enumerate().filter(|(_, one)| one.seen.is_alarm())
+    {
+        steps.push((alarm.period.from.min(end), Step::Alarm(at)));
+    }
+    for outage in &analysis.outages {
+        steps.push((outage.period.from, Step::Writable));
+        steps.extend(outage.period.to.map(|to| (to, Step::Writable)));
+    }
+    let worth: Vec<u64> = steps.iter().map(|(at, _)| *at).collect();
+    let has_all = timeline.flights.len() <= FLIGHTS_MAX;
+    let is_close = |at: u64| {
+        has_all || worth.iter().any(|one| *one < at + AROUND_NS.0 && at < one + AROUND_NS.1)
+    };
+    for (i, fact) in timeline.facts.iter().enumerate() {
+        // Entries are applied at the end of a call.
+        let at = match (fact.content, fact.ended) {
+            (Content::Applied { .. }, Some((ended, _))) => ended,
+            _ => fact.at,
+        };
+        let is_shown = match fact.content {
+            Content::Exchange { .. } => false,
+            Content::Append { .. } | Content::Applied { .. } => is_close(at),
+            _ => true,
+        };
+        steps.extend(is_shown.then_some((at, Step::Fact(i))));
+    }
+    let close = timeline.flights.iter().enumerate().filter(|(_, flight)| is_close(flight.sent));
+    for (i, flight) in close.take(5 * FLIGHTS_MAX) {
+        steps.push((flight.sent, Step::Sent(i)));
+        steps.extend(flight.ended.map(|(at, _)| (at, Step::Ended(i))));
+        if let Some(at) = arrival(flight) {
+            steps.push((at, Step::Arrived(i)));
+            steps.extend(late_answer(flight).map(|at| (at, Step::Answered(i))));
+        }
+    }
+    steps.extend(
+        analysis.notes.iter().map(|text| (0, Step::Event(EventKind::Noted { text: text.clone() }))),
+    );
+    steps.retain(|(at, _)| *at <= end);
+    steps.sort_by_key(|(at, _)| *at);
+    steps
+}

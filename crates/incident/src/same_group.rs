@@ -1,0 +1,112 @@
+//! Refuses recordings of different groups or clusters. Merged, they would show faults that never happened.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use openraft_recorder::{Content, Recording, State, TICK};
+use shardscope_runtime::id::NodeId;
+use shardscope_runtime::runtime::nanos;
+
+use crate::sources::Sources;
+use crate::timeline::{Flight, MS, Membership, Timeline};
+
+/// By this much, an entry may seem to be stored before its request or after the answer.
+const CLOCK_ERROR_NS: u64 = 3 * MS;
+/// Two recordings disagree if their answers do not fit in at least so many ticks, and in most.
+const TICKS_MIN: usize = 5;
+
+/// The name that the application has given to the group of a recording.
+#[must_use]
+pub fn group_of(recording: &Recording) -> Option<&str> {
+    recording.records.iter().rev().find_map(|record| match record.content() {
+        Content::Members(members) => members.group(),
+        _ => None,
+    })
+}
+
+/// # Errors
+/// With a sentence that names two nodes whose recordings do not belong together.
+pub(crate) fn check(sources: &Sources, timeline: &Timeline<'_>) -> Result<(), String> {
+    let found = different_members(sources).or_else(|| different_answers(timeline));
+    found.map_or(Ok(()), |(a, b, why)| {
+        Err(format!("the recordings of {a} and {b} are of different groups or clusters: {why}"))
+    })
+}
+
+fn different_members(sources: &Sources) -> Option<(NodeId, NodeId, &'static str)> {
+    let mut known = Vec::new();
+    for source in &sources.all {
+        let members = source.recording.records.iter().filter_map(|record| match record.content() {
+            Content::Members(members) => Some(Membership::new(0, &members, source)),
+            _ => None,
+        });
+        let members: Vec<Membership> =
+            members.filter(|members| !members.voters.is_empty()).collect();
+        let mut nodes: Vec<NodeId> = members
+            .iter()
+            .flat_map(|one| one.voters.iter().chain(&one.learners))
+            .copied()
+            .collect();
+        nodes.sort_unstable();
+        nodes.dedup();
+        known.push((source.node, group_of(&source.recording), nodes));
+    }
+    known.iter().enumerate().find_map(|(i, (a, group, nodes))| {
+        known[i + 1..].iter().find_map(|(b, other_group, others)| {
+            let are_strangers = !nodes.is_empty()
+                && !others.is_empty()
+                && nodes.iter().all(|node| !others.contains(node));
+            match group.zip(*other_group) {
+                Some((one, other)) if one != other => {
+                    Some((*a, *b, "their groups have different names"))
+                }
+                _ => are_strangers.then_some((*a, *b, "they have no member in common")),
+            }
+        })
+    })
+}
+
+fn different_answers(timeline: &Timeline<'_>) -> Option<(NodeId, NodeId, &'static str)> {
+    // For each pair of nodes and each kind of evidence: in which ticks answers do not fit, and in which they do.
+    let mut ticks: BTreeMap<(NodeId, NodeId, bool), [BTreeSet<u64>; 2]> = BTreeMap::new();
+    for flight in timeline.flights.iter().filter(|one| one.is_append() && one.is_granted()) {
+        for (kind, fits) in
+            [(false, fits_state(timeline, flight)), (true, fits_entries(timeline, flight))]
+        {
+            if let Some(fits) = fits {
+                let ticks = ticks.entry((flight.from, flight.to, kind)).or_default();
+                ticks[usize::from(fits)].insert(flight.sent / nanos(TICK));
+            }
+        }
+    }
+    let (&(a, b, _), _) = ticks
+        .iter()
+        .find(|(_, [wrong, right])| wrong.len() >= TICKS_MIN && wrong.len() > right.len())?;
+    Some((a, b, "one got answers from the other that do not fit the other's records"))
+}
+
+/// Whether the receiver followed the sender after it had accepted a request; `None` if that is not recorded.
+fn fits_state(timeline: &Timeline<'_>, flight: &Flight) -> Option<bool> {
+    let after = flight.answered()? + CLOCK_ERROR_NS;
+    let mut later = timeline.between(flight.to, after, after + 200 * MS);
+    let (fact, raft) = later.find_map(|fact| Some((fact, fact.raft_state()?)))?;
+    let is_running = !matches!(raft.state, State::Stopped | State::Starting | State::Absent);
+    is_running.then(|| {
+        raft.term == flight.term
+            && fact.peer.is_none_or(|leader| leader == flight.from)
+            && raft.last >= flight.entries.1
+    })
+}
+
+/// Whether the receiver stored the entries before it answered; `None` if that is not recorded.
+fn fits_entries(timeline: &Timeline<'_>, flight: &Flight) -> Option<bool> {
+    let (from, to) =
+        (flight.sent.saturating_sub(CLOCK_ERROR_NS), flight.answered()? + CLOCK_ERROR_NS);
+    let is_recorded = timeline.messages_since.get(&flight.to).is_none_or(|since| *since < from)
+        && timeline.between(flight.to, to, to + 200 * MS).next().is_some();
+    let stores = || {
+        timeline.between(flight.to, from, to).any(
+            |fact| matches!(fact.content, Content::Append { last, .. } if last >= flight.entries.1),
+        )
+    };
+    (is_recorded && (flight.done.is_some() || flight.is_repeated)).then(stores)
+}

@@ -1,0 +1,274 @@
+//! Puts observations, outages and causes into words. The command, the report and the page all use these sentences.
+//!
+//! Nodes are displayed with their names only within `with_names`.
+
+use std::fmt::Display;
+
+use openraft_recorder::Call;
+use shardscope_runtime::time_text::span;
+
+use crate::analysis::Analysis;
+use crate::explain::Cause;
+use crate::observe::{Observation, Seen, Traffic};
+use crate::outages::WriteOutage;
+use crate::timeline::{MS, Membership, NOTABLE_NS, Period};
+
+pub(crate) const DAY_NS: u64 = 86_400_000 * MS;
+
+/// `05:12:09.250`, in UTC.
+pub(crate) fn time_of_day(since_1970_ns: u64) -> String {
+    let ms = since_1970_ns % DAY_NS / MS;
+    format!(
+        "{:02}:{:02}:{:02}.{:03}",
+        ms / 3_600_000,
+        ms / 60_000 % 60,
+        ms / 1_000 % 60,
+        ms % 1_000
+    )
+}
+
+/// `2026-12-23`, in UTC.
+pub(crate) fn date(since_1970_ns: u64) -> String {
+    let days = i32::try_from(since_1970_ns / DAY_NS).ok();
+    days.and_then(chrono::NaiveDate::from_epoch_days).unwrap_or_default().to_string()
+}
+
+/// `n1, n2 and n3`.
+pub(crate) fn list(items: &[impl Display]) -> String {
+    let items: Vec<String> = items.iter().map(ToString::to_string).collect();
+    match items.split_last() {
+        Some((last, others)) if !others.is_empty() => format!("{} and {last}", others.join(", ")),
+        _ => items.concat(),
+    }
+}
+
+/// A text that does not begin with the name of a node, as the start of a sentence.
+pub(crate) fn capitalized(text: &str) -> String {
+    let mut chars = text.chars();
+    chars.next().into_iter().flat_map(char::to_uppercase).chain(chars).collect()
+}
+
+/// `1 restart`, `2 restarts`.
+pub(crate) fn counted(count: u64, one: &str, many: &str) -> String {
+    format!("{count} {}", if count == 1 { one } else { many })
+}
+
+pub(crate) fn describe_members(Membership { voters, learners, .. }: &Membership) -> String {
+    let also =
+        if learners.is_empty() { String::new() } else { format!("; learners: {}", list(learners)) };
+    format!("voters: {}{also}", list(voters))
+}
+
+/// The store and the action of a call.
+fn call_words(call: Option<Call>) -> (&'static str, &'static str) {
+    call.map_or(("the disk", "flush"), |call| (call.store(), call.action()))
+}
+
+impl Analysis {
+    /// `for 4.92 s`, or how long it had lasted when the recordings end.
+    fn lasted(&self, period: Period) -> String {
+        let length = span(period.length(self.length_ns));
+        if period.to.is_some() {
+            format!("for {length}")
+        } else {
+            format!("for the last {length} of the recordings")
+        }
+    }
+
+    /// What the records show, without a full stop.
+    pub(crate) fn evidence(&self, Observation { node, period, seen }: &Observation) -> String {
+        let lasted = self.lasted(*period);
+        match seen {
+            Seen::LostEntries { had, has: 0 } => format!(
+                "{node} came back with its log empty, although it had flushed the entries up to {had}"
+            ),
+            Seen::LostEntries { had, has } => format!(
+                "{node} came back with its log up to entry {has}, although it had flushed those up to {had}"
+            ),
+            Seen::LostVote { had, has } => format!(
+                "{node} came back in term {has}, although it had stored a vote in term {had}"
+            ),
+            Seen::DifferentEntry { index, term, other, other_term } => {
+                format!(
+                    "{node} applied an entry of term {term} at index {index}, where {other} applied one of term {other_term}"
+                )
+            }
+            Seen::Error { text } => format!("{node}: {text}"),
+            Seen::RaftStopped { did_process_run: true } => {
+                format!("raft was stopped on {node} {lasted}, while its process kept running")
+            }
+            Seen::RaftStopped { .. } => format!("raft was stopped on {node} {lasted}"),
+            Seen::Restarted if period.to.is_some() => {
+                format!("{node} was down {lasted}, and came back as a new process")
+            }
+            Seen::Restarted => {
+                format!("{node} was down {lasted}; a new process started, but its raft did not")
+            }
+            Seen::Ended => format!("{node} recorded nothing and answered no request {lasted}"),
+            Seen::Paused { during: None } => {
+                format!("{node} recorded nothing {lasted}; then the same process continued")
+            }
+            Seen::Paused { during: Some(call) } => {
+                format!(
+                    "{node} recorded nothing {lasted}, during a call to {}; then the same process continued",
+                    call.action()
+                )
+            }
+            Seen::Blocked => {
+                format!("the process of {node} ran, but raft reported no state {lasted}")
+            }
+            Seen::SlowCalls { call, count, longest_ns } => {
+                let (store, action) = call_words(*call);
+                match count {
+                    1 => format!("a call to {action} in {store} of {node} did not return {lasted}"),
+                    _ => format!(
+                        "{store} of {node} was slow {lasted}: of {count} slow calls, one took {} to {action}",
+                        span(*longest_ns)
+                    ),
+                }
+            }
+            Seen::NotFlushed => format!(
+                "the log store of {node} reported no entry as flushed {lasted}, although entries were waiting"
+            ),
+            Seen::NotApplied => {
+                format!("{node} applied no entry {lasted}, although committed entries were waiting")
+            }
+            Seen::NoRequests => format!(
+                "{node} sent no request {lasted}, although it ran and believed it was the leader"
+            ),
+            Seen::Unanswered { peers, traffic, count, .. } => {
+                let count = u64::from(*count);
+                let requests = match traffic {
+                    Traffic::All => counted(count, "request", "requests"),
+                    Traffic::Entries => {
+                        counted(count, "request with entries", "requests with entries")
+                    }
+                    Traffic::Snapshots => counted(count, "snapshot", "snapshots"),
+                };
+                format!("{requests} from {node} to {} timed out or failed {lasted}", list(peers))
+            }
+            Seen::Delayed { peers, delay_ns, .. } => {
+                format!(
+                    "requests from {node} to {} took about {} or timed out {lasted}",
+                    list(peers),
+                    span(*delay_ns)
+                )
+            }
+            Seen::Leads { term } => format!("{node} was the leader of term {term} from here on"),
+        }
+    }
+
+    /// An outage, without its cause. It begins with a small letter.
+    pub(crate) fn describe_outage(&self, outage: &WriteOutage) -> String {
+        let what =
+            if outage.is_certain { "no write completed" } else { "no write was seen to complete" };
+        let then = match (outage.leader_before, outage.leader_after) {
+            (before, Some(after)) if before == Some(after) => {
+                format!("; then {after} completed a write again")
+            }
+            (_, Some(after)) => format!("; then {after} led"),
+            _ => String::new(),
+        };
+        let has_led = self.observations.iter().any(|one| matches!(one.seen, Seen::Leads { .. }));
+        match (outage.leader_before, outage.period.to) {
+            (None, None) if has_led || !outage.is_certain => {
+                format!("{what} in the whole recording")
+            }
+            (None, None) => "no node ever led, so no write completed in the whole recording".into(),
+            (None, Some(to)) => format!("{what} in the first {}{then}", span(to)),
+            _ => format!("{what} {}{then}", self.lasted(outage.period)),
+        }
+    }
+
+    /// The likely cause of an outage, without a full stop.
+    pub(crate) fn describe_cause(&self, outage: &WriteOutage) -> String {
+        let leader = outage.leader_before.map_or("no node".into(), |node| node.to_string());
+        match &outage.explanation.cause {
+            Cause::Unknown => "unknown".into(),
+            Cause::Leader(at) => {
+                format!("{}, and {leader} was the leader", meaning(&self.observations[*at]))
+            }
+            Cause::NoMajority(all) if outage.leader_before.is_some() => {
+                format!("the leader, {leader}, lacked a majority, because {}", self.meanings(all))
+            }
+            Cause::NoMajority(all) => {
+                format!("no node had a majority, because {}", self.meanings(all))
+            }
+            Cause::Election { node, term } => format!(
+                "{leader} stepped down, because {node} had called an election in term {term}"
+            ),
+            Cause::Transfer { node } => format!("{leader} transferred its leadership to {node}"),
+            Cause::Removed => format!("the leader, {leader}, was removed from the voters"),
+            Cause::NoVoters => "no recorded node was a member of an initialized cluster".into(),
+        }
+    }
+
+    /// What else kept an outage going, as a sentence.
+    pub(crate) fn describe_prolongation(&self, outage: &WriteOutage) -> Option<String> {
+        let later = &outage.explanation.prolonged_by;
+        let all = [outage.explanation.cause.observations(), later].concat();
+        (!later.is_empty()).then(|| {
+            format!(
+                "For part of the outage, no node had a majority. During it, {}.",
+                self.meanings(&all)
+            )
+        })
+    }
+
+    fn meanings(&self, observations: &[usize]) -> String {
+        let mut all: Vec<String> = Vec::new();
+        for text in observations.iter().map(|at| meaning(&self.observations[*at])) {
+            if !all.contains(&text) {
+                all.push(text);
+            }
+        }
+        all.join(", and ")
+    }
+}
+
+/// What an observation likely means, in a few words.
+pub(crate) fn meaning(Observation { node, seen, .. }: &Observation) -> String {
+    match seen {
+        Seen::LostEntries { .. } => format!("{node} lost flushed entries"),
+        Seen::LostVote { .. } => format!("{node} lost its vote"),
+        Seen::DifferentEntry { other, .. } => {
+            format!("{node} and {other} applied different entries")
+        }
+        Seen::Error { text } => format!("{node} failed ({text})"),
+        Seen::RaftStopped { .. } => format!("raft stopped on {node}"),
+        Seen::Restarted => format!("the process of {node} ended"),
+        Seen::Ended => format!("the process of {node} ended or froze"),
+        Seen::Paused { .. } => format!("the process of {node} was paused or blocked"),
+        Seen::Blocked => format!("the async runtime of {node} was blocked"),
+        Seen::SlowCalls { call, count, longest_ns } => {
+            let state = if *count == 1 && *longest_ns > 4 * NOTABLE_NS { "stuck" } else { "slow" };
+            format!("{} of {node} was {state}", call_words(*call).0)
+        }
+        Seen::NotFlushed => format!("the log store of {node} did not flush"),
+        Seen::NotApplied => format!("{node} stopped applying entries"),
+        Seen::NoRequests => format!("raft was stuck on {node}, perhaps in a call of its log store"),
+        Seen::Unanswered { peers, traffic: Traffic::All, were_peers_well: true, .. } => {
+            format!("{node} could not reach {} over the network", list(peers))
+        }
+        Seen::Unanswered { peers, traffic: Traffic::Entries, .. } => {
+            format!("{} did not acknowledge the entries of {node}", list(peers))
+        }
+        Seen::Unanswered { peers, traffic: Traffic::Snapshots, .. } => {
+            format!("the snapshots from {node} to {} failed", list(peers))
+        }
+        Seen::Unanswered { peers, .. } => format!("{node} got no answer from {}", list(peers)),
+        Seen::Delayed { peers, .. } => format!("requests from {node} to {} were slow", list(peers)),
+        Seen::Leads { .. } => format!("{node} led"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn times_are_in_utc() {
+        let ns = 1_709_251_199_250_000_000;
+        assert_eq!((date(ns), time_of_day(ns)), ("2024-02-29".into(), "23:59:59.250".into()));
+    }
+}

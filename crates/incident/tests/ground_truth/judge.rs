@@ -1,0 +1,254 @@
+//! Compares an analysis with the faults that were injected, and with the writes that clients saw acknowledged.
+
+use openraft_recorder::Call;
+use shardscope_incident::{Analysis, Cause, Observation, Period, Seen, WriteOutage};
+
+use crate::plan::{Fault, Kind, Plan};
+use crate::world::MS;
+
+/// States are recorded every 100 ms, so the ends of an outage are no more exact than this.
+const EDGE_MS: u64 = 150;
+/// A fault can be noticed this long after it began, and its effects can outlast it by as much.
+const SLACK_MS: u64 = 700;
+
+/// What was compared, and what was wrong.
+#[derive(Debug, Default)]
+pub(crate) struct Verdict {
+    pub(crate) observations: usize,
+    /// Gaps between acknowledged writes that had to be found.
+    pub(crate) gaps: usize,
+    pub(crate) outages: usize,
+    pub(crate) unknown_causes: usize,
+    pub(crate) violations: usize,
+    pub(crate) errors: Vec<String>,
+}
+
+pub(crate) struct Judge<'a> {
+    pub(crate) plan: &'a Plan,
+    pub(crate) writes: &'a [(u64, u16)],
+    pub(crate) analysis: &'a Analysis,
+}
+
+fn is_of_log(kind: Kind) -> bool {
+    matches!(
+        kind,
+        Kind::StuckAppend | Kind::StuckSaveCommitted | Kind::StuckFlush | Kind::SlowAppend
+    )
+}
+
+/// Whether a node with this fault may be unable to store entries or to answer.
+fn hinders(kind: Kind) -> bool {
+    is_of_log(kind)
+        || matches!(kind, Kind::Crash | Kind::Wipe | Kind::Pause | Kind::Shutdown | Kind::FullDisk)
+}
+
+impl Judge<'_> {
+    fn ms(&self, period: Period) -> (u64, u64) {
+        (period.from / MS, period.to.unwrap_or(self.analysis.length_ns) / MS)
+    }
+
+    pub(crate) fn judge(&self, verdict: &mut Verdict) {
+        let mut wrong =
+            |what: String| verdict.errors.push(format!("seed {}: {what}", self.plan.seed));
+        for one in self.analysis.observations.iter().filter(|one| !self.is_true(one)) {
+            wrong(format!("no fault fits {one:?}"));
+        }
+        let wipe = self.plan.faults.iter().find(|fault| fault.kind == Kind::Wipe);
+        let is_recorded = |fault: &&Fault| {
+            self.plan.copied_ms[usize::from(fault.node - 1)] > Some(fault.to_ms + 300)
+        };
+        let violations =
+            self.analysis.observations.iter().filter(|one| one.seen.is_violation()).count();
+        // In format 1, a snapshot can refill the store before its first state that counts.
+        if wipe.filter(is_recorded).is_some() && violations == 0 && !self.plan.is_format_1 {
+            wrong("the lost log was missed".into());
+        }
+        let outages =
+            || self.analysis.outages.iter().filter(|outage| outage.leader_before.is_some());
+        for outage in outages() {
+            let (from, to) = self.ms(outage.period);
+            // A killed process loses its last records.
+            let mut inside =
+                self.writes.iter().filter(|(ms, _)| from + EDGE_MS < *ms && ms + EDGE_MS < to);
+            if let Some(write) = inside
+                .find(|(ms, node)| outage.is_certain && !self.plan.has(*node, Kind::Crash, ms + 20))
+            {
+                wrong(format!("the write {write:?} completed in {outage:?}"));
+            } else if !self.is_right_cause(outage) {
+                wrong(format!("wrong cause: {outage:?}"));
+            }
+        }
+        let gaps = self.gaps();
+        for &(from, to) in &gaps {
+            let periods = self.analysis.outages.iter().map(|outage| self.ms(outage.period));
+            let covered: u64 = periods.map(|(a, b)| b.min(to).saturating_sub(a.max(from))).sum();
+            // Without the state machine's records, a write counts when it is committed. A slow log store delays its reply.
+            let is_blurred = !self.plan.has_machine
+                && self.plan.during(from, to).any(|fault| fault.kind == Kind::SlowAppend);
+            if to - from > covered + if is_blurred { 6 * EDGE_MS } else { 3 * EDGE_MS } {
+                wrong(format!(
+                    "no write completed from {from} to {to} ms, and outages cover {covered} ms of it"
+                ));
+            }
+        }
+        verdict.observations += self
+            .analysis
+            .observations
+            .iter()
+            .filter(|one| !matches!(one.seen, Seen::Leads { .. }))
+            .count();
+        verdict.gaps += gaps.len();
+        verdict.outages += outages().count();
+        verdict.unknown_causes +=
+            outages().filter(|outage| outage.explanation.cause == Cause::Unknown).count();
+        verdict.violations += violations;
+    }
+
+    /// The long times without an acknowledged write, while all nodes were recorded.
+    fn gaps(&self) -> Vec<(u64, u64)> {
+        let copied = self.plan.copied_ms.iter().min().copied().flatten();
+        let Some(end) =
+            copied.filter(|_| self.plan.has_writes).map(|ms| ms.min(self.analysis.length_ns / MS))
+        else {
+            return Vec::new();
+        };
+        let times: Vec<u64> =
+            self.writes.iter().map(|(ms, _)| *ms).filter(|ms| *ms < end).chain([end]).collect();
+        times
+            .windows(2)
+            .map(|pair| (pair[0], pair[1]))
+            .filter(|(from, to)| to - from > 3 * EDGE_MS)
+            .collect()
+    }
+
+    /// Whether faults like this lasted for the whole period, give or take the slack.
+    fn covers(&self, period: Period, is_it: impl Fn(&Fault) -> bool) -> bool {
+        let (from, to) = self.ms(period);
+        let is_near =
+            |ms: u64| self.plan.during(ms.saturating_sub(SLACK_MS), ms + SLACK_MS).any(&is_it);
+        self.plan.during(from.saturating_sub(EDGE_MS), to + EDGE_MS).any(&is_it)
+            && (from..=to).step_by(50).all(is_near)
+    }
+
+    fn is_true(&self, Observation { node, period, seen, .. }: &Observation) -> bool {
+        let own = |is_it: fn(Kind) -> bool| {
+            self.covers(*period, |fault| fault.node == node.0 && is_it(fault.kind))
+        };
+        let stops =
+            |kind| matches!(kind, Kind::Crash | Kind::Wipe | Kind::Shutdown | Kind::FullDisk);
+        match seen {
+            Seen::Leads { .. } => true,
+            Seen::LostEntries { .. } | Seen::LostVote { .. } => self
+                .plan
+                .faults
+                .iter()
+                .any(|fault| (fault.node, fault.kind) == (node.0, Kind::Wipe)),
+            Seen::Error { text } => {
+                text.contains("No space left on device") && own(|kind| kind == Kind::FullDisk)
+            }
+            Seen::RaftStopped { .. } => {
+                own(|kind| matches!(kind, Kind::Shutdown | Kind::FullDisk | Kind::StuckApply))
+            }
+            // A new process can hang while it starts.
+            Seen::Restarted => {
+                own(|kind| hinders(kind) || kind == Kind::StuckApply)
+                    && self
+                        .plan
+                        .faults
+                        .iter()
+                        .any(|fault| fault.node == node.0 && stops(fault.kind))
+            }
+            Seen::Ended => own(|kind| matches!(kind, Kind::Crash | Kind::Wipe | Kind::Pause)),
+            Seen::Paused { .. } => own(|kind| kind == Kind::Pause),
+            Seen::SlowCalls { call: Some(Call::Append | Call::SaveVote), .. } => {
+                own(|kind| matches!(kind, Kind::StuckAppend | Kind::SlowAppend))
+            }
+            Seen::SlowCalls { call: Some(Call::SaveCommitted), .. } => own(is_of_log),
+            Seen::SlowCalls { call: Some(Call::Apply), .. } | Seen::NotApplied => {
+                own(|kind| kind == Kind::StuckApply)
+            }
+            Seen::NotFlushed | Seen::NoRequests => own(is_of_log),
+            Seen::Unanswered { peers, were_peers_well, .. }
+            | Seen::Delayed { peers, were_peers_well, .. } => peers.iter().all(|peer| {
+                let blames_network = *were_peers_well
+                    && matches!(
+                        seen,
+                        Seen::Unanswered { traffic: shardscope_incident::Traffic::All, .. }
+                    );
+                let hits_link = |fault: &Fault| {
+                    fault.hits_link(node.0, peer.0) || fault.hits_link(peer.0, node.0)
+                };
+                let (from, to) = self.ms(*period);
+                // A link is seen to work again only when it is next used.
+                let early = Period {
+                    from: period.from,
+                    to: Some(from.max(to.saturating_sub(8 * self.plan.heartbeat_ms + 1_000)) * MS),
+                };
+                let may_explain = |fault: &Fault| {
+                    [peer.0, node.0].contains(&fault.node)
+                        && (hinders(fault.kind) || fault.kind == Kind::StuckApply)
+                };
+                self.covers(early, |fault| {
+                    hits_link(fault) || !blames_network && may_explain(fault)
+                })
+            }),
+            _ => false,
+        }
+    }
+
+    fn is_right_cause(&self, outage: &WriteOutage) -> bool {
+        let (from, leader) =
+            (self.ms(outage.period).0, outage.leader_before.map_or(0, |node| node.0));
+        let last_write =
+            self.writes.iter().rfind(|(ms, _)| *ms <= from).filter(|(ms, _)| ms + 100 >= from);
+        let at_start = || {
+            self.plan
+                .during(from.saturating_sub(EDGE_MS), from + EDGE_MS + 2 * self.plan.heartbeat_ms)
+        };
+        let stops_leader = |fault: &Fault| {
+            fault.node == leader && (hinders(fault.kind) || fault.kind == Kind::StuckApply)
+        };
+        let is_right = match &outage.explanation.cause {
+            Cause::Unknown => return true,
+            Cause::Leader(_) => at_start().any(stops_leader),
+            Cause::NoMajority(_) => {
+                let is_lost = |node: &u16| {
+                    let is_removed = self
+                        .plan
+                        .during(0, from + SLACK_MS)
+                        .any(|fault| (fault.node, fault.kind) == (*node, Kind::Remove));
+                    let is_cut = |fault: &Fault| {
+                        *node != leader
+                            && (fault.hits_link(leader, *node) || fault.hits_link(*node, leader))
+                    };
+                    is_removed
+                        || at_start().any(|fault| {
+                            fault.node == *node && hinders(fault.kind) || is_cut(fault)
+                        })
+                };
+                2 * (1..=self.plan.nodes).filter(is_lost).count() >= usize::from(self.plan.nodes)
+            }
+            // Only a node with a reason campaigns, and a leader that had already failed was not deposed by it.
+            Cause::Election { node, .. } => {
+                let has_failed = |fault: &&Fault| {
+                    fault.node == leader
+                        && matches!(fault.kind, Kind::Crash | Kind::Pause | Kind::Isolate)
+                };
+                let was_down = self
+                    .plan
+                    .during(from, from)
+                    .filter(has_failed)
+                    .any(|fault| fault.to_ms > from + 2 * EDGE_MS);
+                node.0 != leader
+                    && self.plan.during(0, from + SLACK_MS).next().is_some()
+                    && !was_down
+            }
+            Cause::Removed => self
+                .plan
+                .during(0, from + SLACK_MS)
+                .any(|fault| (fault.node, fault.kind) == (leader, Kind::Remove)),
+            _ => false,
+        };
+        is_right && last_write.is_none_or(|(_, node)| *node == leader)
+    }
+}

@@ -1,0 +1,101 @@
+//! Records simulated clusters under random faults, and compares the analysis with what really happened. A cause may be unknown, but never
+//! wrong.
+//!
+//! `SEEDS` sets the number of runs, and `FIRST_SEED` the first one. A single run prints its plan and its analysis.
+
+mod judge;
+mod plan;
+mod stores;
+mod world;
+
+use std::rc::Rc;
+
+use openraft_recorder::{Content, Kind, Recording};
+use shardscope_incident::Analysis;
+
+use judge::{Judge, Verdict};
+use plan::Plan;
+
+/// Removes what only format 2 has.
+fn to_format_1(recording: &mut Recording) {
+    recording
+        .records
+        .retain(|record| !matches!(record.content(), Content::SlowCall(_) | Content::Alive));
+    recording
+        .records
+        .iter_mut()
+        .filter(|record| record.kind == Kind::Members)
+        .for_each(|record| record.fields[4] = 0);
+}
+
+/// Removes what `Recorder::machine` adds.
+fn remove_machine(recording: &mut Recording) {
+    recording.records.retain(|record| match record.content() {
+        Content::SlowCall(call) => call.is_of_log(),
+        _ => !matches!(record.kind, Kind::Applied | Kind::SnapshotBuilt | Kind::SnapshotInstalled),
+    });
+}
+
+fn record(seed: u64) -> (Rc<Plan>, Vec<Recording>, Vec<(u64, u16)>) {
+    let plan = Rc::new(Plan::new(seed));
+    let outcome = world::run(&plan);
+    let read = |bytes: &Vec<u8>| Recording::from_bytes(bytes).expect("it is a recording");
+    let mut recordings: Vec<Recording> = outcome.files.iter().map(read).collect();
+    recordings.iter_mut().filter(|_| plan.is_format_1).for_each(to_format_1);
+    recordings.iter_mut().filter(|_| !plan.has_machine).for_each(remove_machine);
+    (plan, recordings, outcome.writes)
+}
+
+fn check(default_seeds: u64) {
+    let number =
+        |name, default| std::env::var(name).map_or(default, |text| text.parse().expect("a number"));
+    let (first, seeds) = (number("FIRST_SEED", 1), number("SEEDS", default_seeds));
+    let mut verdict = Verdict::default();
+    for seed in first..first + seeds {
+        let (plan, recordings, writes) = record(seed);
+        match Analysis::new(recordings) {
+            Ok(analysis) => {
+                if seeds == 1 {
+                    println!("{plan:?}\n{}", analysis.to_text());
+                }
+                Judge { plan: &plan, writes: &writes, analysis: &analysis }.judge(&mut verdict);
+            }
+            Err(error) => verdict.errors.push(format!("seed {seed}: {error}")),
+        }
+    }
+    let errors = std::mem::take(&mut verdict.errors);
+    println!("{verdict:?}");
+    assert!(errors.is_empty(), "{} errors:\n{}", errors.len(), errors.join("\n"));
+    let Verdict { observations, gaps, outages, unknown_causes, violations, .. } = verdict;
+    let has_compared = observations as u64 > seeds && gaps as u64 > seeds / 4 && violations > 0;
+    assert!(seeds < 100 || has_compared && unknown_causes * 5 < outages, "too little is known");
+}
+
+#[test]
+fn random_faults_are_told_right() {
+    check(100);
+}
+
+#[test]
+#[ignore = "long: runs with `cargo xtask test --all`"]
+fn two_thousand_recorded_runs_are_told_right() {
+    check(2_000);
+}
+
+/// The clusters have the same ids, and begin with the same term and leader.
+#[test]
+fn recordings_of_different_clusters_are_refused() {
+    let is_usual = |seed: &u64| {
+        Some(Plan::new(*seed))
+            .is_some_and(|plan| plan.has_writes && plan.copied_ms.iter().all(Option::is_some))
+    };
+    let seeds: Vec<u64> = (1..).filter(is_usual).take(21).collect();
+    let of_node = |seed: u64, node: &str| {
+        record(seed).1.into_iter().find(|recording| recording.names[0] == node)
+    };
+    for pair in seeds.windows(2) {
+        let mixed = [of_node(pair[0], "1"), of_node(pair[1], "2")].into_iter().flatten().collect();
+        let refusal = Analysis::new(mixed).err().unwrap_or_default();
+        assert!(refusal.contains("different groups or clusters"), "{pair:?}: {refusal:?}");
+    }
+}

@@ -1,0 +1,183 @@
+//! What `shardscope incident` says about recordings of format 1. They are of OpenRaft's HTTP example, with staged faults.
+
+use std::fs::File;
+use std::path::Path;
+use std::process::Command;
+
+use flate2::read::GzDecoder;
+use tempfile::TempDir;
+
+/// Unpacks the files of a recording into a folder.
+fn unpack(name: &str, folder: &Path) {
+    let golden = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/golden/flights");
+    std::fs::create_dir_all(folder).expect("the folder can be made");
+    for node in 0..=5 {
+        let Ok(packed) = File::open(golden.join(format!("{name}-n{node}.flight.gz"))) else {
+            continue;
+        };
+        let mut file =
+            File::create(folder.join(format!("n{node}.flight"))).expect("the file can be made");
+        std::io::copy(&mut GzDecoder::new(packed), &mut file).expect("it is whole");
+    }
+}
+
+/// What the command prints, or its error.
+fn run(folder: &Path, arguments: &[&str]) -> Result<String, String> {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_shardscope"));
+    let command = command.current_dir(folder).args([
+        "incident",
+        "--save",
+        "page.html",
+        "--report",
+        "report.md",
+    ]);
+    let output = command.args(arguments).output().expect("the program starts");
+    let text = |bytes| String::from_utf8(bytes).expect("it prints text").replace('\u{a0}', " ");
+    if output.status.success() { Ok(text(output.stdout)) } else { Err(text(output.stderr)) }
+}
+
+/// The text has these parts in this order, and none of the `absent` ones. The report has the date, and the same parts.
+fn check(name: &str, parts: &[&str], absent: &[&str]) {
+    let folder = TempDir::new().expect("the system has a temporary folder");
+    unpack(name, folder.path());
+    let text = run(folder.path(), &["."]).expect("they are recordings");
+    let report = std::fs::read_to_string(folder.path().join("report.md"))
+        .expect("it was written")
+        .replace('\u{a0}', " ");
+    assert!(report.starts_with("# 2026-12-26: "), "{report}");
+    let mut rest = text.as_str();
+    for part in parts {
+        rest = rest.split_once(part).unwrap_or_else(|| panic!("{part:?} is missing:\n{text}")).1;
+        assert!(report.contains(part), "{part:?} is missing:\n{report}");
+    }
+    assert!(absent.iter().all(|part| !text.contains(part)), "{absent:?}:\n{text}");
+}
+
+#[test]
+fn a_stuck_state_machine_is_an_outage() {
+    check(
+        "stuck_state_machine",
+        &["No write completed for 9.9", "the state machine of n1 was stuck"],
+        &["network"],
+    );
+}
+
+#[test]
+fn a_cluster_that_never_had_a_leader_is_an_outage() {
+    check("never_a_leader", &["No node ever led", "n1 got no answer from n2 and n3"], &[]);
+}
+
+#[test]
+fn a_lost_log_is_a_violation_and_comes_first() {
+    check(
+        "restart_with_empty_store",
+        &["Violation: n2 came back with its log empty", "n2 was down"],
+        &["Outages\n"],
+    );
+}
+
+#[test]
+fn a_stuck_log_store_is_no_cut_link() {
+    check("stuck_log_store", &["for 4.7", "then n3 led", "raft was stuck on n1"], &["network"]);
+}
+
+#[test]
+fn an_outage_ends_when_another_node_leads() {
+    check(
+        "deposed_leader_stuck",
+        &["for 4.", "then n2 led", "the log store of n1 was stuck", "did not return for 11.9 s"],
+        &[],
+    );
+}
+
+#[test]
+fn an_error_comes_first_and_is_no_crash() {
+    let error = "n1: the log store could not append: No space left on device";
+    check(
+        "disk_full",
+        &[error, "then n3 led", "n1 failed", "raft was stopped on n1"],
+        &["ended", "down"],
+    );
+}
+
+#[test]
+fn node_zero_keeps_its_id() {
+    check(
+        "node_zero",
+        &["then n2 led", "the process of n0 ended or froze"],
+        &["n3", "to n1", "of n1"],
+    );
+}
+
+#[test]
+fn many_small_faults_do_not_hide_a_crash() {
+    let parts =
+        ["the process of n1 ended, and n1 was the leader", "from n3 to n1", "12 more times"];
+    check("flapping_after_a_crash", &parts, &[]);
+}
+
+#[test]
+fn a_file_that_was_copied_earlier_is_no_crash() {
+    let parts = [
+        "n1 got no answer from n2 and n3",
+        "the recording of n1 ends",
+        "may have been copied earlier",
+    ];
+    check("copied_seconds_apart", &parts, &["ended", "froze"]);
+}
+
+#[test]
+fn a_removed_node_has_no_faults() {
+    check(
+        "removed_node",
+        &["No outage was found", "voters: n1, n2 and n4", "when it was not a member"],
+        &["ended", "requests from"],
+    );
+}
+
+#[test]
+fn a_slow_link_is_no_cut_link() {
+    check(
+        "slow_link",
+        &["requests from n1 to n2 and n3 were slow", "took about 3"],
+        &["network", "failed"],
+    );
+}
+
+#[test]
+fn files_that_do_not_belong_together_are_refused() {
+    let folder = TempDir::new().expect("the system has a temporary folder");
+    for name in ["shard_a", "shard_b", "disk_full", "slow_link"] {
+        unpack(name, &folder.path().join(name));
+    }
+    std::fs::create_dir(folder.path().join("empty")).expect("the folder can be made");
+    let cases: [(&[&str], &str); 5] = [
+        (
+            &["shard_a/n1.flight", "shard_a/n2.flight", "shard_b/n3.flight"],
+            "different groups or clusters",
+        ),
+        (&["disk_full/n1.flight", "slow_link/n2.flight"], "different groups or clusters"),
+        (&["disk_full", "slow_link"], "are both of node 1"),
+        (&["disk_full", "--group", "meta"], "no recording is of the group meta"),
+        (&["empty"], "has no recordings"),
+    ];
+    for (arguments, reason) in cases {
+        let error = run(folder.path(), arguments).expect_err("it is refused");
+        assert!(error.contains(reason), "{arguments:?}: {error}");
+    }
+}
+
+#[test]
+fn one_of_several_groups_can_be_chosen() {
+    use openraft_recorder::{Kind, Recorder};
+    let folder = TempDir::new().expect("the system has a temporary folder");
+    for (file, group) in [("a", "users"), ("b", "orders")] {
+        let recorder =
+            Recorder::with_size(folder.path().join(file), 1, 1 << 16).expect("it can be made");
+        recorder.record(Kind::Members, 0, 0, [0; 5], &format!("0;;{group}"));
+    }
+    let error = run(folder.path(), &["."]).expect_err("there are two groups");
+    assert!(error.contains("several groups (orders, users): choose one with --group"), "{error}");
+    let text = run(folder.path(), &[".", "--group", "users"]).expect("it is one of them");
+    assert!(text.contains("n1 of the group users"), "{text}");
+}
