@@ -126,7 +126,7 @@ impl Recorder {
         }
     }
 
-    fn note_failure(&self, text: &str) {
+    pub(crate) fn note_failure(&self, text: &str) {
         self.write(&Entry { text, ..Entry::new(Kind::Failed, [0; 5]) });
         // The process may be about to abort.
         writer::wake();

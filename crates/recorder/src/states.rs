@@ -89,10 +89,18 @@ impl<Id: Clone + Display + PartialEq> StateRecorder<Id> {
         recorder.write(&Entry { text: &text, ..Entry::new(Kind::Members, fields) });
     }
 
-    /// Raft has stopped, with this error unless it was shut down.
-    pub(crate) fn note_stop(self, error: Option<impl Display>) {
-        if let Some(error) = error {
-            self.recorder.note_error("raft stopped with an error", &error);
+    /// Raft has stopped. `last` is what its last metrics say about that, and `is_shutdown` tells which error is none.
+    pub(crate) fn note_stop<E: Display>(
+        self,
+        last: Result<(), E>,
+        is_shutdown: impl Fn(&E) -> bool,
+    ) {
+        match last {
+            Ok(()) => self
+                .recorder
+                .note_failure("raft's task ended without a shutdown, probably with a panic"),
+            Err(error) if is_shutdown(&error) => {}
+            Err(error) => self.recorder.note_error("raft stopped with an error", &error),
         }
         let flag = State::Stopped as u8;
         self.recorder.write(&Entry { flag, peer: u32::MAX, ..Entry::new(Kind::State, [0; 5]) });

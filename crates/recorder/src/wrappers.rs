@@ -27,6 +27,7 @@ pub struct RecordedLog<L> {
 }
 
 /// A state machine whose calls are recorded.
+#[cfg_attr(not(any(feature = "alpha-25", feature = "storage-v2")), allow(dead_code))]
 pub struct RecordedMachine<S> {
     pub(crate) machine: S,
     pub(crate) recorder: Recorder,

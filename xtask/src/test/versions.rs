@@ -64,7 +64,7 @@ fn manifest(
     format!(
         "[workspace]\n\n[package]\nname = \"application\"\nedition = \"2024\"\n\n[lib]\npath = {source:?}\ndoctest = false\n\n\
          [features]\ndefault = {of_application:?}\nserde = []\nv0-9 = []\nstorage-v2 = []\nalpha-29 = []\nalpha-32 = []\n\n\
-         [profile.dev]\ndebug = false\n\n\
+         [profile.dev]\ndebug = false\n# Older versions fail their own assertions.\ndebug-assertions = false\n\n\
          [dependencies]\nfutures = \"0.3\"\ntokio = {{ version = \"1\", features = [\"macros\", \"rt-multi-thread\", \"time\"] }}\n\
          openraft = {{ version = \"={number}\", features = {of_openraft:?} }}\n\
          openraft-recorder = {{ path = {recorder:?}, default-features = false, features = {of_recorder:?}, optional = true }}\n{}",

@@ -47,8 +47,8 @@ impl Recorder {
                     break;
                 }
             }
-            let error = metrics.borrow_watched().running_state.clone().err();
-            states.note_stop(error.filter(|error| !matches!(error, Fatal::Stopped)));
+            let last = metrics.borrow_watched().running_state.clone();
+            states.note_stop(last, |error| matches!(error, Fatal::Stopped));
         }));
     }
 

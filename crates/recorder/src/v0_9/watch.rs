@@ -55,8 +55,8 @@ impl Recorder {
                     break;
                 }
             }
-            let error = metrics.borrow().running_state.clone().err();
-            states.note_stop(error.filter(|error| !matches!(error, Fatal::Stopped)));
+            let last = metrics.borrow().running_state.clone();
+            states.note_stop(last, |error| matches!(error, Fatal::Stopped));
         }));
     }
 
