@@ -306,7 +306,7 @@ export class Futures {
           <h2>Was that bad luck?</h2>
           <p class="soft" ?hidden=${hasReplays}>
             Runs the same scenario ${REPLAYS} times with other seeds, from the start or from this moment on. Each line is one rerun,
-            red for its longest write outage. Where no write was waiting, the time without a working leader counts.
+            red for its longest write outage.
           </p>
           <p class="row">
             <button type="button" class="primary" @click=${() => this.#replay(false)}>From the start</button>
@@ -316,6 +316,7 @@ export class Futures {
           </p>
           <p role="status">${text}</p>
           ${shown === 'replays' && hasReplays ? this.#drawEnds(replays) : nothing}
+          <p class="soft">Here, a time without a working leader counts as an outage, even if no write was waiting.</p>
         </div>
         <div class="futures" ?hidden=${!hasReplays}>
           ${this.#drawQuestions(own !== undefined && replays.length >= REPLAYS_MIN)}

@@ -42,7 +42,7 @@ const MEANINGS = [
   ['.dot, .arc', 'A message from one node to another.'],
   ['.leaderless', 'Grey: these keys had no working leader, but no write outage was measured then.'],
   ['.lengths', 'How long these keys were unavailable for writes.'],
-  ['.shut', 'Red: a write to these keys was waiting, and none was acknowledged.'],
+  ['.shut', 'Red: a write outage. No write to these keys was acknowledged.'],
   ['.readable', 'Pale red: a split or a change of the leader paused writes.'],
   ['.owners', 'Who led these keys from here on.'],
   ['.marks', 'An event. Select its symbol to see what caused it.'],

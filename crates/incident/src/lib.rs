@@ -32,9 +32,6 @@ pub use same_group::group_of;
 pub use sources::RecordedNode;
 pub use timeline::Period;
 
-/// How long before the most important moment the page opens.
-const BEFORE_NS: u64 = 500_000_000;
-
 /// What several recordings tell together, in the terms of the engine. [`Analysis`] has the evidence.
 pub struct Incident {
     /// The time 0 of all others, in nanoseconds since 1970.
@@ -62,7 +59,7 @@ pub struct Presentation {
     pub film: String,
     /// How it names nodes and times.
     pub labels: RecordedLabels,
-    /// The moment at which it opens: at the first violation or error, or else shortly before the longest outage or the first fault.
+    /// The moment at which it opens: at the first violation or error, or else in the longest outage, or at the first fault.
     pub opens_at_ns: u64,
 }
 
@@ -114,18 +111,20 @@ impl Presentation {
         let alarm = analysis.first_alarm().map(|alarm| alarm.period.from.min(analysis.length_ns));
         let longest =
             analysis.notable_outages().max_by_key(|one| one.period.length(analysis.length_ns));
-        let first = longest.map(|outage| outage.period.from).or(first_fault).unwrap_or(0);
+        let inside = |Period { from, to }| {
+            from + to
+                .unwrap_or(analysis.length_ns)
+                .saturating_sub(from)
+                .min(2 * timeline::NOTABLE_NS)
+                / 2
+        };
+        let opens_at_ns =
+            alarm.or(longest.map(|outage| inside(outage.period))).or(first_fault).unwrap_or(0);
         let labels = RecordedLabels {
             nodes: analysis.nodes.iter().map(|node| (node.number.0, node.name.clone())).collect(),
             start_of_day_ns: analysis.start_ns % wording::DAY_NS,
         };
-        Ok(Self {
-            opens_at_ns: alarm.unwrap_or(first.saturating_sub(BEFORE_NS)),
-            analysis,
-            report,
-            film,
-            labels,
-        })
+        Ok(Self { opens_at_ns, analysis, report, film, labels })
     }
 }
 

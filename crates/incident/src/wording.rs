@@ -154,7 +154,7 @@ impl Analysis {
                     span(*delay_ns)
                 )
             }
-            Seen::Leads { term } => format!("{node} was the leader of term {term} from here on"),
+            Seen::Leads { term } => format!("{node} led in term {term}"),
         }
     }
 

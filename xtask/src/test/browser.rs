@@ -90,6 +90,7 @@ pub(super) fn page(&Context { project, selection }: &Context<'_>) -> Result<Tall
     let mut variables = vec![
         ("SHARDSCOPE_LIVE", program(cluster::LIVE)),
         ("SHARDSCOPE_NATIVE_RUNS", program("native-runs")),
+        ("SHARDSCOPE_PROGRAM", program("shardscope")),
         ("SHARDSCOPE_RUN_COUNT", runs.to_string()),
         ("SHARDSCOPE_SERVER", program(cluster::SERVER)),
         ("SHARDSCOPE_SINGLE", path(&single_file(project))),

@@ -35,6 +35,11 @@ pub trait Filmed {
     /// The outages so far, and the faults that caused them.
     fn history(&self) -> &OutageHistory;
 
+    /// The interruptions that the timeline shows.
+    fn shown_interruptions(&self) -> Vec<Interruption> {
+        self.history().interruptions(self.log().time())
+    }
+
     /// What the page says about a major event.
     fn describe(&self, event: &Event) -> EventView {
         EventView::from(event)
@@ -149,7 +154,7 @@ impl Film {
         }
         (self.last, self.frames) = (now, self.frames + 1);
         self.activities = run.history().activities.iter().collect();
-        self.interruptions = run.history().interruptions(run.log().time());
+        self.interruptions = run.shown_interruptions();
         let view = self.place_view(run.view());
         let Moment { fired, time_ns, commands, steps, event } = now;
         self.new.frames.push(format!("[{fired},{time_ns},{commands},{steps},{event},{view}]"));

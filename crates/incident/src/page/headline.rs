@@ -37,11 +37,18 @@ pub(super) fn headline(analysis: &Analysis, at: u64, leader: Option<NodeId>) -> 
                 current.map_or(leads, describe),
             )
         }
-        (_, Some(outage), ..) => (
-            outage.period.from,
-            format!("**Outage:** {}.", analysis.describe_outage(outage)),
-            cause(outage),
-        ),
+        (_, Some(outage), ..) => {
+            let shown = outage
+                .explanation
+                .cause
+                .observations()
+                .iter()
+                .map(|at| format!("Observed: {}", evidence(&analysis.observations[*at])));
+            let more: Vec<String> = shown.chain(analysis.describe_prolongation(outage)).collect();
+            let say =
+                format!("**Outage:** {}. {}", analysis.describe_outage(outage), cause(outage));
+            (outage.period.from, say, if more.is_empty() { leads } else { more.join(" ") })
+        }
         (_, _, Some(fault), _) => {
             (fault.period.from, format!("**Observed:** {}", evidence(fault)), leads)
         }

@@ -5,9 +5,11 @@ use std::time::Duration;
 
 use openraft_recorder::Content;
 use shardscope_engine::cluster::{Film, Filmed, RunLog};
-use shardscope_engine::group::GroupHistory;
+use shardscope_engine::group::{ALL, GroupHistory};
 use shardscope_engine::history::OutageHistory;
-use shardscope_engine::view::{EventView, IncidentView, OperationsView, View};
+use shardscope_engine::view::{
+    EventView, IncidentView, Interruption, InterruptionKind, OperationsView, View,
+};
 use shardscope_runtime::event::{Event, EventKind};
 use shardscope_runtime::id::ShardId;
 use shardscope_runtime::runtime::{Owner, Runtime, Time, WakeOrder};
@@ -16,6 +18,7 @@ use shardscope_runtime::trace::Trace;
 use super::cluster::{Cluster, Step, arrival, late_answer};
 use super::headline::headline;
 use crate::analysis::Analysis;
+use crate::outages::WriteOutage;
 use crate::timeline::Timeline;
 
 /// Most messages that the page gets. If there are more, it gets those around what is worth a look.
@@ -51,11 +54,28 @@ impl Filmed for Replay<'_> {
             self.faults.iter().take_while(|fault| fault.at_ns <= now).map(so_far).collect();
         view.captions = vec![headline(self.analysis, now, self.cluster.leader())];
         view.whys.clear();
+        let lengths = self.shown_interruptions().into_iter().map(|one| one.lasted_ns(now));
+        view.shards[0].longest_gap_ns = lengths.max().unwrap_or(0);
         view
     }
 
     fn history(&self) -> &OutageHistory {
         &self.history.outages
+    }
+
+    fn shown_interruptions(&self) -> Vec<Interruption> {
+        let now = self.log.time().as_nanos();
+        let so_far = self.analysis.notable_outages().take_while(|outage| outage.period.from <= now);
+        let interruption = |outage: &WriteOutage| Interruption {
+            kind: InterruptionKind::Outage,
+            first: ALL.start.0,
+            last: ALL.last().0,
+            from_ns: outage.period.from,
+            to_ns: outage.period.to.filter(|to| *to <= now),
+            is_abandoned: false,
+            explanation: None,
+        };
+        so_far.map(interruption).collect()
     }
 
     fn describe(&self, event: &Event) -> EventView {
