@@ -46,11 +46,14 @@ export class Placement {
       const selectedNode = row.shard === shard ? selection.node : 0;
       return guard([row.cells.join(), selectedNode], () => this.#drawRow(row, selectedNode));
     };
+    const corner = hasKeys(view)
+      ? html`<th scope="col">
+          <button type="button" class=${view.placementDown ? 'bad' : ''} @click=${() => this.#select('placement:0')}>placement</button>
+        </th>`
+      : html`<td></td>`;
     return html`<thead>
           <tr>
-            <th scope="col">
-              <button type="button" class=${view.placementDown ? 'bad' : ''} @click=${() => this.#select('placement:0')}>${hasKeys(view) ? 'placement' : ''}</button>
-            </th>
+            ${corner}
             ${view.nodes.map((node) => drawHead(node, node.id === selection.node))}
           </tr>
         </thead>

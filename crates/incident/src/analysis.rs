@@ -122,7 +122,10 @@ impl Analysis {
             let time = self.time_of_day(at);
             notes.push(match timeline.members(at) {
                 Some(members) if !members.has(node) => format!("the recording of {node} ends at {time}, when it was not a member"),
-                _ => format!("the recording of {node} ends at {time}, and nothing shows why: its file may have been copied earlier"),
+                _ => {
+                    let rest = if at == self.length_ns { "; too few files are left after that" } else { "" };
+                    format!("the recording of {node} ends at {time} without a sign of a fault, so it may have been copied earlier{rest}")
+                }
             });
         }
         for (node, since) in timeline.messages_since.iter().filter(|(_, since)| **since > 0) {

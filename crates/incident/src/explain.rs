@@ -1,6 +1,8 @@
 //! Finds the likely cause of an outage among the observations. It names one only if that is enough to stop writes.
 
-use openraft_recorder::{Call, Content};
+use std::collections::BTreeSet;
+
+use openraft_recorder::{Call, Content, State};
 use shardscope_runtime::id::NodeId;
 use shardscope_runtime::traffic::MessageKind;
 
@@ -132,10 +134,11 @@ impl Explainer<'_> {
         outage.explanation = Explanation { cause, prolonged_by };
     }
 
-    /// `from`, and each later start of an observation before `to`.
+    /// `from`, and each later start of an observation or change of the members before `to`.
     fn moments(&self, from: u64, to: u64) -> impl Iterator<Item = u64> {
-        let starts =
-            self.observations.iter().map(|one| one.period.from).filter(move |at| *at > from);
+        let changes = self.timeline.memberships.iter().map(|members| members.at);
+        let starts = self.observations.iter().map(|one| one.period.from).chain(changes);
+        let starts: BTreeSet<u64> = starts.filter(|at| (from + 1..to).contains(at)).collect();
         std::iter::once(from).chain(starts).take_while(move |at| *at < to)
     }
 
@@ -156,10 +159,11 @@ impl Explainer<'_> {
                 .map(|(i, _)| Cause::Leader(self.error_before(i)))
         };
         let deposed = self.deposed(leader, from, to);
-        let until = deposed.as_ref().map_or(to, |(at, _)| *at);
+        let until = deposed.as_ref().map_or(to, |(at, _)| *at.max(&(from + 1)));
         let stopped = |at| {
-            own(at, Seen::stops_leader)
-                .or_else(|| self.without_majority(leader, at).map(Cause::NoMajority))
+            own(at, Seen::stops_leader).or_else(|| {
+                self.without_majority(leader, at, Seen::blocks_entries).map(Cause::NoMajority)
+            })
         };
         // A restart can be shorter than the outage that it causes.
         let is_restart = |(_, one): &(usize, &Observation)| {
@@ -184,13 +188,24 @@ impl Explainer<'_> {
             )
         };
         let slow = || self.moments(from, until).find_map(|at| own(at, is_slow));
+        let is_bad = |seen: &Seen| seen.blocks_entries() || matches!(seen, Seen::Lossy { .. });
+        let lossy = || {
+            self.moments(from, until)
+                .find_map(|at| self.without_majority(leader, at, is_bad))
+                .map(Cause::NoMajority)
+        };
         let is_voter = |at: u64| self.timeline.voters(at).contains(&leader);
         let removed = || {
             (!is_voter(to) && is_voter(from.saturating_sub(2 * NOTABLE_NS)))
                 .then_some(Cause::Removed)
         };
         let found = self.moments(from, until).find_map(stopped).or_else(restart);
-        found.or(deposed.map(|(_, cause)| cause)).or_else(removed).or_else(slow).unwrap_or_default()
+        found
+            .or(deposed.map(|(_, cause)| cause))
+            .or_else(removed)
+            .or_else(lossy)
+            .or_else(slow)
+            .unwrap_or_default()
     }
 
     /// The error with which raft stopped or the process ended; otherwise the observation itself.
@@ -208,25 +223,33 @@ impl Explainer<'_> {
             .unwrap_or(at)
     }
 
-    /// What keeps a node from a majority of the voters; `None` if it has one.
-    fn without_majority(&self, node: NodeId, at: u64) -> Option<Vec<usize>> {
-        let voters = self.timeline.voters(at);
-        let obstacle = |voter: &NodeId| {
+    /// What keeps a node from a majority of the voters; `None` if it has one. `blocks` tells which troubles of its links count.
+    fn without_majority(
+        &self,
+        node: NodeId,
+        at: u64,
+        blocks: fn(&Seen) -> bool,
+    ) -> Option<Vec<usize>> {
+        let obstacle = |voter: NodeId| {
             let is_own = |one: &Observation| {
-                one.node == *voter && (one.seen.blocks_raft() || one.seen == Seen::NotFlushed)
+                one.node == voter && (one.seen.blocks_raft() || one.seen == Seen::NotFlushed)
             };
             let is_link = |one: &Observation| {
-                one.node == node && one.seen.blocks_entries() && one.seen.peers().contains(voter)
+                one.node == node && blocks(&one.seen) && one.seen.peers().contains(&voter)
             };
             let own = self.active(at).find(|(_, one)| is_own(one));
             own.or_else(|| self.active(at).find(|(_, one)| is_link(one)))
                 .map(|(i, _)| self.error_before(i))
         };
-        let mut found: Vec<usize> = voters.iter().filter_map(obstacle).collect();
-        let is_lost = !voters.is_empty() && 2 * (voters.len() - found.len()) <= voters.len();
-        found.sort_unstable();
-        found.dedup();
-        is_lost.then_some(found)
+        // While the voters change, only a set that lacks its majority counts.
+        let sets = self.timeline.members(at)?.sets.iter();
+        let lacking = sets
+            .map(|set| (set.len(), set.iter().copied().filter_map(obstacle).collect::<Vec<_>>()));
+        let found: BTreeSet<usize> = lacking
+            .filter(|(all, lost)| 2 * lost.len() >= *all)
+            .flat_map(|(_, lost)| lost)
+            .collect();
+        (!found.is_empty()).then(|| found.into_iter().collect())
     }
 
     /// What keeps all voters from a majority. One that sends nothing counts only if another asks for votes in vain.
@@ -242,10 +265,12 @@ impl Explainer<'_> {
                 || self.timeline.states(*node).any(|(_, raft)| raft.term > 0)
         });
         if able.is_empty() {
-            return self.without_majority(voters.clone().next()?, at);
+            return self.without_majority(voters.clone().next()?, at, Seen::blocks_entries);
         }
-        let each: Option<Vec<Vec<usize>>> =
-            able.into_iter().map(|node| self.without_majority(node, at)).collect();
+        let each: Option<Vec<Vec<usize>>> = able
+            .into_iter()
+            .map(|node| self.without_majority(node, at, Seen::blocks_entries))
+            .collect();
         let mut all = each?.concat();
         all.sort_unstable();
         all.dedup();
@@ -257,13 +282,15 @@ impl Explainer<'_> {
         let timeline = self.timeline;
         let is_transfer = |one: &&Flight| one.from == leader && one.kind == MessageKind::Transfer;
         let transfer = timeline.sent(from.saturating_sub(NEAR_NS), to).iter().find(is_transfer);
-        let led = timeline.between(leader, 0, from).rev().find_map(Fact::raft_state)?.term;
+        // Its last writes can complete after it has stepped down.
+        let mut states = timeline.between(leader, 0, from).rev().filter_map(Fact::raft_state);
+        let led = states.find(|raft| raft.state == State::Leader)?.term;
         let term_of = |content| match content {
             Content::Vote { term, .. } => Some(term),
             Content::State(raft) => Some(raft.term),
             _ => None,
         };
-        let mut facts = timeline.between(leader, from.saturating_sub(NEAR_NS), to);
+        let mut facts = timeline.between(leader, from.saturating_sub(NOTABLE_NS), to);
         let newer = facts
             .find_map(|fact| Some((fact.at, term_of(fact.content).filter(|term| *term > led)?)));
         let election = newer.and_then(|(at, term)| {

@@ -10,7 +10,7 @@ use shardscope_runtime::traffic::MessageKind;
 use crate::analysis::Analysis;
 use crate::observe::{Observation, Seen, Traffic};
 use crate::outages::WriteOutage;
-use crate::timeline::{MS, Period, Timeline};
+use crate::timeline::{Flight, MS, Period, Timeline};
 use crate::wording::{list, meaning};
 
 /// Links that fail within this time have one cause.
@@ -31,7 +31,9 @@ pub(crate) fn faults(analysis: &Analysis, timeline: &Timeline<'_>) -> Vec<Incide
             Seen::SlowCalls { call: Some(Call::Apply), .. } | Seen::NotApplied => {
                 Fault::Apply { node, shard: ShardId::GROUP.0 }
             }
-            Seen::Delayed { ref peers, .. } => Fault::SlowLink { from: node, to: peers[0].0 },
+            Seen::Delayed { ref peers, .. } | Seen::Lossy { ref peers, .. } => {
+                Fault::SlowLink { from: node, to: peers[0].0 }
+            }
             _ => continue,
         };
         // An error is the cause in place of the stop that follows it.
@@ -100,8 +102,16 @@ fn cuts(analysis: &Analysis, timeline: &Timeline<'_>) -> Vec<IncidentView> {
     let is_recorded = |node: &&NodeId| timeline.of(**node).next().is_some();
     let mut cuts: Vec<Cut> = Vec::new();
     for (at, one) in analysis.observations.iter().enumerate() {
-        let Seen::Unanswered { peers, traffic: Traffic::All, .. } = &one.seen else { continue };
-        for &peer in peers.iter().filter(is_recorded) {
+        let Seen::Unanswered { peers, traffic: Traffic::All, were_peers_well, .. } = &one.seen
+        else {
+            continue;
+        };
+        // With format 1, a peer can seldom be shown to be well.
+        let is_cut = |peer: &&NodeId| {
+            *were_peers_well
+                || is_recorded(peer) && !timeline.records_calls(**peer, one.period.from)
+        };
+        for &peer in peers.iter().filter(is_cut) {
             let nodes = (one.node.min(peer), one.node.max(peer));
             match cuts
                 .iter_mut()
@@ -165,8 +175,13 @@ fn arrives(timeline: &Timeline<'_>, from: NodeId, to: NodeId, period: Period, en
         _ => false,
     });
     let followed_ns = until.saturating_sub(differs.map_or(period.from, |fact| fact.at));
+    let is_answered = |one: &Flight| {
+        (one.from, one.to) == (from, to)
+            && one.answered().is_some_and(|at| at + TOGETHER_NS < until)
+    };
     done > 1 && 2 * done > telling.count()
-        || timeline.election_ns.is_some_and(|ns| ns > 0 && followed_ns > ns)
+        || timeline.election_ns.is_some_and(|ns| ns > 0 && followed_ns > ns + ns / 2)
+        || timeline.sent(period.from + TOGETHER_NS, until).iter().any(is_answered)
 }
 
 /// The outages as those of the engine.

@@ -146,13 +146,11 @@ fn majority_acks(timeline: &Timeline<'_>) -> BTreeMap<NodeId, Vec<u64>> {
         let last: &mut BTreeMap<NodeId, u64> =
             answered.entry((flight.term, flight.from)).or_default();
         last.insert(flight.to, at);
-        let voters = timeline.voters(at);
-        let is_fresh = |node: &&NodeId| {
-            **node == flight.from
-                || last.get(node).is_some_and(|then| at - then <= timeline.patience())
+        let is_fresh = |node| {
+            node == flight.from
+                || last.get(&node).is_some_and(|then| at - then <= timeline.patience())
         };
-        if voters.contains(&flight.to) && 2 * voters.iter().filter(is_fresh).count() > voters.len()
-        {
+        if timeline.voters(at).contains(&flight.to) && timeline.is_majority(at, is_fresh) {
             acks.entry(flight.from).or_default().push(at);
         }
     }

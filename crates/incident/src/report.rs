@@ -80,13 +80,13 @@ impl Analysis {
         let recorded: Vec<_> =
             self.nodes.iter().filter(|node| node.is_recorded).map(|node| node.number).collect();
         let group =
-            self.group.as_ref().map_or(String::new(), |name| format!(" of the group {name}"));
+            self.group.as_ref().map_or(String::new(), |name| format!(" in the group {name}"));
         let (first, last) =
             (date(self.start_ns), date(self.start_ns.saturating_add(self.length_ns)));
         let last = if last == first { String::new() } else { last + " " };
         let (from, to) = (self.time_of_day(0), self.time_of_day(self.length_ns));
         format!(
-            "Recorded: {}{group}, from {first} {from} to {last}{to} UTC ({}).",
+            "This covers the recordings of {}{group}, from {first} {from} to {last}{to} UTC ({}).",
             list(&recorded),
             span(self.length_ns)
         )
@@ -114,13 +114,13 @@ impl Analysis {
             (one.period.from, vec![format!("{kind}{}", self.evidence(one))])
         };
         let mut rows: Vec<Row> = Vec::new();
-        for mut group in groups {
-            // The evidence for an outage is always shown.
-            rows.extend(group.extract_if(.., |one| causes.contains(one)).map(row));
+        for group in groups {
             if group.len() < REPEATS_MIN {
                 rows.extend(group.into_iter().map(row));
                 continue;
             }
+            // The evidence for an outage is always shown.
+            rows.extend(group[1..].iter().filter(|one| causes.contains(one)).map(|one| row(one)));
             let (at, mut lines) = row(group[0]);
             let longest =
                 group.iter().map(|one| one.period.length(self.length_ns)).max().unwrap_or(0);
@@ -128,8 +128,8 @@ impl Analysis {
                 if longest > 0 { format!(", for up to {}", span(longest)) } else { String::new() };
             let last = self.time_of_day(group[group.len() - 1].period.from);
             lines.push(format!(
-                "This happened {} more times{length}. The last time was at {last}.",
-                group.len() - 1
+                "This happened {} times in all{length}. The last time was at {last}.",
+                group.len()
             ));
             rows.push((at, lines));
         }
@@ -167,7 +167,8 @@ impl Analysis {
             )]
         };
         let is_alike = |a: &&WriteOutage, b: &&WriteOutage| {
-            a.explanation == b.explanation && a.leader_before == b.leader_before
+            (self.describe_cause(a), &a.explanation.prolonged_by, a.leader_before)
+                == (self.describe_cause(b), &b.explanation.prolonged_by, b.leader_before)
         };
         outages.chunk_by(is_alike).flat_map(rows).collect()
     }

@@ -107,6 +107,8 @@ pub(crate) struct Membership {
     pub(crate) at: u64,
     pub(crate) version: u64,
     pub(crate) voters: Vec<NodeId>,
+    /// The voters again, as the sets that each need a majority: two while they change.
+    pub(crate) sets: Vec<Vec<NodeId>>,
     pub(crate) learners: Vec<NodeId>,
 }
 
@@ -118,7 +120,8 @@ impl Membership {
             found
         };
         let (voters, learners) = (nodes(&mut members.voters()), nodes(&mut members.learners()));
-        Self { at, version: members.version, voters, learners }
+        let sets = members.voter_sets().map(|mut set| nodes(&mut set)).collect();
+        Self { at, version: members.version, voters, sets, learners }
     }
 
     pub(crate) fn has(&self, node: NodeId) -> bool {
@@ -253,6 +256,22 @@ impl<'a> Timeline<'a> {
         self.members(at).map_or(&[], |members| &members.voters)
     }
 
+    /// Whether the voters for which this holds are a majority at a time. They are none if the voters are not known.
+    pub(crate) fn is_majority(&self, at: u64, holds: impl Fn(NodeId) -> bool) -> bool {
+        let has_majority =
+            |set: &Vec<NodeId>| 2 * set.iter().filter(|node| holds(**node)).count() > set.len();
+        self.members(at).is_some_and(|members| members.sets.iter().all(has_majority))
+    }
+
+    /// Whether a node records all calls of its log store at a time.
+    pub(crate) fn records_calls(&self, node: NodeId, at: u64) -> bool {
+        let newest = self.between(node, 0, at).rev().find_map(|fact| match fact.content {
+            Content::Members(members) => Some(members.records_calls()),
+            _ => None,
+        });
+        newest == Some(true)
+    }
+
     /// A leader that no majority has answered for this long cannot be idle.
     pub(crate) fn patience(&self) -> u64 {
         NOTABLE_NS.max(3 * self.heartbeat_ns.unwrap_or(0))
@@ -264,7 +283,7 @@ fn in_order(mut all: Vec<Membership>) -> Vec<Membership> {
     all.retain(|members| !members.voters.is_empty());
     all.sort_by_key(|members| members.at);
     all.dedup_by(|next, known| next.version <= known.version);
-    all.dedup_by(|next, known| (&next.voters, &next.learners) == (&known.voters, &known.learners));
+    all.dedup_by(|next, known| (&next.sets, &next.learners) == (&known.sets, &known.learners));
     all
 }
 

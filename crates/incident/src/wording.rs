@@ -53,10 +53,17 @@ pub(crate) fn counted(count: u64, one: &str, many: &str) -> String {
     format!("{count} {}", if count == 1 { one } else { many })
 }
 
-pub(crate) fn describe_members(Membership { voters, learners, .. }: &Membership) -> String {
+pub(crate) fn describe_members(Membership { sets, learners, .. }: &Membership) -> String {
     let also =
         if learners.is_empty() { String::new() } else { format!("; learners: {}", list(learners)) };
-    format!("voters: {}{also}", list(voters))
+    match &sets[..] {
+        [old, new] => format!(
+            "the voters were changing: a write needed a majority of {}, and one of {}{also}",
+            list(old),
+            list(new)
+        ),
+        _ => format!("voters: {}{also}", list(&sets.concat())),
+    }
 }
 
 /// The store and the action of a call.
@@ -77,7 +84,19 @@ impl Analysis {
 
     /// What the records show, without a full stop.
     pub(crate) fn evidence(&self, Observation { node, period, seen }: &Observation) -> String {
-        let lasted = self.lasted(*period);
+        let stops = |other: &Observation| {
+            other.node == *node
+                && other.seen.is_absence()
+                && period.to.is_some_and(|to| to.abs_diff(other.period.from) < NOTABLE_NS)
+        };
+        let is_of_store =
+            matches!(seen, Seen::SlowCalls { count: 1, .. } | Seen::NotFlushed | Seen::NotApplied);
+        let until = if is_of_store && self.observations.iter().any(stops) {
+            " until raft stopped running"
+        } else {
+            ""
+        };
+        let lasted = self.lasted(*period) + until;
         match seen {
             Seen::LostEntries { had, has: 0 } => format!(
                 "{node} came back with its log empty, although it had flushed the entries up to {had}"
@@ -153,6 +172,15 @@ impl Analysis {
                     list(peers),
                     span(*delay_ns)
                 )
+            }
+            Seen::Lossy { peers, failed, sent } => {
+                format!(
+                    "requests from {node} to {} failed on and off {lasted}: {failed} of {sent}",
+                    list(peers)
+                )
+            }
+            Seen::Campaigned { term } => {
+                format!("{node} called an election in term {term}, and did not win it")
             }
             Seen::Leads { term } => format!("{node} led in term {term}"),
         }
@@ -258,6 +286,8 @@ pub(crate) fn meaning(Observation { node, seen, .. }: &Observation) -> String {
         }
         Seen::Unanswered { peers, .. } => format!("{node} got no answer from {}", list(peers)),
         Seen::Delayed { peers, .. } => format!("requests from {node} to {} were slow", list(peers)),
+        Seen::Lossy { peers, .. } => format!("many requests from {node} to {} failed", list(peers)),
+        Seen::Campaigned { .. } => format!("{node} called an election"),
         Seen::Leads { .. } => format!("{node} led"),
     }
 }

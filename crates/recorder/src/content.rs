@@ -1,5 +1,6 @@
 //! What a record says. Readers use this instead of its numbers.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use crate::format::{ALIVE, ASLEEP, Call, Kind, NEVER_ANSWERED, Request, State};
@@ -108,7 +109,12 @@ impl<'a> Members<'a> {
 impl Members<'_> {
     /// The positions of the voters in [`Recording::names`](crate::Recording::names).
     pub fn voters(&self) -> impl Iterator<Item = usize> {
-        positions(self.voters)
+        self.voter_sets().flatten().collect::<BTreeSet<usize>>().into_iter()
+    }
+
+    /// The sets of voters that each need a majority: two while the voters change, and otherwise one.
+    pub fn voter_sets(&self) -> impl Iterator<Item = impl Iterator<Item = usize>> {
+        self.voters.split('|').map(positions)
     }
 
     /// The positions of the learners.

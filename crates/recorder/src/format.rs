@@ -16,7 +16,7 @@
 //!
 //! The head is written last, and a reader ignores the slots that are newer. So a slow copy of a live file shows a single moment.
 //!
-//! Format 1 lacks the fifth word, the calls of stores, the flag [`ALIVE`], and the name of the group.
+//! Format 1 lacks the fifth word, the calls of stores, the flag [`ALIVE`], the bar between old and new voters, and the name of the group.
 
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -105,7 +105,8 @@ stored! {
         /// `c`: after how many milliseconds without its leader this node asks for
         /// votes at the latest, or 0 if it never does; `d`: the interval of its heartbeats in milliseconds, or 0 without any. It is repeated once a minute, so
         /// that the ring always has it. `e`: 1 if the calls of the log store are recorded. Text: the positions of the voters' names, those
-        /// of the learners', and the name of the group, if it has one: `0,1,2;3;accounts`.
+        /// of the learners', and the name of the group, if it has one: `0,1,2;3;accounts`. While the voters
+        /// change, a bar separates the old ones from the new ones: `0,1,2|0,1,3`.
         Members = 11,
         /// A call of a store has failed, or raft has stopped. The text says what.
         Failed = 12,

@@ -1,5 +1,6 @@
 //! Records the states of raft and its members, for any version of OpenRaft.
 
+use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -67,7 +68,7 @@ impl<Id: Clone + Display + PartialEq> StateRecorder<Id> {
     pub(crate) fn note_members(
         &mut self,
         index: Option<u64>,
-        voters: impl Iterator<Item = Id>,
+        voters: &[BTreeSet<Id>],
         learners: impl Iterator<Item = Id>,
     ) {
         if self.members_at == index && self.states % STATES_PER_MEMBERS != 1 {
@@ -80,7 +81,8 @@ impl<Id: Clone + Display + PartialEq> StateRecorder<Id> {
             ids.map(|id| recorder.name(&id).to_string()).collect::<Vec<_>>().join(",")
         };
         let group = recorder.group.as_deref().unwrap_or_default();
-        let text = format!("{};{};{group}", list(&mut { voters }), list(&mut { learners }));
+        let voters: Vec<String> = voters.iter().map(|set| list(&mut set.iter().cloned())).collect();
+        let text = format!("{};{};{group}", voters.join("|"), list(&mut { learners }));
         // OpenRaft waits for the end of the leader's lease, and then for an election timeout.
         let campaigns_after_ms = u64::from(*can_elect) * 2 * election_max_ms;
         let has_log =

@@ -1,5 +1,6 @@
 //! The types that wrap an application's network and stores. Each version of OpenRaft has a module that implements its traits for them.
 
+use std::ops::{Deref, DerefMut};
 use std::sync::atomic::Ordering;
 
 use crate::Recorder;
@@ -31,6 +32,21 @@ pub struct RecordedLog<L> {
 pub struct RecordedMachine<S> {
     pub(crate) machine: S,
     pub(crate) recorder: Recorder,
+}
+
+/// So `Raft::with_state_machine` reaches the application's own methods.
+impl<S> Deref for RecordedMachine<S> {
+    type Target = S;
+
+    fn deref(&self) -> &S {
+        &self.machine
+    }
+}
+
+impl<S> DerefMut for RecordedMachine<S> {
+    fn deref_mut(&mut self) -> &mut S {
+        &mut self.machine
+    }
 }
 
 /// A snapshot builder whose calls are recorded.

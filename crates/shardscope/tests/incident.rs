@@ -112,7 +112,7 @@ fn node_zero_keeps_its_id() {
 #[test]
 fn many_small_faults_do_not_hide_a_crash() {
     let parts =
-        ["the process of n1 ended, and n1 was the leader", "from n3 to n1", "12 more times"];
+        ["the process of n1 ended, and n1 was the leader", "from n3 to n1", "13 times in all"];
     check("flapping_after_a_crash", &parts, &[]);
 }
 
@@ -179,5 +179,5 @@ fn one_of_several_groups_can_be_chosen() {
     let error = run(folder.path(), &["."]).expect_err("there are two groups");
     assert!(error.contains("several groups (orders, users): choose one with --group"), "{error}");
     let text = run(folder.path(), &[".", "--group", "users"]).expect("it is one of them");
-    assert!(text.contains("n1 of the group users"), "{text}");
+    assert!(text.contains("n1 in the group users"), "{text}");
 }

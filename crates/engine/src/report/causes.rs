@@ -95,12 +95,17 @@ fn subject(search: &CauseSearch) -> String {
 
 fn answer(search: &CauseSearch) -> String {
     let needed: Vec<&Removal> = search.causes().into_iter().map(|cause| &cause.removal).collect();
+    // Without such a command, the failure is rarer, but still common.
+    let is_partial =
+        search.causes().iter().any(|cause| 4 * cause.replays.matching > cause.replays.counted);
     let (enough, untested) = (search.enough(), search.untestable());
     let are_needed = match &needed[..] {
         [] if untested.is_empty() && !enough.is_empty() => {
             "No single command is needed: several can lead to such a failure.".into()
         }
         [] => String::new(),
+        [only] if is_partial => format!("{} makes it more likely.", name(only)),
+        _ if is_partial => format!("{} each make it more likely.", names(&needed)),
         [only] if enough == needed => format!("The cause is {}.", name(only)),
         [only] => format!("{} is needed.", name(only)),
         [_, _] => format!("{} are both needed.", names(&needed)),

@@ -16,6 +16,8 @@ const STALLED_NS: u64 = 100_000_000;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Writes {
     Succeed,
+    /// They succeeded until a fault that has just begun.
+    Undecided,
     /// Throughput has fallen to so many percent.
     Slow(u64),
     /// Some keys wait for a split or a leader transfer.
@@ -40,7 +42,12 @@ impl Writes {
         } else if let ns @ STALLED_NS.. = history.clients.stalled_ns(view.time_ns) {
             Self::Waiting(ns)
         } else if is_recent(history.clients.acknowledged_ns) {
-            Self::Succeed
+            let settled_ns = view.incidents.last().map(|fault| fault.at_ns + STALLED_NS);
+            if history.clients.acknowledged_ns < settled_ns {
+                Self::Undecided
+            } else {
+                Self::Succeed
+            }
         } else if is_recent(history.clients.attempted_ns) {
             Self::Unanswered
         } else if view.clients.is_empty() {

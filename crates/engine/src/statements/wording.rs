@@ -133,6 +133,7 @@ fn past(keys: &[(u64, u64)], times: u32, facts: &Circumstances) -> String {
 fn writes(facts: &Circumstances) -> String {
     match facts.writes {
         Writes::Succeed => "Writes still succeed.".into(),
+        Writes::Undecided => "The effect of the last fault on writes is not known yet.".into(),
         Writes::Slow(percent) => format!("Throughput is down to **{percent} %**."),
         Writes::Paused if facts.has_keys => {
             "Some keys wait for a split or a leader transfer.".into()
@@ -275,7 +276,8 @@ fn harmless(fault: &Fault, facts: &Circumstances) -> (String, String) {
         matches!(fault, Fault::Crash { .. } | Fault::Pause { .. } | Fault::Isolation { .. });
     let effect = match facts.writes {
         _ if facts.is_awaited => format!(", and this phase waits for it. {}", writes(facts)),
-        Writes::Succeed if is_gone && !facts.is_asked => {
+        Writes::Undecided => ".".into(),
+        Writes::Succeed if is_gone && !facts.is_asked && facts.faults.len() < 2 => {
             ", and no client has to wait for it.".into()
         }
         _ => format!(". {}", writes(facts)),

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use openraft_recorder::{Content, Outcome, QuorumAck, State};
+use openraft_recorder::{Outcome, QuorumAck, State};
 use shardscope_runtime::id::NodeId;
 use shardscope_runtime::traffic::MessageKind;
 
-use super::{Hindrances, Observation, Presence, Seen, Traffic, any_meets};
+use super::{Hindrances, Observation, Presence, Seen, Traffic, any_meets, overlap};
 use crate::timeline::{Fact, Flight, MS, NOTABLE_NS, Period, Timeline};
 
 /// An answer is late after this time, or after [`LATE_FACTOR`] times the usual time of its link.
@@ -20,6 +20,9 @@ const CANCELLED_NS: u64 = 10 * MS;
 const UNUSED_NS: u64 = 1_200 * MS;
 /// Late answers are reported if they go on for so long. On a busy machine, a few are usual.
 const LATE_FOR_NS: u64 = 1_000 * MS;
+/// A link is lossy if so many bursts of failures are shorter than this time, and closer to each other.
+const BURSTS_MIN: usize = 4;
+const BURST_NS: u64 = 1_000 * MS;
 /// Requests to several nodes that begin to fail within this time have one cause.
 const TOGETHER_NS: u64 = 300 * MS;
 /// A leader that sends nothing for this long, and for five heartbeats, is stuck.
@@ -51,7 +54,7 @@ pub(super) fn observe(
             hindrances: [from, to].map(|node| hindrances.of(node)),
             known: all,
         };
-        let mut own: Vec<Observation> = Vec::new();
+        let mut own = link.losses(&flights);
         for (traffic, kind) in [
             (Traffic::All, None),
             (Traffic::Entries, Some(MessageKind::Append)),
@@ -132,11 +135,50 @@ impl Link<'_> {
         }
     }
 
+    /// Finds the times in which requests failed in many short bursts, with answers between them.
+    fn losses(&self, flights: &[&Flight]) -> Vec<Observation> {
+        let fates: Vec<(&Flight, Fate)> =
+            flights.iter().map(|one| (*one, self.fate(one, &[]))).collect();
+        let bursts =
+            fates.chunk_by(|a, b| a.1 == b.1).filter(|burst| burst[0].1 == Fate::Unanswered);
+        let bursts = bursts
+            .map(|burst| (burst[0].0.sent, Self::until(burst[burst.len() - 1].0), burst.len()));
+        let bursts: Vec<(u64, u64, usize)> = bursts.collect();
+        let is_short = |burst: &(u64, u64, usize)| burst.1 - burst.0 < BURST_NS;
+        let series = bursts.chunk_by(|a, b| is_short(a) && is_short(b) && b.0 < a.1 + BURST_NS);
+        let observation = |series: &[(u64, u64, usize)]| {
+            let period = Period::new(series[0].0, series[series.len() - 1].1);
+            let sent = flights.iter().filter(|one| period.has(one.sent)).count();
+            let seen = Seen::Lossy {
+                peers: vec![self.to],
+                failed: series.iter().map(|burst| burst.2).sum(),
+                sent,
+            };
+            Observation { node: self.from, period, seen }
+        };
+        series.filter(|series| series.len() >= BURSTS_MIN).map(observation).collect()
+    }
+
     /// Finds the runs of requests of which none was answered in time.
     fn runs(&self, flights: &[&Flight], traffic: Traffic, covered: &[Period]) -> Vec<Observation> {
-        let fates: Vec<(&Flight, Fate)> =
+        let mut fates: Vec<(&Flight, Fate)> =
             flights.iter().map(|one| (*one, self.fate(one, covered))).collect();
         let is_bad = |fate| matches!(fate, Fate::Late | Fate::Unanswered);
+        // A moment in which a node is hindered does not end a run that goes on afterwards.
+        let parts: Vec<&[(&Flight, Fate)]> =
+            fates.chunk_by(|a, b| (a.1 == Fate::Excused) == (b.1 == Fate::Excused)).collect();
+        let is_bridged = |i: usize| {
+            let around = i
+                .checked_sub(1)
+                .and_then(|before| parts[before].last())
+                .zip(parts.get(i + 1).map(|next| &next[0]));
+            parts[i][0].1 == Fate::Excused
+                && around.is_some_and(|(a, b)| {
+                    is_bad(a.1) && is_bad(b.1) && b.0.sent < Self::until(a.0) + UNUSED_NS
+                })
+        };
+        fates =
+            (0..parts.len()).filter(|i| !is_bridged(*i)).flat_map(|i| parts[i]).copied().collect();
         // Nothing is known of a link while nobody uses it.
         let unused_ns = UNUSED_NS.max(self.timeline.election_ns.unwrap_or(0) + NOTABLE_NS);
         let goes_on = |(one, fate): &(&Flight, Fate), (next, _): &(&Flight, Fate)| {
@@ -149,7 +191,9 @@ impl Link<'_> {
             let (first, last) = (bad.first()?, Self::until(bad.last()?));
             let is_last = flights.last().is_some_and(|one| one.sent == run[run.len() - 1].0.sent);
             let to = match run[run.len() - 1] {
-                (answered, Fate::InTime) => Some(answered.sent),
+                (answered, Fate::InTime) => {
+                    Some(answered.sent.min(last + self.timeline.patience()))
+                }
                 (next, _) if is_last && self.is_still_needed(next, last) => None,
                 _ => Some(last),
             };
@@ -213,11 +257,8 @@ impl Link<'_> {
     fn was_receiver_well(&self, period: Period) -> bool {
         let (timeline, to) = (self.timeline, period.to.unwrap_or(period.from));
         // A state machine that hangs can block raft too.
-        let is_sick =
-            self.known.iter().any(|one| one.node == self.to && one.period.meets(period.from, to));
-        let newest = timeline.between(self.to, 0, to).rev().find_map(|fact| match fact.content {
-            Content::Members(members) => Some(members.records_calls()),
-            _ => None,
+        let is_sick = self.known.iter().filter(|one| one.node == self.to).any(|one| {
+            one.period.has(period.from) || 4 * overlap(one.period, period, to) > period.length(to)
         });
         // Replication goes on while raft is blocked, but elections and answers do not.
         let is_sign = |one: &Flight| {
@@ -244,7 +285,7 @@ impl Link<'_> {
         let waits = states
             .windows(2)
             .any(|two| two[0].on_disk < two[0].last && two[0].on_disk == two[1].on_disk);
-        let is_unblocked = newest == Some(true)
+        let is_unblocked = timeline.records_calls(self.to, to)
             || parts.all(|from| timeline.sent(from, from + step).iter().any(is_sign));
         is_known && !is_sick && has_recovered && !waits && is_unblocked
     }
@@ -254,7 +295,9 @@ impl Observation {
     /// Takes over the same observation about another peer. Returns whether it did.
     fn absorb(&mut self, other: &Self) -> bool {
         let ends_alike = match (self.period.to, other.period.to) {
-            (Some(one), Some(other)) => one.abs_diff(other) <= TOGETHER_NS,
+            (Some(one), Some(end)) => {
+                one.abs_diff(end) <= TOGETHER_NS && one.min(end) >= other.period.from + NOTABLE_NS
+            }
             (one, other) => one == other,
         };
         let is_other_peer = other.seen.peers().iter().all(|peer| !self.seen.peers().contains(peer));

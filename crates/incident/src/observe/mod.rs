@@ -5,7 +5,7 @@ mod presence;
 mod safety;
 mod stores;
 
-use openraft_recorder::{Call, State};
+use openraft_recorder::{Call, Content, State};
 use shardscope_runtime::id::NodeId;
 
 use crate::timeline::{Period, Timeline};
@@ -59,6 +59,10 @@ pub enum Seen {
     Unanswered { peers: Vec<NodeId>, traffic: Traffic, count: u32, were_peers_well: bool },
     /// Its requests to `peers` arrived or were answered only after about `delay_ns`, or timed out.
     Delayed { peers: Vec<NodeId>, delay_ns: u64, were_peers_well: bool },
+    /// Of its `sent` requests to `peers`, some failed again and again, and others were answered.
+    Lossy { peers: Vec<NodeId>, failed: usize, sent: usize },
+    /// It called an election, and did not win it.
+    Campaigned { term: u64 },
     /// It became the leader.
     Leads { term: u64 },
 }
@@ -108,7 +112,9 @@ impl Seen {
     #[must_use]
     pub fn peers(&self) -> &[NodeId] {
         match self {
-            Self::Unanswered { peers, .. } | Self::Delayed { peers, .. } => peers,
+            Self::Unanswered { peers, .. }
+            | Self::Delayed { peers, .. }
+            | Self::Lossy { peers, .. } => peers,
             _ => &[],
         }
     }
@@ -139,6 +145,11 @@ impl Hindrances {
 pub(crate) fn any_meets(periods: &[Period], from: u64, to: u64) -> bool {
     let before = periods.partition_point(|period| period.from <= to);
     before.checked_sub(1).is_some_and(|last| periods[last].meets(from, to))
+}
+
+/// For how long two periods both last, if the recordings end at `end`.
+fn overlap(one: Period, other: Period, end: u64) -> u64 {
+    one.to.unwrap_or(end).min(other.to.unwrap_or(end)).saturating_sub(one.from.max(other.from))
 }
 
 /// Everything that the records show, in the order of time.
@@ -174,7 +185,7 @@ impl Observed {
     }
 }
 
-/// Who became the leader, and when. A restarted leader that goes on in its old term is not elected again.
+/// Who became the leader, and who tried in vain. A restarted leader that goes on in its old term is not elected again.
 fn elections(timeline: &Timeline<'_>) -> Vec<Observation> {
     let mut all: Vec<Observation> = Vec::new();
     for fact in &timeline.facts {
@@ -186,5 +197,16 @@ fn elections(timeline: &Timeline<'_>) -> Vec<Observation> {
             all.push(Observation::event(leader, fact.at, seen));
         }
     }
-    all
+    let is_won = |node: NodeId, term: u64| {
+        all.iter().any(|one| (one.node, &one.seen) == (node, &Seen::Leads { term }))
+    };
+    let lost = timeline.facts.iter().filter_map(|fact| match fact.content {
+        Content::Vote { term, is_elected: false }
+            if fact.peer == Some(fact.node) && !is_won(fact.node, term) =>
+        {
+            Some(Observation::event(fact.node, fact.at, Seen::Campaigned { term }))
+        }
+        _ => None,
+    });
+    [lost.collect(), all].concat()
 }

@@ -4,7 +4,7 @@ use openraft_recorder::{Call, Content, QuorumAck, RaftState, State};
 use shardscope_runtime::id::NodeId;
 use shardscope_runtime::runtime::nanos;
 
-use super::{Hindrances, Observation, Presence, Seen, any_meets};
+use super::{Hindrances, Observation, Presence, Seen, any_meets, overlap};
 use crate::sources::printable;
 use crate::timeline::{Fact, Flight, MS, NOTABLE_NS, Period, Timeline};
 
@@ -64,10 +64,6 @@ pub(super) fn observe(
         found.extend(errors(timeline, node));
         all.append(&mut found);
     }
-}
-
-fn overlap(one: Period, other: Period, end: u64) -> u64 {
-    one.to.unwrap_or(end).min(other.to.unwrap_or(end)).saturating_sub(one.from.max(other.from))
 }
 
 /// Raft's own report of a store's error adds nothing.

@@ -31,7 +31,6 @@ const PROPERTIES: u32 = 2;
 
 /// What happens at one moment.
 pub(crate) enum Step {
-    Event(EventKind),
     /// The fault with this position begins or ends.
     Fault {
         at: usize,
@@ -152,7 +151,6 @@ impl<'a> Cluster<'a> {
         let facts = self.timeline;
         self.now = at;
         match step {
-            Step::Event(event) => self.trace.record(event.clone()),
             Step::Fault { at, is_over } => self.change_fault(*at, *is_over),
             Step::Alarm(i) => self.raise_alarm(at, *i),
             Step::Fact(i) => self.learn(at, &facts.facts[*i]),
@@ -550,6 +548,7 @@ impl<'a> Cluster<'a> {
             leader: leader.map(|node| node.0),
             voters: numbers(voters),
             learners: numbers(learners),
+            is_joint: members.is_some_and(|members| members.sets.len() > 1),
             load: Load { per_second, ..Load::default() },
             safety: SafetyView {
                 holds: violation.is_none(),

@@ -8,10 +8,10 @@ use shardscope_engine::cluster::{Film, Filmed, RunLog};
 use shardscope_engine::group::{ALL, GroupHistory};
 use shardscope_engine::history::OutageHistory;
 use shardscope_engine::view::{
-    EventView, IncidentView, Interruption, InterruptionKind, OperationsView, View,
+    EventView, Fault, IncidentView, Interruption, InterruptionKind, OperationsView, View,
 };
-use shardscope_runtime::event::{Event, EventKind};
-use shardscope_runtime::id::ShardId;
+use shardscope_runtime::event::Event;
+use shardscope_runtime::id::{NodeId, ShardId};
 use shardscope_runtime::runtime::{Owner, Runtime, Time, WakeOrder};
 use shardscope_runtime::trace::Trace;
 
@@ -120,8 +120,14 @@ impl Replay<'_> {
         runtime.at(time, Owner::WORLD, || ());
         log.fire_and(time, || cluster.take(at, step), || ());
         if let Step::Fault { at: i, is_over } = *step {
-            let what = &self.faults[i].what;
-            let text = if is_over { format!("until here, {what}") } else { what.clone() };
+            let IncidentView { what, fault, .. } = &self.faults[i];
+            let text = match *fault {
+                _ if !is_over => what.clone(),
+                Fault::Crash { node } | Fault::Pause { node } => {
+                    format!("raft runs again on {}", NodeId(node))
+                }
+                _ => format!("the last sign that {what}"),
+            };
             self.texts.extend((log.trace().seq() > before).then(|| (log.trace().seq(), text)));
         }
         history.update(log, |node| cluster.serves_writes(node, at));
@@ -184,9 +190,6 @@ fn steps_of(
             steps.extend(late_answer(flight).map(|at| (at, Step::Answered(i))));
         }
     }
-    steps.extend(
-        analysis.notes.iter().map(|text| (0, Step::Event(EventKind::Noted { text: text.clone() }))),
-    );
     steps.retain(|(at, _)| *at <= end);
     steps.sort_by_key(|(at, _)| *at);
     steps

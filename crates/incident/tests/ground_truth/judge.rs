@@ -95,7 +95,7 @@ impl Judge<'_> {
             .analysis
             .observations
             .iter()
-            .filter(|one| !matches!(one.seen, Seen::Leads { .. }))
+            .filter(|one| !matches!(one.seen, Seen::Leads { .. } | Seen::Campaigned { .. }))
             .count();
         verdict.gaps += gaps.len();
         verdict.outages += outages().count();
@@ -137,7 +137,14 @@ impl Judge<'_> {
         let stops =
             |kind| matches!(kind, Kind::Crash | Kind::Wipe | Kind::Shutdown | Kind::FullDisk);
         match seen {
-            Seen::Leads { .. } => true,
+            Seen::Leads { .. } | Seen::Campaigned { .. } => true,
+            Seen::Lossy { peers, .. } => self.covers(*period, |fault| {
+                let is_sick = [*node, peers[0]].iter().any(|node| node.0 == fault.node)
+                    && hinders(fault.kind);
+                is_sick
+                    || fault.hits_link(node.0, peers[0].0)
+                    || fault.hits_link(peers[0].0, node.0)
+            }),
             Seen::LostEntries { .. } | Seen::LostVote { .. } => self
                 .plan
                 .faults

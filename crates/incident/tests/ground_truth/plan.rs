@@ -26,6 +26,8 @@ pub(crate) enum Kind {
     Cut(u16),
     /// Messages to all nodes take so many milliseconds longer.
     Delay(u64),
+    /// A third of the messages to all nodes are lost.
+    Lose,
     /// The node is ordered to call an election.
     Elect,
     /// The node is removed from the group, for good.
@@ -50,7 +52,7 @@ impl Fault {
         match self.kind {
             Kind::Isolate => [from, to].contains(&self.node),
             Kind::Cut(other) => (self.node, other) == (from, to),
-            Kind::Delay(_) => self.node == from,
+            Kind::Delay(_) | Kind::Lose => self.node == from,
             _ => false,
         }
     }
@@ -133,7 +135,7 @@ fn random_fault(rng: &mut Rng, nodes: u16) -> Fault {
     let any =
         |rng: &mut Rng| 1 + u16::try_from(rng.below(nodes.into())).expect("there are few nodes");
     let node = if rng.chance(1, 3) { 1 } else { any(rng) };
-    let kind = match rng.below(20) {
+    let kind = match rng.below(21) {
         0..3 => Kind::Crash,
         3 => Kind::Wipe,
         4 | 5 => Kind::Pause,
@@ -148,6 +150,7 @@ fn random_fault(rng: &mut Rng, nodes: u16) -> Fault {
         15 | 16 => Kind::Cut((node + any(rng) % (nodes - 1)) % nodes + 1),
         17 => Kind::Delay(30 + rng.below(500)),
         18 => Kind::Elect,
+        19 => Kind::Lose,
         _ => Kind::Remove,
     };
     let from_ms = 2_000 + rng.below(6_000);

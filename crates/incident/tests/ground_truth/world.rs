@@ -210,8 +210,11 @@ impl World {
         let mut took = Duration::from_micros(200 + self.latency.borrow_mut().below(600));
         for fault in self.plan.during(now_ms(), now_ms()).filter(|fault| fault.hits_link(from, to))
         {
-            let Kind::Delay(ms) = fault.kind else { return false };
-            took += Duration::from_millis(ms);
+            match fault.kind {
+                Kind::Delay(ms) => took += Duration::from_millis(ms),
+                Kind::Lose if self.latency.borrow_mut().chance(2, 3) => {}
+                _ => return false,
+            }
         }
         Types::sleep(took).await;
         true

@@ -96,7 +96,7 @@ fn note<C: RaftTypeConfig>(
     let (index, members) = (now.membership_config.log_id(), now.membership_config.membership());
     states.note_members(
         index.as_ref().map(LogId::index),
-        members.voter_ids(),
+        members.get_joint_config(),
         members.learner_ids(),
     );
     true

@@ -110,7 +110,7 @@ fn note<C: RaftTypeConfig>(
     let (entry, members) = (now.membership_config.log_id(), now.membership_config.membership());
     states.note_members(
         entry.as_ref().map(|id| id.index),
-        members.voter_ids(),
+        members.get_joint_config(),
         members.learner_ids(),
     );
     true
