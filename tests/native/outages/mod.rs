@@ -194,7 +194,7 @@ fn headline(script: &str) -> String {
 fn a_leader_in_the_minority_is_no_loss_of_the_quorum() {
     let partition = "phase 1\nseparate groups=n1,n4,n5/n2,n3\n";
     let text = headline(&format!("{partition}wait 500 ms"));
-    assert!(text.contains("n1 leads, but cannot reach a majority"), "{text}");
+    assert!(text.contains("n1 leads, but gets no answers from a majority"), "{text}");
     let text = headline(&format!("{partition}when stepped_down\nwait 10 ms"));
     assert!(!text.contains("probably on n1"), "{text}");
 }

@@ -36,13 +36,16 @@ pub(super) fn describe(outage: &Interruption, facts: &Facts) -> Vec<String> {
     let lost = lost_ns.map(|ns| (ns, "no leader was working any more".into()));
     let campaign = state.campaign_ns.map(|ns| (ns, "a node started an election".into()));
     let led = state.to_ns.zip(state.leader_after);
-    let led = led.map(|(ns, node)| (ns, format!("n{node} could serve writes")));
+    let led = led.map(|(ns, node)| (ns, format!("n{node} was a working leader")));
     // At the same moment, the end of a fault comes before its effect.
     let mut steps: Vec<(u64, String)> = Vec::new();
     steps.extend(
         lasting
             .iter()
-            .filter(|fault| fault.hit.is_some() && !fault.fault.is_lost_disk())
+            .filter(|fault| {
+                fault.hit.is_some_and(|(first, last)| outage.touches(first, last))
+                    && !fault.fault.is_lost_disk()
+            })
             .filter_map(|fault| {
                 let text = match fault.fault {
                     Fault::Crash { node } => format!("n{node} restarted"),

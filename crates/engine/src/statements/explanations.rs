@@ -63,6 +63,11 @@ fn unwritable_shard(view: &View, shard: &ShardView) -> Option<ExplanationView> {
             format!("n{} leads, but {}.", leader.node, leader_trouble(leader.trouble))
         }
         Obstacle::Campaign { node, term } => format!("n{node} asks for votes in term {term}."),
+        Obstacle::UnconfirmedLeader { node }
+            if view.nodes.iter().any(|n| n.id == *node && n.no_clients) =>
+        {
+            format!("n{node} leads, but no client can reach it.")
+        }
         Obstacle::UnconfirmedLeader { node } => {
             format!("n{node} leads, but acknowledges no writes. {UNCONFIRMED}")
         }

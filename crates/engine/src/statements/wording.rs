@@ -16,7 +16,7 @@ const MAJORITY: &str = "A write needs a majority of the replicas, not all of the
 const LEASE: &str =
     "The followers wait for the old leader's lease to expire, and then hold an election.";
 pub(super) const UNCONFIRMED: &str =
-    "Links, disks or queues may be too slow, or clients may not have found the leader yet.";
+    "Links, disks or queues may be too slow, or clients may not be able to reach it.";
 const NOTHING_LOST: &str = "No acknowledged write is lost: each one is on more than one disk.";
 
 /// Who leads, in a sentence.
@@ -56,7 +56,10 @@ pub(super) fn words(statement: &Statement, facts: &Circumstances) -> (String, St
         }
         Statement::NoClients { node } => (
             format!("**No client** can reach n{node}, which leads."),
-            "The other nodes still reach it, so they do not elect another leader.".into(),
+            {
+                let also = if facts.writes == Writes::Succeed { " Some writes still succeed." } else { "" };
+                format!("Raft does not notice this, so it causes no election.{also}")
+            },
         ),
         Statement::WasNotWritable { keys, times, longest_ns, leaders, is_new_leader, deposed_by } => {
             let names: Vec<String> = leaders.iter().map(|node| format!("**n{node}**")).collect();
@@ -189,7 +192,7 @@ fn not_writable(
             let what = match (facts.down.contains(node), facts.paused.contains(node)) {
                 (true, _) => "is down",
                 (_, true) => "is paused",
-                _ => "has failed",
+                _ => "has a fault",
             };
             (format!("{shut}: the last leader, n{node}, {what}."), election(obstacle))
         }
@@ -331,7 +334,7 @@ fn remedy(missing: &[MissingVoter], lacking: usize) -> String {
         Some(Trouble::DiskFull) => ("has room on its disk", "have room on their disks"),
         Some(Trouble::DiskStuck) => ("can store data", "can store data"),
         Some(Trouble::NoData) => ("has the data", "have the data"),
-        Some(Trouble::CutOff | Trouble::Unreachable) => ("can be reached", "can be reached"),
+        Some(Trouble::CutOff | Trouble::Unreachable) => ("is reconnected", "are reconnected"),
         Some(_) => ("is back", "are back"),
         None => ("works again", "work again"),
     };
@@ -378,7 +381,8 @@ fn troubled(nodes: &[u16], trouble: Trouble, has_lost_data: bool) -> String {
         Trouble::Down => format!("{names} {is} down"),
         Trouble::Paused => format!("{names} {is} paused"),
         Trouble::CutOff => format!("{names} {is} cut off"),
-        Trouble::Unreachable => format!("{names} cannot be reached"),
+        Trouble::Unreachable if one => format!("a link to or from {names} is broken"),
+        Trouble::Unreachable => format!("links to or from {names} are broken"),
         Trouble::DiskFull if one => format!("the disk of {names} is full"),
         Trouble::DiskFull => format!("the disks of {names} are full"),
         Trouble::DiskStuck if one => format!("the disk of {names} is stuck"),
@@ -397,7 +401,7 @@ pub(super) fn word(trouble: Trouble) -> &'static str {
         Trouble::Down => "down",
         Trouble::Paused => "paused",
         Trouble::CutOff => "cut off",
-        Trouble::Unreachable => "unreachable",
+        Trouble::Unreachable => "link broken",
         Trouble::DiskFull => "disk full",
         Trouble::DiskStuck => "disk stuck",
         Trouble::NoData => "no data",
@@ -411,7 +415,7 @@ pub(super) fn leader_trouble(trouble: Trouble) -> &'static str {
         Trouble::Down => "is down",
         Trouble::Paused => "is paused",
         Trouble::CutOff => "is cut off",
-        Trouble::Unreachable => "cannot reach a majority",
+        Trouble::Unreachable => "gets no answers from a majority",
         Trouble::DiskFull => "its disk is full",
         Trouble::DiskStuck => "its disk is stuck",
         Trouble::NoData => "has no data yet",
