@@ -29,6 +29,8 @@ mod states;
 mod v0_10;
 #[cfg(all(feature = "openraft-0.9", not(feature = "alpha-25")))]
 mod v0_9;
+#[cfg(feature = "alpha-25")]
+mod waiting;
 mod wrappers;
 mod writer;
 

@@ -18,7 +18,7 @@ pub struct RecordedConnection<N> {
     /// The number of the other node's name.
     pub(crate) to: u32,
     #[cfg(feature = "alpha-25")]
-    pub(crate) waiting: crate::v0_10::WaitingRequests,
+    pub(crate) waiting: crate::waiting::WaitingRequests,
 }
 
 /// A log store or a log reader whose calls are recorded.
@@ -87,7 +87,7 @@ impl<F> RecordedNetwork<F> {
             to: self.recorder.name(to),
             recorder: self.recorder.clone(),
             #[cfg(feature = "alpha-25")]
-            waiting: crate::v0_10::WaitingRequests::default(),
+            waiting: crate::waiting::WaitingRequests::default(),
         }
     }
 }

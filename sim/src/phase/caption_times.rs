@@ -47,7 +47,7 @@ impl CaptionTimes {
                 }
             }
             EventKind::MessageDelivered { kind, .. } => {
-                self.is_lookup = kind == MessageKind::Placement
+                self.is_lookup = kind == MessageKind::Placement;
             }
             EventKind::RouteRepaired { .. } if self.is_lookup => return,
             _ => {}

@@ -9,8 +9,6 @@ use openraft::RaftTypeConfig;
 use openraft::type_config::alias::{CommittedLeaderIdOf, LogIdOf};
 use openraft::vote::{RaftLeaderId, RaftTerm, RaftVote};
 
-pub(crate) use network::WaitingRequests;
-
 /// The snapshot of a store or a network of this type. Before alpha.29, the type configuration says what it contains.
 #[cfg(feature = "alpha-29")]
 macro_rules! snapshot_of {

@@ -1,8 +1,5 @@
 //! Records requests to other nodes, and how they end.
 
-use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-
 use futures::stream::{Stream, StreamExt as _};
 use openraft::base::{BoxFuture, BoxStream};
 use openraft::entry::RaftEntry;
@@ -21,7 +18,8 @@ use openraft::{AnyError, OptionalSend, RaftTypeConfig};
 use super::{index_of, snapshot_of, term_of_vote};
 use crate::calls::exchange;
 use crate::format::{Outcome, Request};
-use crate::ring::{Entry, Open};
+use crate::ring::Entry;
+use crate::waiting::WaitingRequests;
 use crate::{RecordedConnection, RecordedNetwork, Recorder};
 
 impl<C: RaftTypeConfig, F: RaftNetworkFactory<C>> RaftNetworkFactory<C> for RecordedNetwork<F> {
@@ -42,16 +40,6 @@ impl<C: RaftTypeConfig, F: RaftNetworkFactory<C>> RaftNetworkFactory<C> for Reco
     async fn new_snapshot_client(&mut self, target: C::NodeId, node: &C::Node) -> Self::Network {
         let inner = self.factory.new_snapshot_client(target.clone(), node).await;
         self.connection(inner, &target)
-    }
-}
-
-/// The requests of a connection that have no answer yet. Answers come in the order of their requests.
-#[derive(Clone, Default)]
-pub(crate) struct WaitingRequests(Arc<Mutex<VecDeque<Open>>>);
-
-impl WaitingRequests {
-    fn lock(&self) -> MutexGuard<'_, VecDeque<Open>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
