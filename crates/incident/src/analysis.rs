@@ -10,8 +10,8 @@ use crate::explain::Explainer;
 use crate::observe::{Observation, Observed, SafetyChecks};
 use crate::outages::{self, WriteOutage};
 use crate::sources::{RecordedNode, Sources, printable, with_names};
-use crate::timeline::{Membership, Timeline};
-use crate::wording::{list, time_of_day};
+use crate::text::{list, time_of_day};
+use crate::timeline::{Membership, NOTABLE_NS, Timeline};
 use crate::{same_group, window};
 
 /// A file has room for the names of so many nodes. This position means that a record names none.
@@ -38,6 +38,8 @@ pub struct Analysis {
     pub checks: SafetyChecks,
     /// What the recordings lack, and how far their clocks were apart, in sentences.
     pub notes: Vec<String>,
+    /// The nodes whose files end early without an observation that explains it, and when.
+    pub(crate) early_ends: Vec<(NodeId, u64)>,
     pub(crate) memberships: Vec<Membership>,
     /// Shorter outages are not found while no entries wait.
     pub(crate) patience_ns: u64,
@@ -49,12 +51,13 @@ impl Analysis {
     /// # Errors
     /// With a sentence, if nothing is recorded, if two recordings are of the same node, or if they are of different groups.
     pub fn new(recordings: Vec<Recording>) -> Result<Self, String> {
-        Ok(Self::and_then(recordings, |_, _| ())?.0)
+        Ok(Self::and_then(recordings, true, |_, _| ())?.0)
     }
 
     /// Like [`new`](Self::new), and passes the result to `then`, with all records. There, nodes are displayed with their names.
     pub(crate) fn and_then<T>(
         recordings: Vec<Recording>,
+        checks_group: bool,
         then: impl FnOnce(&Self, &Timeline<'_>) -> T,
     ) -> Result<(Self, T), String> {
         let mut sources = Sources::new(recordings)?;
@@ -66,7 +69,9 @@ impl Analysis {
             let clocks = Clocks::align(&sources, &effects);
             let missing = window::cut(&mut sources, &clocks)?;
             let timeline = Timeline::new(&sources, &effects, &clocks);
-            same_group::check(&sources, &timeline)?;
+            if checks_group {
+                same_group::check(&sources, &timeline)?;
+            }
             let analysis = Self::of(&sources, &timeline, [missing, clocks.notes].concat());
             let made = then(&analysis, &timeline);
             Ok((analysis, made))
@@ -88,10 +93,11 @@ impl Analysis {
             outages,
             checks,
             notes,
+            early_ends: presence.early_ends,
             memberships: timeline.memberships.clone(),
             patience_ns: timeline.patience(),
         };
-        analysis.note_gaps(sources, timeline, &presence.early_ends);
+        analysis.note_gaps(sources, timeline);
         analysis.note_refused_writes(timeline);
         analysis
     }
@@ -102,12 +108,7 @@ impl Analysis {
         time_of_day(self.start_ns.saturating_add(at))
     }
 
-    fn note_gaps(
-        &mut self,
-        sources: &Sources,
-        timeline: &Timeline<'_>,
-        early_ends: &[(NodeId, u64)],
-    ) {
+    fn note_gaps(&mut self, sources: &Sources, timeline: &Timeline<'_>) {
         let mut notes = Vec::new();
         for RecordedNode { number: node, is_recorded, .. } in &self.nodes {
             let is_member = self.memberships.is_empty()
@@ -118,13 +119,19 @@ impl Analysis {
                 notes.push(format!("the recording of {node} has no states: raft never started, or the node does not call `watch`"));
             }
         }
-        for &(node, at) in early_ends {
+        for &(node, at) in &self.early_ends {
             let time = self.time_of_day(at);
             notes.push(match timeline.members(at) {
                 Some(members) if !members.has(node) => format!("the recording of {node} ends at {time}, when it was not a member"),
                 _ => {
-                    let rest = if at == self.length_ns { "; too few files are left after that" } else { "" };
-                    format!("the recording of {node} ends at {time} without a sign of a fault, so it may have been copied earlier{rest}")
+                    let later = || timeline.sent(at + NOTABLE_NS, u64::MAX).iter().filter(|one| one.to == node);
+                    let why = match later().next() {
+                        _ if later().any(|one| one.answered().is_some()) => "although it still answered: its file was copied earlier, or not written",
+                        Some(_) => "and it answered no later request: it may have ended, or been cut off and its file copied earlier",
+                        None => "and nothing is known of it afterwards: it may have ended, or its file may have been copied earlier",
+                    };
+                    let rest = if at == self.length_ns { ". Too few files are left after that" } else { "" };
+                    format!("the recording of {node} ends at {time}, {why}{rest}")
                 }
             });
         }

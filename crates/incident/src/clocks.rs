@@ -5,7 +5,6 @@
 //! such periods, the difference changes evenly, because a clock that is too fast stays so.
 
 use std::collections::BTreeMap;
-use std::ops::Bound::{Excluded, Unbounded};
 
 use openraft_recorder::{Content, Outcome, Record, Request};
 use shardscope_runtime::id::NodeId;
@@ -18,6 +17,9 @@ const PERIOD_NS: u64 = 10_000_000_000;
 
 /// A smaller difference of two clocks is not worth a word.
 const NOTABLE_NS: u64 = 10_000_000;
+
+/// A clock that differs by more from one process to the next was set.
+const SET_NS: u128 = 250_000_000;
 
 /// Two clocks drift apart by at most this part of the time.
 const DRIFT_DIVISOR: u64 = 1_000;
@@ -110,7 +112,7 @@ impl Limits {
 /// How to get from a process's time to that of another one.
 #[derive(Default)]
 struct Clock {
-    /// `None` for the process whose clock all times have.
+    /// `None` if it leads to the clock that all times have.
     to: Option<Process>,
     /// What to add at some moments, in order. Between them, it changes evenly.
     offsets: Vec<(u64, i64)>,
@@ -151,60 +153,134 @@ impl Clocks {
     }
 
     pub(crate) fn align(sources: &Sources, effects: &Effects) -> Self {
-        let limits = limits(sources, effects);
-        let spans = sources.spans();
+        let (limits, spans) = (limits(sources, effects), sources.spans());
         let mut clocks = Self { of: BTreeMap::new(), notes: Vec::new() };
         let partners = |process: &Process| {
             let with = limits.iter().filter(|((a, b), _)| [a, b].contains(&process));
             with.map(|(_, periods)| periods.len()).sum::<usize>()
         };
-        let Some(first) = spans.keys().rev().copied().max_by_key(partners) else {
-            return clocks;
-        };
-        clocks.of.insert(first, Clock::default());
         // By how much the times of each process can be wrong.
-        let mut errors: BTreeMap<Process, u64> = BTreeMap::new();
-        // The most certain difference first.
+        let (mut errors, mut first, mut warnings) = (BTreeMap::new(), None, Vec::new());
+        // Messages connect the processes in groups. After all nodes were down, a new group begins.
+        while let Some(root) = spans
+            .keys()
+            .rev()
+            .copied()
+            .filter(|one| !clocks.of.contains_key(one))
+            .max_by_key(partners)
+        {
+            let known: Vec<Process> = clocks.of.keys().copied().collect();
+            clocks.connect(root, &limits, &mut errors);
+            first = first.or(Some(root.0));
+            warnings.extend(
+                (!known.is_empty()).then(|| clocks.anchor(root, &known, sources, &spans)).flatten(),
+            );
+        }
+        first.into_iter().for_each(|first| clocks.note_offsets(first, &errors, &spans));
+        clocks.notes.extend(warnings);
+        clocks
+    }
+
+    /// Aligns all processes that messages connect with `root`, the most certain difference first.
+    fn connect(&mut self, root: Process, limits: &AllLimits, errors: &mut BTreeMap<Process, u64>) {
+        self.of.insert(root, Clock::default());
         let width = |periods: &BTreeMap<u64, Limits>| {
             periods
                 .values()
-                .map(|limits| (limits.high - limits.low).abs())
+                .map(|limits| limits.high.abs_diff(limits.low))
                 .min()
-                .unwrap_or(i64::MAX)
+                .unwrap_or(u64::MAX)
         };
         loop {
-            let is_known = |process: &Process| clocks.of.contains_key(process);
+            let is_known = |process: &Process| self.of.contains_key(process);
             let next = limits.iter().filter(|((a, b), _)| is_known(a) != is_known(b));
             let Some((&(a, b), periods)) = next.min_by_key(|(_, periods)| width(periods)) else {
-                break;
+                return;
             };
             let is_first_known = is_known(&a);
             let offsets = periods.values().map(|Limits { low, high, at }| {
-                let middle = low + (high - low) / 2;
+                let middle = low.midpoint(*high);
                 if is_first_known { (at.1, middle) } else { (at.0, -middle) }
             });
             let (new, to) = if is_first_known { (b, a) } else { (a, b) };
-            let clock = Clock { to: Some(to), offsets: offsets.collect() };
-            let uncertain = width(periods).unsigned_abs() / 2 + errors.get(&to).unwrap_or(&0);
-            errors.insert(new, uncertain);
-            clocks.of.insert(new, clock);
+            errors.insert(new, width(periods) / 2 + errors.get(&to).unwrap_or(&0));
+            self.of.insert(new, Clock { to: Some(to), offsets: offsets.collect() });
         }
-        clocks.note_offsets(first.0, &errors, &spans);
-        for process in spans.keys().copied() {
-            if clocks.of.contains_key(&process) {
-                continue;
+    }
+
+    /// Places the processes that are connected with `root` among the `known` ones. Most nodes keep their clocks from one process to the
+    /// next, and the processes of a node follow each other. Returns a warning if that leaves doubt.
+    fn anchor(
+        &mut self,
+        root: Process,
+        known: &[Process],
+        sources: &Sources,
+        spans: &BTreeMap<Process, (u64, u64)>,
+    ) -> Option<String> {
+        let time = |process: Process, at: u64| i128::from(self.time(process, at));
+        let offset = |process: Process, at: u64| time(process, at) - i128::from(at);
+        let (mut shifts, mut least, mut most) = (Vec::new(), i128::MIN, i128::MAX);
+        for &new in self.of.keys().filter(|process| !known.contains(process)) {
+            let (first, last) = spans[&new];
+            let own = || known.iter().copied().filter(|other| other.0 == new.0);
+            if let Some(before) = own().rfind(|other| *other < new) {
+                least = least.max(time(before, spans[&before].1) + 1 - time(new, first));
+                shifts.push(offset(before, spans[&before].1) - offset(new, first));
             }
-            let same = clocks.of.keys().rev().find(|(node, _)| *node == process.0).copied();
-            let offset = same.and_then(|same| clocks.of[&same].offsets.first().copied());
-            let to = same.and_then(|same| clocks.of[&same].to);
-            clocks.of.insert(process, Clock { to, offsets: offset.into_iter().collect() });
-            clocks.put_in_order(process, &spans);
-            if same.is_none() {
-                let text = "exchanged too few messages with the others: its times may be wrong";
-                clocks.notes.push(format!("{} {text}", process.0));
+            if let Some(next) = own().find(|other| *other > new) {
+                most = most.min(time(next, spans[&next].0) - 1 - time(new, last));
+                shifts.push(offset(next, spans[&next].0) - offset(new, last));
             }
         }
-        clocks
+        shifts.sort_unstable();
+        let Some(&middle) = shifts.get(shifts.len() / 2) else {
+            return Some(format!(
+                "{} exchanged too few messages with the others: its times may be wrong",
+                root.0
+            ));
+        };
+        let possible: Vec<i128> =
+            shifts.iter().copied().filter(|shift| (least..=most).contains(shift)).collect();
+        let shift = possible.get(possible.len() / 2).copied().unwrap_or_else(|| {
+            // Its clock was set. It began about when the node answered again.
+            let began = time(root, spans[&root].0);
+            let answered = self.next_answer(root.0, began.saturating_add(least), known, sources);
+            answered.map_or(middle, |at| at - began).min(most).max(least)
+        });
+        let agreeing = shifts.iter().filter(|other| other.abs_diff(shift) < SET_NS).count();
+        self.of.insert(root, Clock { to: None, offsets: vec![(0, shift.try_into().unwrap_or(0))] });
+        (2 * agreeing <= shifts.len()).then(|| {
+            format!(
+                "a clock was set while {} was down, so the length of that time may be wrong",
+                root.0
+            )
+        })
+    }
+
+    /// When a `known` process first sent a request that a node answered, well after a time.
+    fn next_answer(
+        &self,
+        node: NodeId,
+        after: i128,
+        known: &[Process],
+        sources: &Sources,
+    ) -> Option<i128> {
+        let records = sources
+            .all
+            .iter()
+            .flat_map(|source| source.recording.records.iter().map(move |record| (source, record)));
+        let answered = records.filter(|(source, record)| {
+            matches!(record.content(), Content::Exchange { .. })
+                && source.peer(record.peer) == Some(node)
+                && known.contains(&(source.node, record.start))
+                && record.ending().is_some_and(|ending| {
+                    matches!(ending.outcome, Outcome::Done | Outcome::Refused)
+                })
+        });
+        let times = answered.map(|(source, record)| {
+            i128::from(self.time((source.node, record.start), record.time_ns))
+        });
+        times.filter(|at| *at > after.saturating_add_unsigned(SET_NS)).min()
     }
 
     /// Notes which clocks differ much from that of the node `first`. Later processes of a node are named only if they differ again.
@@ -236,36 +312,12 @@ impl Clocks {
             self.notes.push(format!("all times are those of {first}'s clock"));
         }
     }
-
-    /// Moves a process between the one before it and the next one of its node: somebody may have set the clock while none of them ran.
-    fn put_in_order(&mut self, process: Process, spans: &BTreeMap<Process, (u64, u64)>) {
-        let span = |of: Option<&Process>| {
-            let of = *of.filter(|of| of.0 == process.0)?;
-            let (first, last) = spans[&of];
-            Some((self.time(of, first), self.time(of, last)))
-        };
-        let before = span(self.of.range(..process).next_back().map(|(before, _)| before));
-        let next = span(self.of.range((Excluded(process), Unbounded)).next().map(|(next, _)| next));
-        let Some((first, last)) = span(Some(&process)) else { return };
-        let too_early = before.map_or(0, |(_, end)| end.saturating_add(1).saturating_sub(first));
-        let too_late = next.map_or(0, |(begin, _)| last.saturating_add(1).saturating_sub(begin));
-        let by = match i64::try_from(too_early).unwrap_or(0) {
-            0 => -i64::try_from(too_late).unwrap_or(0),
-            by => by,
-        };
-        let clock = self.of.entry(process).or_default();
-        match clock.offsets.first_mut() {
-            Some((_, offset)) => *offset = offset.saturating_add(by),
-            None => clock.offsets.push((0, by)),
-        }
-    }
 }
 
 /// What the first time minus the second one can be, for each pair of processes and each period.
-fn limits(
-    sources: &Sources,
-    effects: &Effects,
-) -> BTreeMap<(Process, Process), BTreeMap<u64, Limits>> {
+type AllLimits = BTreeMap<(Process, Process), BTreeMap<u64, Limits>>;
+
+fn limits(sources: &Sources, effects: &Effects) -> AllLimits {
     let mut all: BTreeMap<(Process, Process), Vec<Limits>> = BTreeMap::new();
     for source in &sources.all {
         for record in &source.recording.records {
@@ -284,6 +336,11 @@ fn limits(
             all.entry(pair).or_default().push(new);
         }
     }
+    // A killed process loses its last requests. If the next one repeats one of them, a single match can be wrong.
+    let spans = sources.spans();
+    let is_restarted =
+        |(node, start): Process| spans.range((node, 0)..(node, start)).next().is_some();
+    all.retain(|(a, b), limits| limits.len() > 1 || !is_restarted(*a) && !is_restarted(*b));
     let by_period = all.into_iter().map(|(pair, limits)| (pair, narrowest(limits)));
     by_period.filter(|(_, periods)| !periods.is_empty()).collect()
 }

@@ -10,8 +10,9 @@ use shardscope_runtime::traffic::MessageKind;
 use crate::analysis::Analysis;
 use crate::observe::{Observation, Seen, Traffic};
 use crate::outages::WriteOutage;
+use crate::text::list;
 use crate::timeline::{Flight, MS, Period, Timeline};
-use crate::wording::{list, meaning};
+use crate::wording::meaning;
 
 /// Links that fail within this time have one cause.
 const TOGETHER_NS: u64 = 300 * MS;
@@ -22,7 +23,9 @@ pub(crate) fn faults(analysis: &Analysis, timeline: &Timeline<'_>) -> Vec<Incide
     for (at, one) in analysis.observations.iter().enumerate() {
         let node = one.node.0;
         let fault = match one.seen {
-            Seen::RaftStopped { .. } | Seen::Restarted | Seen::Ended => Fault::Crash { node },
+            Seen::RaftStopped { .. } | Seen::Restarted { .. } | Seen::Ended => {
+                Fault::Crash { node }
+            }
             Seen::Paused { .. } | Seen::Blocked | Seen::NoRequests => Fault::Pause { node },
             Seen::SlowCalls { call, .. } if call.is_none_or(Call::is_of_log) => {
                 Fault::Disk { node, state: DiskFault::Stuck }
@@ -212,7 +215,7 @@ pub(crate) fn use_own_ids(
         node.iter_mut().chain(elected).for_each(rename);
         match fault {
             Fault::Links { links } => {
-                links.iter_mut().flat_map(|(from, to)| [from, to]).for_each(rename)
+                links.iter_mut().flat_map(|(from, to)| [from, to]).for_each(rename);
             }
             Fault::SlowLink { from, to } => [from, to].into_iter().for_each(rename),
             Fault::Crash { node }

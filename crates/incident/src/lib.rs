@@ -5,6 +5,7 @@
 //! the likely cause of each outage. `report` and `page` tell the result, in the sentences of `wording`.
 
 mod analysis;
+mod cause;
 mod clocks;
 mod explain;
 mod faults;
@@ -14,6 +15,7 @@ mod page;
 mod report;
 mod same_group;
 mod sources;
+mod text;
 mod timeline;
 mod window;
 mod wording;
@@ -25,7 +27,7 @@ use shardscope_engine::report::Report;
 use shardscope_engine::view::{IncidentView, Outage};
 
 pub use analysis::Analysis;
-pub use explain::{Cause, Explanation};
+pub use cause::{Cause, Explanation};
 pub use observe::{Observation, SafetyChecks, Seen, Traffic};
 pub use outages::WriteOutage;
 pub use same_group::group_of;
@@ -81,7 +83,7 @@ impl Incident {
         look: impl FnMut(&dyn Filmed),
     ) -> Result<Self, String> {
         let (analysis, (film, mut faults)) =
-            Analysis::and_then(recordings, |analysis, timeline| {
+            Analysis::and_then(recordings, true, |analysis, timeline| {
                 let faults = faults::faults(analysis, timeline);
                 (page::film(analysis, timeline, &faults, look), faults)
             })?;
@@ -93,13 +95,14 @@ impl Incident {
 }
 
 impl Presentation {
-    /// Reads the recordings of several nodes, each of another one.
+    /// Reads the recordings of several nodes, each of another one. Without `checks_group`, they are merged even if they seem to be of
+    /// different groups.
     ///
     /// # Errors
     /// As for [`Analysis::new`].
-    pub fn new(recordings: Vec<Recording>) -> Result<Self, String> {
+    pub fn new(recordings: Vec<Recording>, checks_group: bool) -> Result<Self, String> {
         let (analysis, (report, film, first_fault)) =
-            Analysis::and_then(recordings, |analysis, timeline| {
+            Analysis::and_then(recordings, checks_group, |analysis, timeline| {
                 let faults = faults::faults(analysis, timeline);
                 let report = analysis.to_report(faults::test(analysis, &faults));
                 (
@@ -122,7 +125,7 @@ impl Presentation {
             alarm.or(longest.map(|outage| inside(outage.period))).or(first_fault).unwrap_or(0);
         let labels = RecordedLabels {
             nodes: analysis.nodes.iter().map(|node| (node.number.0, node.name.clone())).collect(),
-            start_of_day_ns: analysis.start_ns % wording::DAY_NS,
+            start_of_day_ns: analysis.start_ns % text::DAY_NS,
         };
         Ok(Self { opens_at_ns, analysis, report, film, labels })
     }

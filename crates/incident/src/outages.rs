@@ -9,7 +9,7 @@ use openraft_recorder::{Content, QuorumAck, RaftState, State};
 use shardscope_runtime::id::NodeId;
 use shardscope_runtime::runtime::nanos;
 
-use crate::explain::Explanation;
+use crate::cause::Explanation;
 use crate::observe::{Hindrances, Presence, any_meets};
 use crate::timeline::{Fact, MS, NOTABLE_NS, Period, Timeline};
 
@@ -26,9 +26,9 @@ pub struct WriteOutage {
     pub period: Period,
     /// Who led until then; `None` if the recordings begin with it.
     pub leader_before: Option<NodeId>,
-    /// Who ended it.
+    /// Who ended it; `None` if it lasts, or if a former leader completed a last write.
     pub leader_after: Option<NodeId>,
-    /// Whether the records would show any write in it. They may not if most files are missing, or if the leader's raft was blocked and
+    /// Whether the records would show any write in it. They may not if the leader's file or most files are missing, or if the leader's raft was blocked and
     /// its state machine is not recorded.
     pub is_certain: bool,
     /// Why it happened, as far as that is known.
@@ -41,7 +41,11 @@ pub struct WriteOutage {
 #[derive(Clone, Copy)]
 struct Proof {
     at: u64,
+    /// Who led.
     leader: NodeId,
+    /// Whether the write was that of a former leader.
+    is_late: bool,
+    term: u64,
     /// Whether one did, around that time.
     has_written: bool,
 }
@@ -69,10 +73,21 @@ pub(crate) fn find(
     let Progress { mut proofs, waits } = progress;
     proofs.retain(|proof| proof.at <= presence.end);
     proofs.sort_by_key(|proof| proof.at);
+    // A former leader can complete its last writes while another node leads.
+    for i in 1..proofs.len() {
+        if proofs[i].term < proofs[i - 1].term && proofs[i].leader != proofs[i - 1].leader {
+            proofs[i] = Proof {
+                at: proofs[i].at,
+                is_late: true,
+                has_written: proofs[i].has_written,
+                ..proofs[i - 1]
+            };
+        }
+    }
     let outage = |period, before: Option<&Proof>, after: Option<&Proof>| WriteOutage {
         period,
         leader_before: before.map(|proof| proof.leader),
-        leader_after: after.map(|proof| proof.leader),
+        leader_after: after.filter(|proof| !proof.is_late).map(|proof| proof.leader),
         is_certain: true,
         explanation: Explanation::default(),
         was_busy: before.is_some_and(|proof| proof.has_written),
@@ -110,30 +125,53 @@ pub(crate) fn find(
         };
         match all.last_mut().filter(is_near) {
             Some(last) => {
-                (last.period.to, last.leader_after) = (period.to, after.map(|proof| proof.leader))
+                (last.period.to, last.leader_after) =
+                    (period.to, after.filter(|proof| !proof.is_late).map(|proof| proof.leader));
             }
             None => all.push(outage(period, Some(before), after)),
         }
     }
     for outage in &mut all {
-        let (from, to) = (outage.period.from, outage.period.to.unwrap_or(presence.end));
-        let voters = timeline.voters(from);
-        let known = voters.iter().filter(|node| presence.is_known(timeline, **node, to)).count();
-        let hides_writes = |leader: NodeId| {
-            let is_long = |fact: &Fact<'_>| {
-                matches!(fact.content, Content::Append { .. } | Content::SlowCall(_))
-                    && fact.ended.is_none_or(|(at, _)| at > from.max(fact.at + RESPITE_NS))
-            };
-            let applies = |fact: &Fact<'_>| matches!(fact.content, Content::Applied { .. });
-            let is_hindered = any_meets(&hindrances.of(leader), from, to);
-            is_hindered
-                && timeline.between(leader, from.saturating_sub(NOTABLE_NS), to).any(is_long)
-                && !timeline.of(leader).any(applies)
-        };
-        outage.is_certain = (voters.is_empty() || 2 * known > voters.len())
-            && !outage.leader_before.is_some_and(hides_writes);
+        outage.is_certain = is_certain(timeline, presence, hindrances, outage);
     }
     all
+}
+
+/// See [`WriteOutage::is_certain`].
+fn is_certain(
+    timeline: &Timeline<'_>,
+    presence: &Presence,
+    hindrances: &Hindrances,
+    outage: &WriteOutage,
+) -> bool {
+    let (from, to) = (outage.period.from, outage.period.to.unwrap_or(presence.end));
+    let was_blocked = |leader: NodeId| {
+        let is_long = |fact: &Fact<'_>| {
+            matches!(fact.content, Content::Append { .. } | Content::SlowCall(_))
+                && fact.ended.is_none_or(|(at, _)| at > from.max(fact.at + RESPITE_NS))
+        };
+        let (soon, later) = (from + RESPITE_NS, from + timeline.patience());
+        let mut states = timeline.between(leader, soon, later).filter_map(Fact::raft_state);
+        let is_silent = states.any(|raft| raft.state == State::Leader)
+            && timeline.sent(soon, later).iter().all(|one| one.from != leader);
+        let has_long_call =
+            timeline.between(leader, from.saturating_sub(NOTABLE_NS), to).any(is_long);
+        // A state machine can go on after raft has stopped.
+        let states: Vec<RaftState> =
+            timeline.between(leader, from, to).filter_map(Fact::raft_state).collect();
+        let has_backlog = states
+            .windows(2)
+            .any(|two| two[1].state == State::Stopped && two[0].applied < two[0].committed);
+        is_silent || has_backlog || has_long_call && any_meets(&hindrances.of(leader), from, to)
+    };
+    let shows_writes =
+        |leader| timeline.of(leader).any(|fact| matches!(fact.content, Content::Applied { .. }));
+    (timeline.memberships.is_empty()
+        || timeline.is_majority(from, |node| presence.is_known(timeline, node, to)))
+        && outage.leader_before.is_none_or(|leader| {
+            presence.is_known(timeline, leader, to)
+                && (shows_writes(leader) || !was_blocked(leader))
+        })
 }
 
 /// For each leader, the times at which it got an answer, and a majority had answered it lately.
@@ -185,8 +223,17 @@ impl Progress {
             let has_applied = before.is_some_and(|(_, raft)| now.applied > raft.applied)
                 && now.applied >= own_first;
             let is_idle = now.last <= now.applied;
+            let goes_on = states
+                .get(i + 1)
+                .is_some_and(|next| same_lead(next) && next.0.at - fact.at <= NOTABLE_NS);
             let mut times: Vec<u64> = Vec::new();
-            if has_applied || is_idle {
+            // The state machine's own records tell the times of writes exactly.
+            let is_exact = now.applied > own_first
+                && timeline
+                    .between(leader, from, fact.at)
+                    .any(|one| matches!(one.content, Content::Applied { .. }));
+            waiting_since = waiting_since.filter(|_| !has_applied && !is_idle);
+            if has_applied && !is_exact || is_idle {
                 times.extend(acks_in(from, fact.at));
                 times.extend(
                     acked(timeline, fact.at, now)
@@ -197,17 +244,9 @@ impl Progress {
                 times.extend(
                     (has_applied && times.iter().all(|at| *at <= from)).then_some(applied_at),
                 );
-                let next = states
-                    .get(i + 1)
-                    .copied()
-                    .filter(|next| same_lead(next) && next.0.at - fact.at <= NOTABLE_NS);
-                times.extend(acks_in(
-                    fact.at,
-                    if next.is_none() { fact.at + AFTER_STATE_NS } else { 0 },
-                ));
-                self.waits.extend(next.is_none().then_some(fact.at));
-                waiting_since = None;
+                times.extend(acks_in(fact.at, if goes_on { 0 } else { fact.at + AFTER_STATE_NS }));
             }
+            self.waits.extend((!goes_on).then_some(fact.at));
             if !is_idle {
                 idle_since = fact.at;
                 let since = *waiting_since.get_or_insert(fact.at);
@@ -216,14 +255,21 @@ impl Progress {
                 }
             }
             let has_written = has_applied && now.applied > own_first;
-            self.proofs.extend(times.into_iter().map(|at| Proof { at, leader, has_written }));
+            self.proofs.extend(times.into_iter().map(|at| Proof {
+                at,
+                leader,
+                is_late: false,
+                term: now.term,
+                has_written,
+            }));
         }
     }
 
     /// Adds the writes that the states of a leader show late or never: raft is too busy to report them, or it no longer leads.
     fn add_writes(&mut self, timeline: &Timeline<'_>, leader: NodeId) {
         // The entries that it has appended as the leader, and that still wait: the one before them, and the last one.
-        let (mut own, mut leads, mut start) = ((0, 0), false, None);
+        // `first` is the last entry of its log when it began to lead.
+        let (mut own, mut first, mut leads, mut start) = ((0, 0), 0, false, None);
         // The commits that no state has shown yet, with their times.
         // If no state follows, they count if it had kept up with applying.
         let (mut commits, mut keeps_up): (Vec<(u64, u64)>, bool) = (Vec::new(), false);
@@ -235,7 +281,9 @@ impl Progress {
             }
             match fact.content {
                 Content::State(raft) if raft.state == State::Leader => {
-                    let is_new = !std::mem::replace(&mut leads, true) && own.0 >= own.1;
+                    let begins = !std::mem::replace(&mut leads, true);
+                    first = if begins { raft.last } else { first };
+                    let is_new = begins && own.0 >= own.1;
                     own = (
                         if is_new { raft.last } else { own.0 }.max(raft.applied),
                         own.1.max(raft.last),
@@ -262,17 +310,32 @@ impl Progress {
                 {
                     commits.push((fact.at, committed));
                 }
-                Content::Applied { last, .. } if own.0 < own.1 && last > own.0 => {
+                Content::Applied { last, .. }
+                    if leads && last > first || own.0 < own.1 && last > own.0 =>
+                {
                     written.extend(fact.ended.map(|(at, _)| at));
                     self.waits.extend(fact.ended.map(|(at, _)| at).filter(|_| !leads));
-                    own.0 = last;
+                    own.0 = own.0.max(last);
                 }
                 _ => {}
             }
             reported = fact.raft_state().map_or(reported, |_| fact.at);
         }
         written.extend(commits.into_iter().filter(|_| keeps_up).map(|(at, _)| at));
-        self.proofs.extend(written.into_iter().map(|at| Proof { at, leader, has_written: true }));
+        let led = timeline.states(leader).filter(|(_, raft)| raft.state == State::Leader);
+        let terms: Vec<(u64, u64)> = led.map(|(fact, raft)| (fact.at, raft.term)).collect();
+        let term = |at: u64| {
+            terms[..terms.partition_point(|(since, _)| *since <= at)]
+                .last()
+                .map_or(0, |(_, term)| *term)
+        };
+        self.proofs.extend(written.into_iter().map(|at| Proof {
+            at,
+            leader,
+            is_late: false,
+            term: term(at),
+            has_written: true,
+        }));
     }
 
     /// Adds what a node shows while it follows a leader of which nothing is recorded.
@@ -290,10 +353,20 @@ impl Progress {
             let Some(leader) = stint[0].0.peer.filter(|leader| *leader != node) else { continue };
             let last = stint[stint.len() - 1].0.at;
             // It may have heard nothing for so long before it gave up on its leader.
-            let heard_until = if last + NOTABLE_NS >= presence.end {
-                last
-            } else {
-                last.saturating_sub(timeline.election_ns.unwrap_or(0))
+            let commits: Vec<u64> = stint
+                .windows(2)
+                .filter(|two| two[1].1.committed > two[0].1.committed)
+                .map(|two| two[1].0.at)
+                .collect();
+            let heard_until = match commits[..] {
+                _ if last + NOTABLE_NS >= presence.end => last,
+                // Under load, the last commit was its last message.
+                [.., early, _, late]
+                    if late - early < 2 * NOTABLE_NS && late + timeline.longest_wait() > last =>
+                {
+                    late
+                }
+                _ => last.saturating_sub(timeline.election_ns.unwrap_or(0)),
             };
             for pair in
                 stint.windows(2).filter(|pair| !presence.is_known(timeline, leader, pair[1].0.at))
@@ -302,7 +375,13 @@ impl Progress {
                 let has_written = now.committed > before.committed;
                 let is_idle = now.last <= now.committed && !any_meets(hindered, fact.at, fact.at);
                 if has_written || is_idle && fact.at <= heard_until {
-                    self.proofs.push(Proof { at: fact.at, leader, has_written });
+                    self.proofs.push(Proof {
+                        at: fact.at,
+                        leader,
+                        is_late: false,
+                        term: now.term,
+                        has_written,
+                    });
                 }
             }
         }

@@ -10,8 +10,9 @@ use crate::analysis::Analysis;
 use crate::observe::{Observation, Seen};
 use crate::outages::WriteOutage;
 use crate::sources::with_names;
+use crate::text::{capitalized, counted, date, list};
 use crate::timeline::{MS, NOTABLE_NS};
-use crate::wording::{capitalized, counted, date, describe_members, list, meaning};
+use crate::wording::{describe_members, meaning};
 
 /// From so many on, outages or observations of the same kind share a row.
 const REPEATS_MIN: usize = 4;
@@ -125,10 +126,10 @@ impl Analysis {
             let longest =
                 group.iter().map(|one| one.period.length(self.length_ns)).max().unwrap_or(0);
             let length =
-                if longest > 0 { format!(", for up to {}", span(longest)) } else { String::new() };
+                if longest > 0 { format!(", of up to {}", span(longest)) } else { String::new() };
             let last = self.time_of_day(group[group.len() - 1].period.from);
             lines.push(format!(
-                "This happened {} times in all{length}. The last time was at {last}.",
+                "There were {} such events in all{length}. The last one was at {last}.",
                 group.len()
             ));
             rows.push((at, lines));
@@ -210,7 +211,7 @@ impl Analysis {
         });
         let mut lines = vec![
             format!(
-                "Outages, silent processes, stuck stores and unanswered requests of more than {}{idle}.{start}",
+                "Outages of more than {}{idle}, and silent processes, stuck stores and unanswered requests.{start}",
                 span(NOTABLE_NS)
             ),
             format!(
@@ -236,7 +237,7 @@ impl Analysis {
         with_names(&self.nodes, || {
             let mut text = self.scope() + "\n";
             let mut add = |line: std::fmt::Arguments<'_>| {
-                writeln!(text, "{line}").expect("a string takes everything")
+                writeln!(text, "{line}").expect("a string takes everything");
             };
             if self.notable_outages().next().is_none() && self.first_alarm().is_none() {
                 add(format_args!("\n{}.", self.title()));

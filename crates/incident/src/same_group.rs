@@ -28,7 +28,7 @@ pub fn group_of(recording: &Recording) -> Option<&str> {
 pub(crate) fn check(sources: &Sources, timeline: &Timeline<'_>) -> Result<(), String> {
     let found = different_members(sources).or_else(|| different_answers(timeline));
     found.map_or(Ok(()), |(a, b, why)| {
-        Err(format!("the recordings of {a} and {b} are of different groups or clusters: {why}"))
+        Err(format!("the recordings of {a} and {b} seem to be of different groups or clusters: {why} (--force merges them anyway)"))
     })
 }
 

@@ -272,6 +272,11 @@ impl<'a> Timeline<'a> {
         newest == Some(true)
     }
 
+    /// After so long without its leader, a follower has certainly campaigned. One that has seen a longer log waits twice as long as others.
+    pub(crate) fn longest_wait(&self) -> u64 {
+        2 * self.election_ns.unwrap_or(0) + NOTABLE_NS
+    }
+
     /// A leader that no majority has answered for this long cannot be idle.
     pub(crate) fn patience(&self) -> u64 {
         NOTABLE_NS.max(3 * self.heartbeat_ns.unwrap_or(0))

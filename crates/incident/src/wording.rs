@@ -2,56 +2,15 @@
 //!
 //! Nodes are displayed with their names only within `with_names`.
 
-use std::fmt::Display;
-
 use openraft_recorder::Call;
 use shardscope_runtime::time_text::span;
 
 use crate::analysis::Analysis;
-use crate::explain::Cause;
+use crate::cause::Cause;
 use crate::observe::{Observation, Seen, Traffic};
 use crate::outages::WriteOutage;
-use crate::timeline::{MS, Membership, NOTABLE_NS, Period};
-
-pub(crate) const DAY_NS: u64 = 86_400_000 * MS;
-
-/// `05:12:09.250`, in UTC.
-pub(crate) fn time_of_day(since_1970_ns: u64) -> String {
-    let ms = since_1970_ns % DAY_NS / MS;
-    format!(
-        "{:02}:{:02}:{:02}.{:03}",
-        ms / 3_600_000,
-        ms / 60_000 % 60,
-        ms / 1_000 % 60,
-        ms % 1_000
-    )
-}
-
-/// `2026-12-23`, in UTC.
-pub(crate) fn date(since_1970_ns: u64) -> String {
-    let days = i32::try_from(since_1970_ns / DAY_NS).ok();
-    days.and_then(chrono::NaiveDate::from_epoch_days).unwrap_or_default().to_string()
-}
-
-/// `n1, n2 and n3`.
-pub(crate) fn list(items: &[impl Display]) -> String {
-    let items: Vec<String> = items.iter().map(ToString::to_string).collect();
-    match items.split_last() {
-        Some((last, others)) if !others.is_empty() => format!("{} and {last}", others.join(", ")),
-        _ => items.concat(),
-    }
-}
-
-/// A text that does not begin with the name of a node, as the start of a sentence.
-pub(crate) fn capitalized(text: &str) -> String {
-    let mut chars = text.chars();
-    chars.next().into_iter().flat_map(char::to_uppercase).chain(chars).collect()
-}
-
-/// `1 restart`, `2 restarts`.
-pub(crate) fn counted(count: u64, one: &str, many: &str) -> String {
-    format!("{count} {}", if count == 1 { one } else { many })
-}
+use crate::text::{counted, list};
+use crate::timeline::{Membership, NOTABLE_NS, Period};
 
 pub(crate) fn describe_members(Membership { sets, learners, .. }: &Membership) -> String {
     let also =
@@ -117,10 +76,10 @@ impl Analysis {
                 format!("raft was stopped on {node} {lasted}, while its process kept running")
             }
             Seen::RaftStopped { .. } => format!("raft was stopped on {node} {lasted}"),
-            Seen::Restarted if period.to.is_some() => {
+            Seen::Restarted { .. } if period.to.is_some() => {
                 format!("{node} was down {lasted}, and came back as a new process")
             }
-            Seen::Restarted => {
+            Seen::Restarted { .. } => {
                 format!("{node} was down {lasted}; a new process started, but its raft did not")
             }
             Seen::Ended => format!("{node} recorded nothing and answered no request {lasted}"),
@@ -264,7 +223,10 @@ pub(crate) fn meaning(Observation { node, seen, .. }: &Observation) -> String {
         }
         Seen::Error { text } => format!("{node} failed ({text})"),
         Seen::RaftStopped { .. } => format!("raft stopped on {node}"),
-        Seen::Restarted => format!("the process of {node} ended"),
+        Seen::Restarted { was_slow: true } => {
+            format!("the process of {node} ended and was slow to restart")
+        }
+        Seen::Restarted { .. } => format!("the process of {node} ended"),
         Seen::Ended => format!("the process of {node} ended or froze"),
         Seen::Paused { .. } => format!("the process of {node} was paused or blocked"),
         Seen::Blocked => format!("the async runtime of {node} was blocked"),
@@ -276,7 +238,7 @@ pub(crate) fn meaning(Observation { node, seen, .. }: &Observation) -> String {
         Seen::NotApplied => format!("{node} stopped applying entries"),
         Seen::NoRequests => format!("raft was stuck on {node}, perhaps in a call of its log store"),
         Seen::Unanswered { peers, traffic: Traffic::All, were_peers_well: true, .. } => {
-            format!("{node} could not reach {} over the network", list(peers))
+            format!("the network connection from {node} to {} failed", list(peers))
         }
         Seen::Unanswered { peers, traffic: Traffic::Entries, .. } => {
             format!("{} did not acknowledge the entries of {node}", list(peers))
@@ -289,16 +251,5 @@ pub(crate) fn meaning(Observation { node, seen, .. }: &Observation) -> String {
         Seen::Lossy { peers, .. } => format!("many requests from {node} to {} failed", list(peers)),
         Seen::Campaigned { .. } => format!("{node} called an election"),
         Seen::Leads { .. } => format!("{node} led"),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn times_are_in_utc() {
-        let ns = 1_709_251_199_250_000_000;
-        assert_eq!((date(ns), time_of_day(ns)), ("2024-02-29".into(), "23:59:59.250".into()));
     }
 }

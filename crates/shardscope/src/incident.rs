@@ -20,6 +20,9 @@ pub struct IncidentArgs {
     /// If the files are of several raft groups, show this one
     #[arg(long, value_name = "NAME")]
     group: Option<String>,
+    /// Merge the files even if their records seem to be of different groups or clusters
+    #[arg(long)]
+    force: bool,
     /// Write the page to this file, and do not open it
     #[arg(long, value_name = "PAGE")]
     save: Option<PathBuf>,
@@ -40,7 +43,8 @@ pub fn run(args: &IncidentArgs) -> Result<(), String> {
         &inputs,
         &[("--save", args.save.as_deref()), ("--report", args.report.as_deref())],
     )?;
-    let shown = Presentation::new(flight_files::read_group(&paths, args.group.as_deref())?)?;
+    let shown =
+        Presentation::new(flight_files::read_group(&paths, args.group.as_deref())?, !args.force)?;
     print!("{}", shown.analysis.to_text());
     if let Some(path) = &args.report {
         println!("\n{}", write_report(&shown.report, path)?);

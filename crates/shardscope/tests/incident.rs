@@ -111,19 +111,18 @@ fn node_zero_keeps_its_id() {
 
 #[test]
 fn many_small_faults_do_not_hide_a_crash() {
-    let parts =
-        ["the process of n1 ended, and n1 was the leader", "from n3 to n1", "13 times in all"];
+    let parts = [
+        "the process of n1 ended, and n1 was the leader",
+        "from n3 to n1",
+        "13 such events in all",
+    ];
     check("flapping_after_a_crash", &parts, &[]);
 }
 
 #[test]
 fn a_file_that_was_copied_earlier_is_no_crash() {
-    let parts = [
-        "n1 got no answer from n2 and n3",
-        "the recording of n1 ends",
-        "may have been copied earlier",
-    ];
-    check("copied_seconds_apart", &parts, &["ended", "froze"]);
+    let parts = ["n1 got no answer from n2 and n3", "the recording of n1 ends", "copied earlier"];
+    check("copied_seconds_apart", &parts, &["the process of"]);
 }
 
 #[test]
@@ -165,6 +164,8 @@ fn files_that_do_not_belong_together_are_refused() {
         let error = run(folder.path(), arguments).expect_err("it is refused");
         assert!(error.contains(reason), "{arguments:?}: {error}");
     }
+    run(folder.path(), &["--force", "disk_full/n1.flight", "slow_link/n2.flight"])
+        .expect("it is forced");
 }
 
 #[test]

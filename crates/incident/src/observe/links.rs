@@ -262,7 +262,7 @@ impl Link<'_> {
         });
         // Replication goes on while raft is blocked, but elections and answers do not.
         let is_sign = |one: &Flight| {
-            one.from == self.to && !one.is_append()
+            one.from == self.to && matches!(one.kind, MessageKind::Vote | MessageKind::PreVote)
                 || one.to == self.to
                     && one.answered().is_some_and(|at| at <= one.sent + self.late_ns && at < to)
         };

@@ -39,8 +39,8 @@ pub enum Seen {
     Error { text: String },
     /// Raft had stopped. Whether the process recorded on is known only with format 2.
     RaftStopped { did_process_run: bool },
-    /// Raft recorded nothing, and then ran in a new process.
-    Restarted,
+    /// Raft recorded nothing, and then ran in a new process. `was_slow` if that needed seconds to start it.
+    Restarted { was_slow: bool },
     /// Its recording ends, and the others miss it from then on.
     Ended,
     /// It recorded nothing, and then the same process went on. `during` is a call that had not returned.
@@ -101,7 +101,7 @@ impl Seen {
         matches!(
             self,
             Self::RaftStopped { .. }
-                | Self::Restarted
+                | Self::Restarted { .. }
                 | Self::Ended
                 | Self::Paused { .. }
                 | Self::Blocked

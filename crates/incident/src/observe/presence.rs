@@ -7,7 +7,7 @@ use shardscope_runtime::id::NodeId;
 use shardscope_runtime::traffic::MessageKind;
 
 use super::{Hindrances, Observation, Seen};
-use crate::timeline::{Fact, Flight, MS, NOTABLE_NS, Period, Timeline};
+use crate::timeline::{Fact, Flight, MS, Period, Timeline};
 
 const TICK_NS: u64 = TICK.as_nanos() as u64;
 /// A process that records nothing for so long may miss requests.
@@ -177,7 +177,11 @@ impl Scan<'_> {
             self.presence.unknown.push((self.node, Period::new(last, from)));
         }
         let to = self.next_run(started);
-        self.add(Period { from: from + 1, to }, Seen::Restarted);
+        let start_ns = to.unwrap_or(self.timeline.last).saturating_sub(started);
+        self.add(
+            Period { from: from + 1, to },
+            Seen::Restarted { was_slow: start_ns > 2 * STARTING_NS },
+        );
         to.into_iter().for_each(|to| self.note_start(to));
     }
 
@@ -245,6 +249,12 @@ impl Scan<'_> {
         if from <= last + HICCUP_NS && self.is_missed(from) {
             return self.add(Period { from: from + 1, to: None }, Seen::Ended);
         }
+        // If it answers, it runs again.
+        let mut later = self.timeline.sent(last + COPYING_NS, u64::MAX).iter();
+        let answer = later.find(|one| one.to == self.node && one.answered().is_some());
+        for open in self.found.iter_mut().filter(|one| one.period.to.is_none()) {
+            open.period.to = Some(answer.filter(|_| is_down).map_or(last, |one| one.sent));
+        }
         self.presence.unknown.push((self.node, Period { from: last + 1, to: None }));
         self.presence.early_ends.push((self.node, last));
     }
@@ -254,10 +264,10 @@ impl Scan<'_> {
         let Self { timeline, node, .. } = *self;
         let Some((_, last)) = timeline.states(node).next_back() else { return false };
         let leads = last.state == State::Leader;
-        let election_ns = timeline.election_ns.unwrap_or(0);
+        let wait_ns = timeline.longest_wait();
         let until = match last.quorum_ack {
             QuorumAck::Asleep => timeline.last,
-            _ => at + election_ns.max(MISSED_WITHIN_NS) + COPYING_NS,
+            _ => at + wait_ns.max(MISSED_WITHIN_NS) + MISSED_WITHIN_NS,
         };
         let has_failed = |one: &Flight| {
             one.ended.is_some()
@@ -282,9 +292,7 @@ impl Scan<'_> {
             let mut states = states.filter_map(|fact| Some((fact.at, fact.raft_state()?.last)));
             let is_awake = last.quorum_ack != QuorumAck::Asleep && !self.has_voted(other, at);
             states.next().is_some_and(|(_, first)| {
-                states.any(|(then, last)| {
-                    last > first || is_awake && then > at + election_ns + NOTABLE_NS
-                })
+                states.any(|(then, last)| last > first || is_awake && then > at + wait_ns)
             })
         };
         let mut requests = timeline.sent(at + 1, until).iter().filter(|one| one.to == node);

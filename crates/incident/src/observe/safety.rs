@@ -83,7 +83,7 @@ impl Known {
         match self.log.last_mut() {
             // A snapshot has replaced the log.
             Some((_, (_, before))) if before.saturating_add(1) < first => {
-                self.log = vec![(term, (first, last))]
+                self.log = vec![(term, (first, last))];
             }
             Some((same, (_, before))) if *same == term => *before = last,
             _ => self.log.push((term, (first, last))),

@@ -515,7 +515,15 @@ impl<'a> Cluster<'a> {
         let lasting = || self.lasting.iter().map(|at| &self.faults[*at].fault);
         let link = |(from, to)| LinkView { from, to, cut: true, ..LinkView::default() };
         let nodes = self.nodes.iter().map(|node| NodeView {
-            name: node.name.clone(),
+            name: match self
+                .analysis
+                .early_ends
+                .iter()
+                .any(|(of, at)| *of == node.id && *at < self.now)
+            {
+                true => format!("{}, no recording", node.name),
+                false => node.name.clone(),
+            },
             isolated: lasting().any(|fault| *fault == Fault::Isolation { node: node.id.0 }),
             disk_held: lasting()
                 .any(|fault| matches!(fault, Fault::Disk { node: at, .. } if *at == node.id.0)),

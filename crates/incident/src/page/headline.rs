@@ -5,8 +5,8 @@ use shardscope_runtime::id::NodeId;
 
 use crate::analysis::Analysis;
 use crate::observe::{Observation, Seen};
+use crate::text::capitalized;
 use crate::timeline::{MS, Period};
-use crate::wording::capitalized;
 
 /// For so long, an error stays the headline, and so does an outage that has ended.
 const LINGERS_NS: u64 = 3_000 * MS;

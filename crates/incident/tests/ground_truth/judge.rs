@@ -157,7 +157,7 @@ impl Judge<'_> {
                 own(|kind| matches!(kind, Kind::Shutdown | Kind::FullDisk | Kind::StuckApply))
             }
             // A new process can hang while it starts.
-            Seen::Restarted => {
+            Seen::Restarted { .. } => {
                 own(|kind| hinders(kind) || kind == Kind::StuckApply)
                     && self
                         .plan

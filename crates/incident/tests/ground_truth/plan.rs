@@ -68,6 +68,8 @@ pub(crate) struct Plan {
     pub(crate) faults: Vec<Fault>,
     /// By how much the clock of each node is ahead.
     pub(crate) offsets_ms: Vec<u64>,
+    /// By how much the clock of the second node is set back while it is down.
+    pub(crate) set_back_ms: u64,
     /// When the file of each node is copied; `None` if it is missing.
     pub(crate) copied_ms: Vec<Option<u64>>,
     /// Whether the files keep only what format 1 has.
@@ -94,6 +96,17 @@ impl Plan {
             };
             faults.extend((!is_fate(fault.kind) || !faults.iter().any(collides)).then_some(fault));
         }
+        // A blackout.
+        if rng.chance(1, 20) {
+            let from_ms = 3_000 + rng.below(2_000);
+            let crash = |node| Fault {
+                node,
+                kind: Kind::Crash,
+                from_ms: from_ms + rng.below(60),
+                to_ms: from_ms + 500 + rng.below(3_000),
+            };
+            faults = (1..=nodes).map(crash).collect();
+        }
         // Together with other faults, it would lose committed entries, and OpenRaft would panic.
         if let Some(wipe) = faults.iter().find(|fault| fault.kind == Kind::Wipe) {
             faults = vec![*wipe];
@@ -114,6 +127,7 @@ impl Plan {
             has_writes: rng.chance(5, 6),
             faults,
             offsets_ms: (0..nodes).map(|_| rng.below(skew_ms + 1)).collect(),
+            set_back_ms: skew_ms * 5 * rng.below(2),
             copied_ms,
             is_format_1: rng.chance(1, 4),
             has_machine: rng.chance(1, 2),

@@ -77,7 +77,7 @@ pub(crate) fn run(plan: &Rc<Plan>) -> Outcome {
     for (id, copied_ms) in (1..).zip(&plan.copied_ms) {
         world.at(0, move |world| world.start(id));
         copied_ms.iter().for_each(|ms| {
-            world.at(*ms, move |world| world.outcome.borrow_mut().files.push(world.file(id)))
+            world.at(*ms, move |world| world.outcome.borrow_mut().files.push(world.file(id)));
         });
     }
     plan.faults.iter().for_each(|fault| world.schedule(*fault));
@@ -119,7 +119,9 @@ impl World {
 
     fn start(self: &Rc<Self>, id: u16) {
         let (world, plan) = (Rc::clone(self), Rc::clone(&self.plan));
-        let since_1970_ns = (1_800_000_000_000 + plan.offsets_ms[usize::from(id - 1)]) * MS;
+        let set_back_ms = if id == 2 && now_ms() > 0 { plan.set_back_ms } else { 0 };
+        let since_1970_ns =
+            (1_800_000_000_000 + plan.offsets_ms[usize::from(id - 1)] - set_back_ms) * MS;
         let clock = move || since_1970_ns + Runtime::current().now().as_nanos();
         let recorder = Recorder::in_memory(&self.file(id), id, clock).expect("it is its file");
         self.change(id, |node| node.recorder = Some(recorder.clone()));
