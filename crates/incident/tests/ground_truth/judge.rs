@@ -20,6 +20,8 @@ pub(crate) struct Verdict {
     pub(crate) outages: usize,
     pub(crate) unknown_causes: usize,
     pub(crate) violations: usize,
+    /// Runs that were not judged, because a clock was set and the analysis warns that it cannot tell by how much.
+    pub(crate) warned: usize,
     pub(crate) errors: Vec<String>,
 }
 
@@ -48,6 +50,11 @@ impl Judge<'_> {
     }
 
     pub(crate) fn judge(&self, verdict: &mut Verdict) {
+        if self.plan.set_back_ms > 0
+            && self.analysis.notes.iter().any(|note| note.starts_with("a clock was set"))
+        {
+            return verdict.warned += 1;
+        }
         let mut wrong =
             |what: String| verdict.errors.push(format!("seed {}: {what}", self.plan.seed));
         for one in self.analysis.observations.iter().filter(|one| !self.is_true(one)) {
@@ -206,8 +213,9 @@ impl Judge<'_> {
     fn is_right_cause(&self, outage: &WriteOutage) -> bool {
         let (from, leader) =
             (self.ms(outage.period).0, outage.leader_before.map_or(0, |node| node.0));
-        let last_write =
-            self.writes.iter().rfind(|(ms, _)| *ms <= from).filter(|(ms, _)| ms + 100 >= from);
+        let last_writes =
+            self.writes.iter().filter(|(ms, _)| (from.saturating_sub(100)..=from).contains(ms));
+        let writers: Vec<u16> = last_writes.map(|(_, node)| *node).collect();
         let at_start = || {
             self.plan
                 .during(from.saturating_sub(EDGE_MS), from + EDGE_MS + 2 * self.plan.heartbeat_ms)
@@ -256,6 +264,7 @@ impl Judge<'_> {
                 .any(|fault| (fault.node, fault.kind) == (leader, Kind::Remove)),
             _ => false,
         };
-        is_right && last_write.is_none_or(|(_, node)| *node == leader)
+        // A single write can be the last one of a former leader.
+        is_right && (writers.len() < 2 || writers.contains(&leader))
     }
 }

@@ -3,6 +3,8 @@
 //!
 //! `SEEDS` sets the number of runs, and `FIRST_SEED` the first one. A single run prints its plan and its analysis.
 
+#![allow(clippy::print_stdout)]
+
 mod judge;
 mod plan;
 mod stores;
@@ -66,8 +68,11 @@ fn check(default_seeds: u64) {
     let errors = std::mem::take(&mut verdict.errors);
     println!("{verdict:?}");
     assert!(errors.is_empty(), "{} errors:\n{}", errors.len(), errors.join("\n"));
-    let Verdict { observations, gaps, outages, unknown_causes, violations, .. } = verdict;
-    let has_compared = observations as u64 > seeds && gaps as u64 > seeds / 4 && violations > 0;
+    let Verdict { observations, gaps, outages, unknown_causes, violations, warned, .. } = verdict;
+    let has_compared = observations as u64 > seeds
+        && gaps as u64 > seeds / 4
+        && violations > 0
+        && 20 * (warned as u64) < seeds;
     assert!(seeds < 100 || has_compared && unknown_causes * 5 < outages, "too little is known");
 }
 
