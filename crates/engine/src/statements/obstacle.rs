@@ -66,7 +66,8 @@ pub(super) fn own_trouble(view: &View, shard: &ShardView, node: u16) -> Option<T
         _ if is_empty && has_lost_disk(view, node) => Trouble::NoData,
         NodeStatus::Down => Trouble::Down,
         NodeStatus::Paused => Trouble::Paused,
-        NodeStatus::Up if at.isolated => Trouble::CutOff,
+        // The only voter needs no other node.
+        NodeStatus::Up if at.isolated && shard.voters != [node] => Trouble::CutOff,
         NodeStatus::Up if at.disk_full => Trouble::DiskFull,
         NodeStatus::Up if at.disk_held => Trouble::DiskStuck,
         NodeStatus::Up if is_empty => Trouble::NoData,
