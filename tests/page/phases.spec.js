@@ -69,7 +69,7 @@ test('a phase that waits for a node says so, and the button restarts the node', 
   await button(page, 'Crash n1').click();
   await expect(columnOf(page, 1)).toHaveText('n1 down');
   await button(page, 'Next phase').click();
-  await expect(button(page, 'Fix it')).toContainText('Restart n1: this phase waits for it');
+  await expect(button(page, 'Fix it')).toContainText('Restart n1 to finish this phase');
   await button(page, 'Fix it').click();
   await reachPhase(page, 2);
   await expect(button(page, 'Next phase')).toBeEnabled();

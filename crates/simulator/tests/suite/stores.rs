@@ -103,13 +103,13 @@ fn a_snapshot_without_its_membership_is_found() {
 
 #[test]
 fn a_state_that_is_written_before_its_index_is_found() {
-    is_found(Variant::MachineWithoutItsIndex, &["has another state than others"]);
+    is_found(Variant::MachineWithoutItsIndex, &["has a different state from the others"]);
 }
 
 #[test]
 fn a_state_that_depends_on_the_order_of_a_map_is_found() {
     // The order is random, so either two runs differ or two nodes of the first run.
-    let differ = ["two runs with seed 1 differ", "has another state than others"];
+    let differ = ["two runs with seed 1 differ", "has a different state from the others"];
     is_found(Variant::OrderOfAMap, &differ);
 }
 

@@ -53,5 +53,5 @@ fn a_read_error_that_looks_like_an_empty_log_is_found() {
 #[test]
 fn a_snapshot_that_is_installed_in_two_steps_is_found() {
     let report = report(Files::SnapshotInTwoSteps, false);
-    assert!(report.contains("has another state than others"), "{report}");
+    assert!(report.contains("has a different state from the others"), "{report}");
 }
