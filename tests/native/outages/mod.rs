@@ -31,6 +31,14 @@ fn run(script: &str) -> Simulation {
     run
 }
 
+/// Whether a replay with the run's own seed gives the same commands. Otherwise, a search for causes would be about another run.
+fn replays_itself(run: &Simulation) -> bool {
+    let (options, script) = ReplayPlan::from_run(run).for_seed(run.options().seed);
+    let mut replay = Simulation::new(&options).expect("they are in range");
+    script.run(&mut replay, Duration::from_secs(30)).is_ok()
+        && replay.log().commands() == run.log().commands()
+}
+
 /// The length of each interruption of a kind, in milliseconds.
 fn lengths_ms(run: &Simulation, kind: InterruptionKind) -> Vec<u64> {
     let own = run.interruptions().into_iter().filter(|one| one.kind == kind);
@@ -203,4 +211,16 @@ fn a_leader_in_the_minority_is_no_loss_of_the_quorum() {
 fn a_leader_that_applies_nothing_still_counts_for_the_quorum() {
     let text = headline("phase 1\nfill_disk n3\nhold_apply n1 shard_a\nwait 600 ms");
     assert!(text.contains("n1 leads, but applies no entries"), "{text}");
+}
+
+#[test]
+fn a_replay_does_not_take_a_former_leader_for_the_leader() {
+    assert!(replays_itself(&run("phase 2\nhold_disk n1\nafter 2 s crash n1\nwait 1 s")));
+}
+
+#[test]
+fn an_earlier_sentence_of_the_story_names_the_leader_of_its_time() {
+    let view = run("phase 1\nafter 500 ms crash n1\nwait 4 s").view();
+    let hot = view.captions.iter().find(|caption| caption.id == "hot").expect("phase 1 has ended");
+    assert!(hot.say.starts_with("**n1** serves"), "{}", hot.say);
 }

@@ -4,7 +4,7 @@ use shardscope_core::runtime::{Rng, Runtime, WakeOrder};
 use shardscope_sim::view::Interruption;
 use shardscope_tests::sentences::check_sentences;
 
-use super::try_run;
+use super::{replays_itself, try_run};
 
 /// The starts of the scripts: one shard or several, under heavy or light load.
 const STARTS: [&str; 6] = [
@@ -78,6 +78,7 @@ fn random_faults_agree_with_the_oracle() {
     for (run, script) in valid.take(runs as usize) {
         let failures = check_sentences(&run.recording(), 24).failures;
         wrong.extend(failures.first().map(|failure| format!("{script}\n{failure}\n")));
+        wrong.extend((!replays_itself(&run)).then(|| format!("{script}\nits replay differs\n")));
         with_outage += u64::from(run.interruptions().iter().any(Interruption::is_measured));
     }
     assert!(wrong.is_empty(), "{} of {runs} runs:\n{}", wrong.len(), wrong.join("\n"));

@@ -410,6 +410,12 @@ fn roles_before(time_ns: u64, events: &[Event]) -> LiteMap<(ShardId, NodeId), Ro
                 roles.insert((shard, node), Role::Follower);
             }
             EventKind::RoleChanged { node, shard, role, .. } => {
+                // A leader that is stuck or cut off does not notice its successor.
+                for ((other, _), old) in roles.iter_mut() {
+                    if (*other, *old, role) == (shard, Role::Leader, Role::Leader) {
+                        *old = Role::Follower;
+                    }
+                }
                 roles.insert((shard, node), role);
             }
             EventKind::ReplicaDestroyed { node, shard, .. } => {
@@ -430,9 +436,24 @@ fn small_shards(time_ns: u64, events: &[Event]) -> Vec<ShardId> {
     shards.chunk_by(ShardId::eq).filter(|voters| voters.len() < 5).map(|voters| voters[0]).collect()
 }
 
-/// The leader that a command harmed, if it harmed one.
+/// The leader that a command harmed, if it harmed one. A replay looks for it among the nodes that run, so a paused one does not count.
 fn leader_hit_by(command: &Command, time_ns: u64, events: &[Event]) -> Option<FailedLeader> {
-    let harmed = command.harmed_node()?;
+    let is_paused = |harmed: &NodeId| {
+        let earlier = events.iter().rev().filter(|event| event.time.as_nanos() <= time_ns);
+        let mut pauses = earlier.filter_map(|event| match event.kind {
+            EventKind::NodePaused { node } if node == *harmed => {
+                Some(event.time.as_nanos() < time_ns)
+            }
+            EventKind::NodeResumed { node } | EventKind::NodeStarted { node, .. }
+                if node == *harmed =>
+            {
+                Some(false)
+            }
+            _ => None,
+        });
+        pauses.next() == Some(true)
+    };
+    let harmed = command.harmed_node().filter(|node| !is_paused(node))?;
     let roles = roles_before(time_ns, events);
     let with_role = |role: Role| {
         let found = roles.iter().filter(move |(_, is)| **is == role);
