@@ -306,18 +306,14 @@ function explanationsFor(view, selection) {
 }
 
 /** @param {PhaseCost} cost */
-function describeCost({ durationNs, messages, bytes: sent, unwritableNs, roundTripNs, ...served }) {
+function describeCost({ durationNs, messages, bytes: sent, unwritableNs, roundTripNs }) {
   const roundTrips =
     roundTripNs > 0 ? `, ${(unwritableNs / roundTripNs).toFixed(1)} round trips` : '';
   const gap =
     unwritableNs > 0
       ? `No key was unavailable for longer than ${span(unwritableNs)}${roundTrips}.`
       : 'Every key stayed available.';
-  const clients =
-    served.operations > 0
-      ? ` Since its start, clients have completed ${count(served.operations)} operations, most recently ${count(served.operationsPerSecond)} requests/s; latency: ${latencyOf(served)}.`
-      : '';
-  return `${span(durationNs)}, ${count(messages)} messages, ${bytes(sent)}. ${gap}${clients}`;
+  return `${span(durationNs)}, ${count(messages)} messages, ${bytes(sent)}. ${gap}`;
 }
 
 /** @param {{ latencyNs: number, latencyP99Ns: number }} measured */

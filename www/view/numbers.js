@@ -35,7 +35,7 @@ const TABLES = [
         };
       }),
     'no phase is complete yet',
-    '* In the last second before the next phase, a fault, or now. That can be after the end of the phase.',
+    '* From the start of the phase until the next phase, a fault or now; at most the last second of that time.',
   ],
   [
     'Shards',

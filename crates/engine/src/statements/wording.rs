@@ -6,7 +6,7 @@
 use super::circumstances::{Circumstances, Writes};
 use crate::id::ShardId;
 use crate::time_text::{clock, span};
-use crate::view::{DiskFault, Fault, MissingVoter, Obstacle, Statement, Trouble};
+use crate::view::{DiskFault, Fault, Handover, MissingVoter, Obstacle, Statement, Trouble};
 
 /// More ranges than this are counted, not listed.
 const RANGES_MAX: usize = 2;
@@ -185,6 +185,9 @@ fn not_writable(
                 "It will hand over, or the others will elect a new leader.".into()
             },
         ),
+        Obstacle::Handover { handover: Handover::Split } if facts.leaderless.is_empty() => {
+            (format!("{shut} until the split is complete."), election(obstacle))
+        }
         Obstacle::Handover { .. } | Obstacle::NoLeader { failed: None, .. } => {
             (until_led, election(obstacle))
         }
@@ -235,7 +238,7 @@ fn election(obstacle: &Obstacle) -> String {
             format!("An election starts when the first timeout ends, probably on n{node}.")
         }
         Obstacle::NoLeader { .. } => "An election starts when the first timeout ends.".into(),
-        _ => "This takes a few round trips.".into(),
+        _ => "This usually takes a few round trips.".into(),
     }
 }
 
@@ -296,7 +299,7 @@ fn harmless(fault: &Fault, facts: &Circumstances) -> (String, String) {
 
 /// A fault is over, and no range has an outage.
 fn over(fault: &Fault, is_behind: bool) -> String {
-    let lag = if is_behind { " and is catching up" } else { "" };
+    let lag = if is_behind { ", but is still behind" } else { "" };
     match fault {
         Fault::Crash { node } | Fault::Pause { node } => format!("**n{node}** is back{lag}."),
         Fault::Isolation { node } => format!("**n{node}** reaches the others again{lag}."),

@@ -14,6 +14,7 @@ pub(super) fn add_headline(view: &mut View, history: &ClusterHistory, all: &[Int
     let needed = PhasePlan::nodes(view.phase.running).filter(|_| view.phase.running > 0);
     let awaited = needed.map(|node| node.0).find(is_missing);
     let mut story = Story { script_ended: history.script_ended, awaited, ..Story::default() };
+    let mut renamed = None;
     if let Some((told_ns, at)) = newest_caption(view) {
         let caption = &view.captions[at];
         let is_phase_end = caption.phase == view.phase.completed
@@ -23,14 +24,16 @@ pub(super) fn add_headline(view: &mut View, history: &ClusterHistory, all: &[Int
             0 => history.has_moved_since(Time::from_nanos(told_ns)),
             _ => is_phase_end && !is_still_true(view, all, caption),
         };
-        // Others may lead than at the time of the caption.
         let named = phase_caption(&caption.id).filter(|c| c.ends_phase && !c.names.is_empty());
-        if let Some(named) = named.filter(|_| is_phase_end && is_still_true(view, all, caption)) {
-            let keys = view.key_space.last - view.key_space.first + 1;
-            view.captions[at].say = named.with_leaders(&leaders(view), keys);
-        }
+        renamed = named.filter(|_| is_phase_end && !story.is_caption_outdated).zip(Some(at));
     }
+    let count = view.captions.len();
     set_headline(view, &history.outages, all, story);
+    // As the headline, a caption names who leads now. Further up in the story, it names who led at its time.
+    if let Some((caption, at)) = renamed.filter(|_| view.captions.len() == count) {
+        let keys = view.key_space.last - view.key_space.first + 1;
+        view.captions[at].say = caption.with_leaders(&leaders(view), keys);
+    }
 }
 
 /// Whether the caption at the end of a phase describes the present.
