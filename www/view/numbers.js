@@ -56,16 +56,16 @@ const TABLES = [
   ],
   [
     'Faults',
-    ['fault', 'election after', 'suspected outage'],
+    ['fault', 'suspected outage*'],
     ({ incidents }, state) =>
-      incidents.map(({ text, atNs, affectedKeys, noticedAfterNs, outageNs }) => ({
+      incidents.map(({ text, atNs, affectedKeys, outageNs }) => ({
         cells: [
           `${clock(atNs)} ${text}`,
-          noticedAfterNs === null ? '–' : span(noticedAfterNs),
           !affectedKeys ? '–' : outageNs === null ? 'not over yet' : describeGap(outageNs, state),
         ],
       })),
     'no fault yet',
+    '* A guess from times and nodes. A fault without one may have contributed too.',
   ],
   [
     'Sent',

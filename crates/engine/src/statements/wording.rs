@@ -15,8 +15,7 @@ const FAULTS_MAX: usize = 3;
 const MAJORITY: &str = "A write needs a majority of the replicas, not all of them.";
 const LEASE: &str =
     "The followers wait for the old leader's lease to expire, and then hold an election.";
-pub(super) const UNCONFIRMED: &str =
-    "Links, disks or queues may be too slow, or clients may not be able to reach it.";
+pub(super) const UNCONFIRMED: &str = "It may have only just been elected, its links or disks may be too slow, or clients may not reach it.";
 const NOTHING_LOST: &str = "No acknowledged write is lost: each one is on more than one disk.";
 
 /// Who leads, in a sentence.
@@ -50,7 +49,7 @@ pub(super) fn words(statement: &Statement, facts: &Circumstances) -> (String, St
         Statement::NotWritable { keys, obstacle, others } => {
             let (mut say, more) = not_writable(keys, obstacle, facts);
             if !others.is_empty() {
-                say += &format!(" Nor can {}.", keys_text(others).to_ascii_lowercase());
+                say += &format!(" {} cannot be written for another reason.", keys_text(others));
             }
             return (say, more);
         }
