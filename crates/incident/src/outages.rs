@@ -3,7 +3,7 @@
 //! A write completes when its leader applies it. An idle leader shows that it could, when a majority answers it. An outage is a long
 //! time without either.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use openraft_recorder::{Content, QuorumAck, RaftState, State};
 use shardscope_runtime::id::NodeId;
@@ -26,8 +26,10 @@ pub struct WriteOutage {
     pub period: Period,
     /// Who led until then; `None` if the recordings begin with it.
     pub leader_before: Option<NodeId>,
-    /// Who ended it; `None` if it lasts, or if a former leader completed a last write.
+    /// Who ended it; `None` if it lasts.
     pub leader_after: Option<NodeId>,
+    /// The former leaders that applied old writes of their own during it. That does not end it.
+    pub former_leaders: Vec<NodeId>,
     /// Whether the records would show any write in it. They may not if the leader's file or most files are missing, or if the leader's raft was blocked and
     /// its state machine is not recorded.
     pub is_certain: bool,
@@ -43,8 +45,6 @@ struct Proof {
     at: u64,
     /// Who led.
     leader: NodeId,
-    /// Whether the write was that of a former leader.
-    is_late: bool,
     term: u64,
     /// Whether one did, around that time.
     has_written: bool,
@@ -55,7 +55,7 @@ struct Proof {
 struct Progress {
     proofs: Vec<Proof>,
     /// Since when a leader had entries and applied none, or did not run.
-    waits: Vec<u64>,
+    waits: Vec<(NodeId, u64)>,
 }
 
 /// The outages, without explanations. The first one is the time until a write first could complete, however short it is.
@@ -73,21 +73,12 @@ pub(crate) fn find(
     let Progress { mut proofs, waits } = progress;
     proofs.retain(|proof| proof.at <= presence.end);
     proofs.sort_by_key(|proof| proof.at);
-    // A former leader can complete its last writes while another node leads.
-    for i in 1..proofs.len() {
-        if proofs[i].term < proofs[i - 1].term && proofs[i].leader != proofs[i - 1].leader {
-            proofs[i] = Proof {
-                at: proofs[i].at,
-                is_late: true,
-                has_written: proofs[i].has_written,
-                ..proofs[i - 1]
-            };
-        }
-    }
+    let late = take_late_writes(timeline, &mut proofs);
     let outage = |period, before: Option<&Proof>, after: Option<&Proof>| WriteOutage {
         period,
         leader_before: before.map(|proof| proof.leader),
-        leader_after: after.filter(|proof| !proof.is_late).map(|proof| proof.leader),
+        leader_after: after.map(|proof| proof.leader),
+        former_leaders: Vec::new(),
         is_certain: true,
         explanation: Explanation::default(),
         was_busy: before.is_some_and(|proof| proof.has_written),
@@ -114,7 +105,10 @@ pub(crate) fn find(
                 .find(|fact| matches!(fact.content, Content::Append { .. }))
                 .map(|fact| fact.at);
             let is_within = |since: &u64| length > NOTABLE_NS && period.has(since + NOTABLE_NS);
-            let Some(since) = waits.iter().copied().chain(appended).filter(is_within).min() else {
+            let leads =
+                |node| node == before.leader || after.is_some_and(|next| next.leader == node);
+            let waits = waits.iter().filter(|(node, _)| leads(*node)).map(|(_, since)| *since);
+            let Some(since) = waits.chain(appended).filter(is_within).min() else {
                 continue;
             };
             period.from = period.from.max(since);
@@ -125,16 +119,38 @@ pub(crate) fn find(
         };
         match all.last_mut().filter(is_near) {
             Some(last) => {
-                (last.period.to, last.leader_after) =
-                    (period.to, after.filter(|proof| !proof.is_late).map(|proof| proof.leader));
+                (last.period.to, last.leader_after) = (period.to, after.map(|proof| proof.leader));
             }
             None => all.push(outage(period, Some(before), after)),
         }
     }
     for outage in &mut all {
         outage.is_certain = is_certain(timeline, presence, hindrances, outage);
+        let during = late.iter().filter(|write| outage.period.has(write.at));
+        outage.former_leaders =
+            Vec::from_iter(BTreeSet::from_iter(during.map(|write| write.leader)));
     }
     all
+}
+
+/// Removes the writes that a leader completed after it had been replaced. They do not show that the group takes writes.
+fn take_late_writes(timeline: &Timeline<'_>, proofs: &mut Vec<Proof>) -> Vec<Proof> {
+    let (mut newest, mut led) = (0, BTreeMap::new());
+    let is_late = |proof: &mut Proof| {
+        // If stores are lost, terms are used again, by new processes.
+        let is_same_process = |since: &u64| {
+            timeline
+                .between(proof.leader, *since, proof.at)
+                .all(|fact| fact.content != Content::Started)
+        };
+        let is_late = proof.has_written
+            && proof.term < newest
+            && led.get(&(proof.leader, proof.term)).is_some_and(is_same_process);
+        led.insert((proof.leader, proof.term), proof.at);
+        newest = if is_late { newest } else { proof.term };
+        is_late
+    };
+    proofs.extract_if(.., is_late).collect()
 }
 
 /// See [`WriteOutage::is_certain`].
@@ -246,19 +262,18 @@ impl Progress {
                 );
                 times.extend(acks_in(fact.at, if goes_on { 0 } else { fact.at + AFTER_STATE_NS }));
             }
-            self.waits.extend((!goes_on).then_some(fact.at));
+            self.waits.extend((!goes_on).then_some((leader, fact.at)));
             if !is_idle {
                 idle_since = fact.at;
                 let since = *waiting_since.get_or_insert(fact.at);
-                if fact.at - since > NOTABLE_NS && self.waits.last() != Some(&since) {
-                    self.waits.push(since);
+                if fact.at - since > NOTABLE_NS && self.waits.last() != Some(&(leader, since)) {
+                    self.waits.push((leader, since));
                 }
             }
             let has_written = has_applied && now.applied > own_first;
             self.proofs.extend(times.into_iter().map(|at| Proof {
                 at,
                 leader,
-                is_late: false,
                 term: now.term,
                 has_written,
             }));
@@ -270,16 +285,22 @@ impl Progress {
         // The entries that it has appended as the leader, and that still wait: the one before them, and the last one.
         // `first` is the last entry of its log when it began to lead.
         let (mut own, mut first, mut leads, mut start) = ((0, 0), 0, false, None);
+        let mut voted = 0;
         // The commits that no state has shown yet, with their times.
         // If no state follows, they count if it had kept up with applying.
         let (mut commits, mut keeps_up): (Vec<(u64, u64)>, bool) = (Vec::new(), false);
         let (mut written, mut reported): (Vec<u64>, u64) = (Vec::new(), 0);
         for fact in timeline.of(leader) {
             if start.replace(fact.start) != Some(fact.start) {
-                (own, leads) = ((0, 0), false);
+                (own, leads, voted) = ((0, 0), false, 0);
                 written.extend(commits.drain(..).filter(|_| keeps_up).map(|(at, _)| at));
             }
             match fact.content {
+                // Its state shows only later that it has stepped down.
+                Content::Vote { term, .. } if fact.peer != Some(leader) => {
+                    (leads, voted) = (false, term)
+                }
+                Content::State(raft) if raft.state == State::Leader && raft.term < voted => {}
                 Content::State(raft) if raft.state == State::Leader => {
                     let begins = !std::mem::replace(&mut leads, true);
                     first = if begins { raft.last } else { first };
@@ -298,7 +319,7 @@ impl Progress {
                     let at = if fact.at - reported > NOTABLE_NS { reported } else { fact.at };
                     let late = (own.0 < own.1 && raft.applied > own.0).then_some(at);
                     written.extend(late);
-                    self.waits.extend(late);
+                    self.waits.extend(late.map(|at| (leader, at)));
                     (own.0, leads) = (own.0.max(raft.applied), false);
                     commits.clear();
                 }
@@ -314,7 +335,7 @@ impl Progress {
                     if leads && last > first || own.0 < own.1 && last > own.0 =>
                 {
                     written.extend(fact.ended.map(|(at, _)| at));
-                    self.waits.extend(fact.ended.map(|(at, _)| at).filter(|_| !leads));
+                    self.waits.extend(fact.ended.map(|(at, _)| (leader, at)).filter(|_| !leads));
                     own.0 = own.0.max(last);
                 }
                 _ => {}
@@ -332,7 +353,6 @@ impl Progress {
         self.proofs.extend(written.into_iter().map(|at| Proof {
             at,
             leader,
-            is_late: false,
             term: term(at),
             has_written: true,
         }));
@@ -375,13 +395,7 @@ impl Progress {
                 let has_written = now.committed > before.committed;
                 let is_idle = now.last <= now.committed && !any_meets(hindered, fact.at, fact.at);
                 if has_written || is_idle && fact.at <= heard_until {
-                    self.proofs.push(Proof {
-                        at: fact.at,
-                        leader,
-                        is_late: false,
-                        term: now.term,
-                        has_written,
-                    });
+                    self.proofs.push(Proof { at: fact.at, leader, term: now.term, has_written });
                 }
             }
         }

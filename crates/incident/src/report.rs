@@ -145,6 +145,12 @@ impl Analysis {
                 Some(text + "."),
                 Some(format!("Likely cause: {}.", self.describe_cause(outage))),
                 self.describe_prolongation(outage),
+                (!outage.former_leaders.is_empty()).then(|| {
+                    format!(
+                        "Meanwhile, {} applied writes that dated from an earlier term as leader.",
+                        list(&outage.former_leaders)
+                    )
+                }),
             ];
             (outage.period.from, lines.into_iter().flatten().collect())
         };
@@ -209,14 +215,20 @@ impl Analysis {
         let start = start.filter(|to| *to > NOTABLE_NS).map_or(String::new(), |to| {
             format!(" The first write could complete at {}.", self.time_of_day(to))
         });
+        let restarts = match self.checks.restarts {
+            0 => String::new(),
+            count => format!(
+                "the log and the vote after {}, and ",
+                counted(count, "restart", "restarts")
+            ),
+        };
         let mut lines = vec![
             format!(
                 "Outages of more than {}{idle}, and silent processes, stuck stores and unanswered requests.{start}",
                 span(NOTABLE_NS)
             ),
             format!(
-                "Safety: the log and the vote after {}, and the terms of {}.",
-                counted(self.checks.restarts, "restart", "restarts"),
+                "Safety: {restarts}the terms of {}.",
                 counted(self.checks.entries, "applied entry", "applied entries")
             ),
             "Not checked: reads, the contents of entries, and requests that never reached raft."

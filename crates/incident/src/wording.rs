@@ -3,6 +3,7 @@
 //! Nodes are displayed with their names only within `with_names`.
 
 use openraft_recorder::Call;
+use shardscope_runtime::id::NodeId;
 use shardscope_runtime::time_text::span;
 
 use crate::analysis::Analysis;
@@ -17,7 +18,7 @@ pub(crate) fn describe_members(Membership { sets, learners, .. }: &Membership) -
         if learners.is_empty() { String::new() } else { format!("; learners: {}", list(learners)) };
     match &sets[..] {
         [old, new] => format!(
-            "the voters were changing: a write needed a majority of {}, and one of {}{also}",
+            "the voters were changing: a write needed a majority of both the old ones ({}) and the new ones ({}){also}",
             list(old),
             list(new)
         ),
@@ -51,7 +52,7 @@ impl Analysis {
         let is_of_store =
             matches!(seen, Seen::SlowCalls { count: 1, .. } | Seen::NotFlushed | Seen::NotApplied);
         let until = if is_of_store && self.observations.iter().any(stops) {
-            " until raft stopped running"
+            " until raft or its process stopped"
         } else {
             ""
         };
@@ -100,7 +101,7 @@ impl Analysis {
                 match count {
                     1 => format!("a call to {action} in {store} of {node} did not return {lasted}"),
                     _ => format!(
-                        "{store} of {node} was slow {lasted}: of {count} slow calls, one took {} to {action}",
+                        "{store} of {node} was slow {lasted}: the longest of {count} slow calls took {} to {action}",
                         span(*longest_ns)
                     ),
                 }
@@ -147,13 +148,20 @@ impl Analysis {
 
     /// An outage, without its cause. It begins with a small letter.
     pub(crate) fn describe_outage(&self, outage: &WriteOutage) -> String {
-        let what =
-            if outage.is_certain { "no write completed" } else { "no write was seen to complete" };
+        let write = if outage.former_leaders.is_empty() { "write" } else { "new write" };
+        let what = if outage.is_certain { "completed" } else { "was seen to complete" };
+        let what = format!("no {write} {what}");
         let then = match (outage.leader_before, outage.leader_after) {
             (before, Some(after)) if before == Some(after) => {
                 format!("; then {after} completed a write again")
             }
-            (_, Some(after)) => format!("; then {after} led"),
+            (_, Some(after)) => match self.early_lead(after, outage.period) {
+                Some(at) => format!(
+                    "; then {after} completed one. It had led since {}",
+                    self.time_of_day(at)
+                ),
+                None => format!("; then {after} led"),
+            },
             _ => String::new(),
         };
         let has_led = self.observations.iter().any(|one| matches!(one.seen, Seen::Leads { .. }));
@@ -165,6 +173,16 @@ impl Analysis {
             (None, Some(to)) => format!("{what} in the first {}{then}", span(to)),
             _ => format!("{what} {}{then}", self.lasted(outage.period)),
         }
+    }
+
+    /// When a node was last elected in a period, if that was long before its end.
+    fn early_lead(&self, node: NodeId, period: Period) -> Option<u64> {
+        let leads = self
+            .observations
+            .iter()
+            .filter(|one| one.node == node && matches!(one.seen, Seen::Leads { .. }));
+        let at = leads.map(|one| one.period.from).rfind(|at| period.has(*at))?;
+        (at + 2 * NOTABLE_NS < period.to?).then_some(at)
     }
 
     /// The likely cause of an outage, without a full stop.
@@ -196,7 +214,7 @@ impl Analysis {
         let all = [outage.explanation.cause.observations(), later].concat();
         (!later.is_empty()).then(|| {
             format!(
-                "For part of the outage, no node had a majority. During it, {}.",
+                "For part of the outage, no node had a majority. These faults overlap with the outage: {}.",
                 self.meanings(&all)
             )
         })
@@ -209,7 +227,7 @@ impl Analysis {
                 all.push(text);
             }
         }
-        all.join(", and ")
+        all.join(if all.len() > 2 { "; " } else { ", and " })
     }
 }
 
@@ -238,7 +256,8 @@ pub(crate) fn meaning(Observation { node, seen, .. }: &Observation) -> String {
         Seen::NotApplied => format!("{node} stopped applying entries"),
         Seen::NoRequests => format!("raft was stuck on {node}, perhaps in a call of its log store"),
         Seen::Unanswered { peers, traffic: Traffic::All, were_peers_well: true, .. } => {
-            format!("the network connection from {node} to {} failed", list(peers))
+            let connections = if peers.len() > 1 { "connections" } else { "connection" };
+            format!("the network {connections} from {node} to {} failed", list(peers))
         }
         Seen::Unanswered { peers, traffic: Traffic::Entries, .. } => {
             format!("{} did not acknowledge the entries of {node}", list(peers))

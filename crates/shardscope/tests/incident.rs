@@ -1,4 +1,4 @@
-//! What `shardscope incident` says about recordings of format 1. They are of OpenRaft's HTTP example, with staged faults.
+//! What `shardscope incident` says about recordings of real processes with staged faults. Most are of format 1.
 
 use std::fs::File;
 use std::path::Path;
@@ -11,7 +11,7 @@ use tempfile::TempDir;
 fn unpack(name: &str, folder: &Path) {
     let golden = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/golden/flights");
     std::fs::create_dir_all(folder).expect("the folder can be made");
-    for node in 0..=5 {
+    for node in 0..=6 {
         let Ok(packed) = File::open(golden.join(format!("{name}-n{node}.flight.gz"))) else {
             continue;
         };
@@ -181,4 +181,17 @@ fn one_of_several_groups_can_be_chosen() {
     assert!(error.contains("several groups (orders, users): choose one with --group"), "{error}");
     let text = run(folder.path(), &[".", "--group", "users"]).expect("it is one of them");
     assert!(text.contains("n1 in the group users"), "{text}");
+}
+
+/// No client wrote when the old leader woke up, and the new one was well.
+#[test]
+fn a_replaced_leader_that_wakes_up_causes_no_outage() {
+    check("idle_leader_wakes", &["the process of n1 was paused"], &["19:47:29.8", "unknown"]);
+}
+
+/// The clients got no acknowledgement for 4.74 s.
+#[test]
+fn a_replaced_leader_that_catches_up_ends_no_outage() {
+    let parts = ["No new write completed for 4.7", "n0 applied writes that dated from"];
+    check("former_leader_catches_up", &parts, &[]);
 }

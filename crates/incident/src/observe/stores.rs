@@ -11,7 +11,7 @@ use crate::timeline::{Fact, Flight, MS, NOTABLE_NS, Period, Timeline};
 /// If a store does not get on for so long, others may get no answers in time.
 const STALL_NS: u64 = 50 * MS;
 /// Slow calls with less time between them are reported together.
-const TOGETHER_NS: u64 = 150 * MS;
+const TOGETHER_NS: u64 = 200 * MS;
 /// Calls that are shorter than [`NOTABLE_NS`] are reported if they follow each other for so long.
 const SLOW_FOR_NS: u64 = 1_000 * MS;
 

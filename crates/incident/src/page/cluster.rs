@@ -59,6 +59,8 @@ struct Node {
     term: u64,
     leader: Option<NodeId>,
     last: u64,
+    /// The last entry according to its previous state; `None` before the first one of a process.
+    reported_last: Option<u64>,
     committed: u64,
     applied: u64,
     snapshot: u64,
@@ -346,7 +348,10 @@ impl<'a> Cluster<'a> {
         let is_late = node.role == Some(Role::Leader) && role == Role::Candidate;
         let is_news = is_newer || term == node.term && !is_late;
         node.leader = fact.peer;
-        (node.last, node.committed, node.applied) = (last, committed, applied);
+        // A state can lag behind the calls of the log store.
+        let has_grown = node.reported_last.replace(last).is_some_and(|before| before <= last);
+        node.last = if has_grown { node.last.max(last) } else { last };
+        (node.committed, node.applied) = (committed, applied);
         node.progress.retain(|(then, _)| then + SECOND_NS > at);
         node.progress.push((at, applied));
         if is_news {
@@ -586,6 +591,7 @@ impl Node {
             term: 0,
             leader: None,
             last: 0,
+            reported_last: None,
             committed: 0,
             applied: 0,
             snapshot: 0,
