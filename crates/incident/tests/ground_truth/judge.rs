@@ -77,10 +77,13 @@ impl Judge<'_> {
             // A killed process loses its last records.
             let mut inside =
                 self.writes.iter().filter(|(ms, _)| from + EDGE_MS < *ms && ms + EDGE_MS < to);
-            if let Some(write) = inside
-                .find(|(ms, node)| outage.is_certain && !self.plan.has(*node, Kind::Crash, ms + 20))
-            {
+            let is_named = |node| outage.former_leaders.iter().any(|former| former.0 == node);
+            if let Some(write) = inside.find(|(ms, node)| {
+                outage.is_certain && !is_named(*node) && !self.plan.has(*node, Kind::Crash, ms + 20)
+            }) {
                 wrong(format!("the write {write:?} completed in {outage:?}"));
+            } else if self.is_groundless(outage) {
+                wrong(format!("nothing hindered writes in {outage:?}"));
             } else if !self.is_right_cause(outage) {
                 wrong(format!("wrong cause: {outage:?}"));
             }
@@ -208,6 +211,21 @@ impl Judge<'_> {
             }),
             _ => false,
         }
+    }
+
+    /// Whether the leader stayed, and the only fault stopped one other node. Without clients, no write can refute such an outage.
+    fn is_groundless(&self, outage: &WriteOutage) -> bool {
+        let Some(leader) = outage.leader_before.filter(|node| outage.leader_after == Some(*node))
+        else {
+            return false;
+        };
+        let (from, to) = self.ms(outage.period);
+        let is_election = |one: &Observation| {
+            matches!(one.seen, Seen::Leads { .. } | Seen::Campaigned { .. })
+                && (from.saturating_sub(EDGE_MS)..=to).contains(&(one.period.from / MS))
+        };
+        matches!(self.plan.faults[..], [Fault { node, kind: Kind::Pause | Kind::Crash, .. }] if node != leader.0)
+            && !self.analysis.observations.iter().any(is_election)
     }
 
     fn is_right_cause(&self, outage: &WriteOutage) -> bool {
