@@ -227,7 +227,10 @@ impl Analysis {
                 all.push(text);
             }
         }
-        all.join(if all.len() > 2 { "; " } else { ", and " })
+        match all.split_last() {
+            Some((last, others @ [_, _, ..])) => format!("{}; and {last}", others.join("; ")),
+            _ => all.join(", and "),
+        }
     }
 }
 

@@ -100,11 +100,8 @@ impl Facts {
         let longest = Interruption::worst(all.iter().copied(), self.now_ns)?;
         let keys = self.keys(all.iter().map(|one| (one.first, one.last)).collect());
         let (since, length) = (clock(longest.from_ns), span(longest.lasted_ns(self.now_ns)));
-        let some = if all.iter().all(|one| one.from_ns == longest.from_ns) {
-            ""
-        } else {
-            ", some of them"
-        };
+        let some =
+            if all.iter().all(|one| clock(one.from_ns) == since) { "" } else { ", some of them" };
         let own = self.keys(vec![(longest.first, longest.last)]);
         let place =
             if own == keys { String::new() } else { format!(", on {}", own.to_ascii_lowercase()) };

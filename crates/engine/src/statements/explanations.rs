@@ -54,7 +54,7 @@ fn unwritable_shard(view: &View, shard: &ShardView) -> Option<ExplanationView> {
                 number(*needed)
             };
             let left = match &left[..] {
-                [] => "no voter is left that can".into(),
+                [] => "none of them can".into(),
                 left => format!("only {} can", list(&node_names(left), "and")),
             };
             format!("A write must be stored by {needed} voters, and {left}: {}.", troubles(missing))

@@ -49,7 +49,7 @@ pub(super) fn words(statement: &Statement, facts: &Circumstances) -> (String, St
         Statement::NotWritable { keys, obstacle, others } => {
             let (mut say, more) = not_writable(keys, obstacle, facts);
             if !others.is_empty() {
-                say += &format!(" {} cannot be written for another reason.", keys_text(others));
+                say += &format!(" {} cannot be written either.", keys_text(others));
             }
             return (say, more);
         }
@@ -315,6 +315,9 @@ fn over(fault: &Fault, is_behind: bool) -> String {
         Fault::Disk { node, state: DiskFault::Lost } => {
             format!("**n{node}** is back. Its disk was **empty**.")
         }
+        Fault::Disk { node, state: DiskFault::Slow } => {
+            format!("The disk of **n{node}** is fast again.")
+        }
         Fault::Disk { node, .. } => format!("The disk of **n{node}** works again."),
         Fault::Apply { node, shard } => {
             format!("**n{node}** applies entries of {} again.", ShardId(*shard))
@@ -335,7 +338,7 @@ fn remedy(missing: &[MissingVoter], lacking: usize) -> String {
     let (one, many) = match shared_trouble(missing) {
         Some(Trouble::DiskFull) => ("has room on its disk", "have room on their disks"),
         Some(Trouble::DiskStuck) => ("can store data", "can store data"),
-        Some(Trouble::NoData) => ("has the data", "have the data"),
+        Some(Trouble::NoData) => ("has a replica", "have replicas"),
         Some(Trouble::CutOff | Trouble::Unreachable) => ("is reconnected", "are reconnected"),
         Some(_) => ("is back", "are back"),
         None => ("works again", "work again"),
@@ -371,7 +374,7 @@ pub(super) fn troubles(missing: &[MissingVoter], emptied: &[u16]) -> String {
             missing.iter().filter(|voter| kind(voter) == kind(first)).map(|voter| voter.node);
         troubled(&nodes.collect::<Vec<u16>>(), first.trouble, kind(first).1)
     });
-    list(&parts.collect::<Vec<String>>(), "and")
+    parts.collect::<Vec<String>>().join(", and ")
 }
 
 /// What is wrong with these nodes.
@@ -391,7 +394,7 @@ fn troubled(nodes: &[u16], trouble: Trouble, has_lost_data: bool) -> String {
         Trouble::DiskStuck => format!("the disks of {names} are stuck"),
         Trouble::NoData if has_lost_data && one => format!("{names} has lost its data"),
         Trouble::NoData if has_lost_data => format!("{names} have lost their data"),
-        Trouble::NoData => format!("{names} {has} no data yet"),
+        Trouble::NoData => format!("{names} {has} no initialized replica yet"),
         Trouble::ApplyStuck if one => format!("{names} applies no entries"),
         Trouble::ApplyStuck => format!("{names} apply no entries"),
     }
@@ -406,7 +409,7 @@ pub(super) fn word(trouble: Trouble) -> &'static str {
         Trouble::Unreachable => "link broken",
         Trouble::DiskFull => "disk full",
         Trouble::DiskStuck => "disk stuck",
-        Trouble::NoData => "no data",
+        Trouble::NoData => "not initialized",
         Trouble::ApplyStuck => "apply stuck",
     }
 }
@@ -420,7 +423,7 @@ pub(super) fn leader_trouble(trouble: Trouble) -> &'static str {
         Trouble::Unreachable => "gets no answers from a majority",
         Trouble::DiskFull => "its disk is full",
         Trouble::DiskStuck => "its disk is stuck",
-        Trouble::NoData => "has no data yet",
+        Trouble::NoData => "has no initialized replica yet",
         Trouble::ApplyStuck => "applies no entries",
     }
 }
