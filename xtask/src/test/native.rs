@@ -65,6 +65,8 @@ pub(super) fn build_simulator(context: &Context<'_>) -> Result<()> {
 }
 
 pub(super) fn build_example(context: &Context<'_>) -> Result<()> {
+    // Its tests turn on features that its program lacks.
+    process::run(&cargo(context.project, &["check"], &EXAMPLE, &[])?, "cargo check")?;
     build_tests(context.project, &EXAMPLE)
 }
 
