@@ -115,6 +115,12 @@ impl Facts {
                 if count == 2 { "longer" } else { "longest" }
             ),
             (false, true, _) => format!("{keys} without a working leader{some} since {since}"),
+            // It counts only from a write that succeeded in it.
+            (false, false, 1)
+                if longest.explanation.is_some_and(|state| state.from_ns < longest.from_ns) =>
+            {
+                format!("{keys} had no working leader for another {length}")
+            }
             (false, false, 1) => format!("{keys} had no working leader for {length}"),
             (false, false, _) => {
                 format!("{keys} had no working leader for up to {length} at a time")

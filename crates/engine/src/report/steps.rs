@@ -12,7 +12,7 @@ pub(super) fn describe(outage: &Interruption, facts: &Facts) -> Vec<String> {
     let name = if alike > 1 { format!("longest {name}") } else { name.into() };
     let is_elsewhere = |one: &Interruption| (one.first, one.last) != (outage.first, outage.last);
     let name = match facts.failures.iter().any(is_elsewhere) {
-        true => format!("{name} on keys {}–{}", outage.first, outage.last),
+        true => format!("{name} (keys {}–{})", outage.first, outage.last),
         false => name,
     };
     let lasts =

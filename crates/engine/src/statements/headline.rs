@@ -8,7 +8,7 @@ use crate::runtime::Time;
 use crate::status::LEARNER_LAG_MAX;
 use crate::view::{
     Availability, CaptionView, Fault, IncidentView, Interruption, NodeStatus, OUTAGE_MIN_NS,
-    Obstacle, ShardView, Statement, View,
+    Obstacle, Outage, ShardView, Statement, View,
 };
 
 /// If a phase makes no step for this long, an earlier fault matters more than its last step.
@@ -207,10 +207,15 @@ impl Present<'_> {
         let last = recent.iter().max_by_key(|one| one.to_ns)?;
         let on = |key: u64| recent.iter().filter(|one| one.touches(key, key)).count();
         let times = recent.iter().map(|one| on(one.first)).max()?;
-        // A leader that came only later has not ended an outage.
+        // A leader that came much later or earlier has not ended an outage.
         let end_of = |one: &Interruption| {
-            let latest_ns = one.to_ns.map(|ns| ns + OUTAGE_MIN_NS);
-            one.explanation.filter(|state| state.to_ns <= latest_ns).unwrap_or_default()
+            let is_near = |state: &Outage| {
+                state
+                    .to_ns
+                    .zip(one.to_ns)
+                    .is_some_and(|(led, ended)| led.abs_diff(ended) <= OUTAGE_MIN_NS)
+            };
+            one.explanation.filter(is_near).unwrap_or_default()
         };
         let explanations = || recent.iter().map(end_of);
         // A node may have lost its leadership since.
