@@ -71,7 +71,7 @@ export function attach() {
   if (tagline) setText(tagline, 'five processes on this machine run the real OpenRaft');
   setText(
     byId('help-about'),
-    'Five processes on this machine run the real OpenRaft crate, with sockets, files and real time. Crash sends SIGKILL, Pausing a node sends SIGSTOP. Only the four commands behind Next phase are scripted; the rest is Raft.',
+    'Five processes on this machine run the real OpenRaft crate, with sockets, files and real time. Crashing a node sends SIGKILL, and pausing it sends SIGSTOP. Only the four commands behind Next phase are scripted; the rest is Raft.',
   );
   const transport = /** @type {HTMLElement} */ (document.querySelector('.transport'));
   render(

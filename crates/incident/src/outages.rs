@@ -298,7 +298,7 @@ impl Progress {
             match fact.content {
                 // Its state shows only later that it has stepped down.
                 Content::Vote { term, .. } if fact.peer != Some(leader) => {
-                    (leads, voted) = (false, term)
+                    (leads, voted) = (false, term);
                 }
                 Content::State(raft) if raft.state == State::Leader && raft.term < voted => {}
                 Content::State(raft) if raft.state == State::Leader => {
