@@ -26,7 +26,7 @@ fn without_a_quorum_the_missing_voters_are_named() {
     let view = after("phase 1\ncrash n2\nisolate n3\nwait 20 ms");
     assert_eq!(
         answer(&view, "Why is shard_a unavailable for writes?"),
-        "A write must be stored by two of three voters, and only n1 can: n2 is down and \
+        "A write must be stored by two of three voters, and only n1 can: n2 is down, and \
          n3 is cut off."
     );
 }
