@@ -97,7 +97,7 @@ async function nextStop(page, press) {
   const headline = page.locator('#headline');
   const before = (await headline.getAttribute('data-caption')) ?? '';
   await press();
-  await page.locator(`#headline:not([data-caption="${before}"])`).waitFor();
+  await page.locator(`#headline:not([data-caption="${before}"], [aria-busy])`).waitFor();
   await button(page, 'Play').waitFor();
   return (await headline.getAttribute('data-caption')) ?? '';
 }

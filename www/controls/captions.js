@@ -1,5 +1,6 @@
 // Goes from one caption of the run to the next one and back, with the scene. After the newest one, the run plays on until there is another.
 
+import { byId } from '../dom.js';
 import { captionsOf, ENDING, momentOf } from '../view/headline.js';
 import { seenCaptions } from '../view/story.js';
 
@@ -33,8 +34,15 @@ export class CaptionSteps {
     if (by < 0 && this.playing) this.cancel();
     const { cancellations } = this;
     const move = () => (cancellations === this.cancellations ? this.#move(by) : undefined);
-    this.lastMove = this.lastMove.then(move, move);
-    return this.lastMove;
+    const lastMove = this.lastMove.then(move, move);
+    this.lastMove = lastMove;
+    // The run can pass the caption and go back to it, so the headline is final only in the frame after the move.
+    const headline = byId('headline');
+    headline.setAttribute('aria-busy', 'true');
+    const settle = () => this.lastMove === lastMove && headline.removeAttribute('aria-busy');
+    const end = () => requestAnimationFrame(() => requestAnimationFrame(settle));
+    lastMove.then(end, end);
+    return lastMove;
   }
 
   /** @param {1 | -1} by */
