@@ -93,7 +93,7 @@ impl Analysis {
         )
     }
 
-    /// Observations, with those that repeat in one row.
+    /// Returns one row per observation. Repeated observations share a row.
     fn rows(&self, is_wanted: fn(&Seen) -> bool) -> Vec<Row> {
         let is_alike = |one: &Observation, other: &Observation| {
             let is_same =

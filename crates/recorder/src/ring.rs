@@ -68,7 +68,7 @@ pub(crate) fn invalid(text: String) -> io::Error {
 }
 
 impl Ring {
-    /// Goes on with the recording of a node. If the bytes are all zero, it begins one.
+    /// Continues the recording in `bytes`, or starts a new one if they are all zero.
     pub(crate) fn new(bytes: &[u8], node: &str, clock: Clock) -> io::Result<Self> {
         let read = |at: usize| to_words::<1>(&bytes[at..])[0];
         let is_recording = || [MAGIC, MAGIC_1].contains(&read(0)) && read(8) == bytes.len() as u64;

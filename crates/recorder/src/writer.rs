@@ -38,7 +38,7 @@ fn shared() -> MutexGuard<'static, Shared> {
     SHARED.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Goes on with the file of a node, or creates it with this size. The file is written until the last owner drops the ring.
+/// Opens the existing file of a node, or creates one of this size. The file is written until the last owner drops the ring.
 pub(crate) fn open(path: &Path, size: usize, node: &str, clock: Clock) -> io::Result<Arc<Ring>> {
     if !SIZES.contains(&size) {
         let (least, most) = (SIZES.start() >> 10, SIZES.end() >> 20);

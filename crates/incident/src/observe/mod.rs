@@ -1,4 +1,4 @@
-//! What the records show about each node. An observation is true of the records, whatever its cause was.
+//! What the records show about each node. Observations state facts and name no causes.
 
 mod links;
 mod presence;

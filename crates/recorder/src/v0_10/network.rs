@@ -43,7 +43,7 @@ impl<C: RaftTypeConfig, F: RaftNetworkFactory<C>> RaftNetworkFactory<C> for Reco
     }
 }
 
-/// Records the answers of a stream. When it is dropped, nobody waits for the others any more.
+/// Records the answers of a stream. Dropping it ends the requests that are still unanswered.
 struct Answers<'a> {
     recorder: &'a Recorder,
     waiting: &'a WaitingRequests,

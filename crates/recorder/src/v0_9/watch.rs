@@ -17,7 +17,7 @@ use crate::{Recorder, TICK};
 type Refusal<C> = ClientWriteError<<C as RaftTypeConfig>::NodeId, <C as RaftTypeConfig>::Node>;
 
 impl Recorder {
-    /// Records the state of this raft until it stops, in a task of its own.
+    /// Spawns a task that records the state of `raft` until it stops.
     pub fn watch<C: RaftTypeConfig>(&self, raft: &Raft<C>) {
         if self.ring().is_none() {
             return;
@@ -30,7 +30,7 @@ impl Recorder {
             heartbeat_ms: u64::from(config.enable_heartbeat) * config.heartbeat_interval,
         };
         let mut states = StateRecorder::new(self.clone(), timeouts);
-        // The task goes on without its handle.
+        // Dropping the handle detaches the task.
         drop(C::AsyncRuntime::spawn(async move {
             // Until raft reports for the first time, its metrics are those of an empty node.
             _ = metrics.changed().await;
