@@ -14,8 +14,9 @@ use crate::text::{list, time_of_day};
 use crate::timeline::{Membership, NOTABLE_NS, Timeline};
 use crate::{same_group, window};
 
-/// A file has room for the names of so many nodes. This position means that a record names none.
+/// The most node names that fit in a file.
 const NAMES_MAX: usize = 48;
+/// The position in a record that names no node.
 const NOBODY: usize = 255;
 
 /// What several recordings tell together. Times are in nanoseconds since [`start_ns`](Self::start_ns).

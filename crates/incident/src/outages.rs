@@ -239,7 +239,7 @@ impl Progress {
             let has_applied = before.is_some_and(|(_, raft)| now.applied > raft.applied)
                 && now.applied >= own_first;
             let is_idle = now.last <= now.applied;
-            let goes_on = states
+            let continues = states
                 .get(i + 1)
                 .is_some_and(|next| same_lead(next) && next.0.at - fact.at <= NOTABLE_NS);
             let mut times: Vec<u64> = Vec::new();
@@ -260,9 +260,10 @@ impl Progress {
                 times.extend(
                     (has_applied && times.iter().all(|at| *at <= from)).then_some(applied_at),
                 );
-                times.extend(acks_in(fact.at, if goes_on { 0 } else { fact.at + AFTER_STATE_NS }));
+                times
+                    .extend(acks_in(fact.at, if continues { 0 } else { fact.at + AFTER_STATE_NS }));
             }
-            self.waits.extend((!goes_on).then_some((leader, fact.at)));
+            self.waits.extend((!continues).then_some((leader, fact.at)));
             if !is_idle {
                 idle_since = fact.at;
                 let since = *waiting_since.get_or_insert(fact.at);

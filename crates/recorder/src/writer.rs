@@ -74,7 +74,7 @@ fn open_alone(path: &Path) -> io::Result<File> {
     options.read(true).write(true).create(true).truncate(false);
     #[cfg(unix)]
     std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    // There, a lock would also stop readers. So the file is shared for reading and deleting, but not for writing.
+    // On Windows, a lock would also stop readers. So the file is shared for reading and deleting, but not for writing.
     #[cfg(windows)]
     std::os::windows::fs::OpenOptionsExt::share_mode(&mut options, 0x1 | 0x4);
     if cfg!(windows) {

@@ -11,14 +11,13 @@ use shardscope_incident::group_of;
 /// How deep folders are searched. Each node often has one of its own.
 const DEPTH_MAX: usize = 3;
 
-/// The files, and the recordings in the folders.
+/// Returns the files among the arguments, and the recordings in the folders among them.
 pub(crate) fn find(arguments: &[PathBuf]) -> Result<Vec<PathBuf>, String> {
     let mut all = Vec::new();
     for path in arguments {
         let before = all.len();
         if path.is_dir() {
-            search(path, DEPTH_MAX, &mut all)
-                .map_err(|error| format!("{}: {error}", path.display()))?;
+            search(path, DEPTH_MAX, &mut all)?;
         } else {
             all.push(path.clone());
         }
@@ -29,10 +28,11 @@ pub(crate) fn find(arguments: &[PathBuf]) -> Result<Vec<PathBuf>, String> {
     Ok(all)
 }
 
-fn search(folder: &Path, depth: usize, all: &mut Vec<PathBuf>) -> std::io::Result<()> {
-    let paths = std::fs::read_dir(folder)?.map(|entry| Ok(entry?.path()));
-    for path in paths.collect::<std::io::Result<BTreeSet<PathBuf>>>()? {
-        // Archives made on macOS have a hidden companion of each file.
+fn search(folder: &Path, depth: usize, all: &mut Vec<PathBuf>) -> Result<(), String> {
+    let paths: std::io::Result<BTreeSet<PathBuf>> =
+        std::fs::read_dir(folder).and_then(|all| all.map(|entry| Ok(entry?.path())).collect());
+    for path in paths.map_err(|error| format!("{}: {error}", folder.display()))? {
+        // Archives from macOS have a hidden metadata file beside each real one.
         if path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b".")) {
             continue;
         }
@@ -45,7 +45,7 @@ fn search(folder: &Path, depth: usize, all: &mut Vec<PathBuf>) -> std::io::Resul
     Ok(())
 }
 
-/// A file with the usual name counts even if it is damaged, so that this is reported.
+/// A `.flight` file counts even if it is damaged, so that the damage is reported.
 fn is_recording(path: &Path) -> bool {
     let mut start = [0; 7];
     path.extension().is_some_and(|extension| extension == "flight")
@@ -53,7 +53,7 @@ fn is_recording(path: &Path) -> bool {
             && start == *b"RAFTREC"
 }
 
-/// Reads the recordings of the group `wanted`. Those without a group's name are chosen by the names of their files.
+/// Reads the recordings of the group `wanted`. A recording that names no group is chosen by its file name.
 pub(crate) fn read_group(
     paths: &[PathBuf],
     wanted: Option<&str>,

@@ -56,7 +56,7 @@ fn manifest(
     root: &Path,
 ) -> String {
     let (source, recorder) = (root.join("tests/versions/main.rs"), root.join("crates/recorder"));
-    // An alpha asks for newer parts of itself than it can be built with.
+    // Cargo would choose newer versions of these helper crates, with which an older alpha does not compile.
     let parts: &[&str] = if number.contains("alpha") { &["macros", "rt", "rt-tokio"] } else { &[] };
     let parts = parts.iter().map(|part| {
         format!("openraft-{part} = {{ version = \"={number}\", default-features = false }}\n")

@@ -181,7 +181,7 @@ impl Link<'_> {
             (0..parts.len()).filter(|i| !is_bridged(*i)).flat_map(|i| parts[i]).copied().collect();
         // Nothing is known of a link while nobody uses it.
         let unused_ns = UNUSED_NS.max(self.timeline.election_ns.unwrap_or(0) + NOTABLE_NS);
-        let goes_on = |(one, fate): &(&Flight, Fate), (next, _): &(&Flight, Fate)| {
+        let continues = |(one, fate): &(&Flight, Fate), (next, _): &(&Flight, Fate)| {
             let is_same_attempt = traffic == Traffic::All || one.term == next.term;
             is_bad(*fate) && is_same_attempt && next.sent < Self::until(one) + unused_ns
         };
@@ -207,7 +207,7 @@ impl Link<'_> {
             let is_brief = matches!(seen, Seen::Delayed { .. }) && failed_ns < LATE_FOR_NS;
             (!is_brief).then_some(Observation { node: self.from, period, seen })
         };
-        fates.chunk_by(goes_on).filter_map(observation).collect()
+        fates.chunk_by(continues).filter_map(observation).collect()
     }
 
     /// Whether the last request on this link was sent so late that the next one would come after the recordings end.

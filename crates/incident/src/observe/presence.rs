@@ -218,13 +218,13 @@ impl Scan<'_> {
             }
             let before = beats[..i].last().map_or(0, |fact| fact.at);
             let from = before.max(alive.at.saturating_sub(SILENCE_NS - TICK_NS));
-            let goes_on = |pair: &&[&Fact<'_>]| {
+            let continues = |pair: &&[&Fact<'_>]| {
                 pair[0].content == Content::Alive
                     && pair[0].start == pair[1].start
                     && pair[1].at - pair[0].at <= SILENCE_NS
             };
             let last =
-                beats[i..].windows(2).take_while(goes_on).last().map_or(*alive, |pair| pair[1]);
+                beats[i..].windows(2).take_while(continues).last().map_or(*alive, |pair| pair[1]);
             let is_open = last.content == Content::Alive && last.at + COPYING_NS >= timeline.last;
             let period = Period { from, to: (!is_open).then_some(last.at + 1) };
             self.hindrances.0.push((node, period));

@@ -137,8 +137,8 @@ fn chains(node: NodeId, calls: &[SlowCall], end: u64) -> Vec<Observation> {
     let mut all: Vec<Observation> = Vec::new();
     for &(new, period) in calls {
         let length_ns = period.length(end);
-        let goes_on = |one: &&mut Observation| matches!(one.seen, Seen::SlowCalls { call, longest_ns, .. } if class(call, longest_ns) == class(new, length_ns));
-        let last = all.iter_mut().rev().find(goes_on);
+        let continues = |one: &&mut Observation| matches!(one.seen, Seen::SlowCalls { call, longest_ns, .. } if class(call, longest_ns) == class(new, length_ns));
+        let last = all.iter_mut().rev().find(continues);
         match last.filter(|last| last.period.to.is_none_or(|to| period.from <= to + TOGETHER_NS)) {
             Some(Observation {
                 period: whole,

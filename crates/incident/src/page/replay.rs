@@ -21,9 +21,9 @@ use crate::analysis::Analysis;
 use crate::outages::WriteOutage;
 use crate::timeline::Timeline;
 
-/// Most messages that the page gets. If there are more, it gets those around what is worth a look.
+/// Above this number of requests, the page only gets those around faults, errors and outages.
 const FLIGHTS_MAX: usize = 20_000;
-/// What is around it: before, and after.
+/// How far that reaches before and after each of them.
 const AROUND_NS: (u64, u64) = (1_000_000_000, 2_000_000_000);
 
 /// The recorded cluster at a moment.

@@ -137,7 +137,7 @@ where
         let replies = inner.stream_append(input, option);
         Box::pin(async move {
             let replies = replies.await.inspect_err(|error| {
-                // A network that connects first can fail before it takes a request.
+                // A connection can fail before it reads the first request. The attempt is then recorded instead.
                 if !answers.end(failure(error))
                     && let Some(ring) = answers.recorder.ring()
                 {

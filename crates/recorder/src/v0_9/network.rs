@@ -77,7 +77,7 @@ impl<C: RaftTypeConfig, N: RaftNetwork<C>> RaftNetwork<C> for RecordedConnection
     /// OpenRaft itself only calls `full_snapshot`, which is recorded as a whole.
     #[allow(
         deprecated,
-        reason = "it is with the feature `generic-snapshot-data`, and required without it"
+        reason = "deprecated with the feature `generic-snapshot-data`, but required without it"
     )]
     async fn install_snapshot(
         &mut self,

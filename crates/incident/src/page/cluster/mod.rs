@@ -1,33 +1,31 @@
 //! The recorded cluster at a moment, as its last records describe it.
 
+mod messages;
+mod node;
+mod view;
+
 use std::collections::BTreeMap;
 
 use openraft_recorder::{Content, RaftState, State};
-use shardscope_engine::group::{ALL, GroupReplica, GroupState, Load};
 use shardscope_engine::view::{
-    EventView, Fault, IncidentView, LinkView, LogEntryKind, LogEntryView, LogView, MessageView,
-    NodeStatus, NodeView, ProgressView, ReplicaView, RoleView, SafetyView, View, ViolationView,
+    EventView, Fault, IncidentView, MessageView, NodeStatus, View, ViolationView,
 };
-use shardscope_runtime::event::{DropReason, EntryKind, EventKind, Role};
-use shardscope_runtime::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
+use shardscope_runtime::event::{EntryKind, EventKind, Role};
+use shardscope_runtime::id::{NodeId, ReplicaId, ShardId};
 use shardscope_runtime::key::Epoch;
 use shardscope_runtime::trace::Trace;
-use shardscope_runtime::traffic::{Endpoint, MessageKind, Traffic};
+use shardscope_runtime::traffic::Traffic;
 
 use crate::analysis::Analysis;
 use crate::observe::Seen;
 use crate::sources::RecordedNode;
-use crate::timeline::{Fact, Flight, Timeline};
+use crate::timeline::{Fact, Timeline};
 use crate::wording::describe_members;
+pub(super) use messages::{arrival, late_answer};
+use node::Node;
 
 const GROUP: ShardId = ShardId::GROUP;
-/// A reply that was sent later than this after its request had arrived is a step of its own.
-const AT_ONCE_NS: u64 = 5_000_000;
-/// A vote that arrives so shortly before an election is won has decided it.
-const DECIDED_WITHIN_NS: u64 = 50_000_000;
 const SECOND_NS: u64 = 1_000_000_000;
-/// The properties that recordings can prove wrong.
-const PROPERTIES: u32 = 2;
 
 /// What happens at one moment.
 pub(crate) enum Step {
@@ -49,31 +47,6 @@ pub(crate) enum Step {
     Writable,
 }
 
-/// A node.
-struct Node {
-    id: NodeId,
-    name: String,
-    status: NodeStatus,
-    starts: u32,
-    role: Option<Role>,
-    term: u64,
-    leader: Option<NodeId>,
-    last: u64,
-    /// The last entry according to its previous state; `None` before the first one of a process.
-    reported_last: Option<u64>,
-    committed: u64,
-    applied: u64,
-    snapshot: u64,
-    purged: u64,
-    /// The terms of its last entries.
-    entries: BTreeMap<u64, u64>,
-    votes: Vec<u16>,
-    /// For a leader: what others have confirmed.
-    matched: BTreeMap<NodeId, u64>,
-    /// What it had applied at the times of its states in the last second.
-    progress: Vec<(u64, u64)>,
-}
-
 /// All nodes, links and messages.
 pub(crate) struct Cluster<'a> {
     analysis: &'a Analysis,
@@ -88,18 +61,6 @@ pub(crate) struct Cluster<'a> {
     violation: Option<ViolationView>,
     /// A node that has become the leader in this step.
     pub(crate) new_leader: Option<NodeId>,
-}
-
-/// When a request has arrived: its effect was recorded, or its answer came back.
-pub(crate) fn arrival(flight: &Flight) -> Option<u64> {
-    let done = flight.done_in_time().map(|at| at.max(flight.sent));
-    done.or(flight.answered().map(|ended| flight.sent.midpoint(ended)))
-}
-
-/// When a request was answered, if that was long after its arrival.
-pub(crate) fn late_answer(flight: &Flight) -> Option<u64> {
-    let at = flight.answered()?.saturating_sub(AT_ONCE_NS / 10);
-    (at > arrival(flight)? + AT_ONCE_NS).then_some(at)
 }
 
 impl<'a> Cluster<'a> {
@@ -150,16 +111,16 @@ impl<'a> Cluster<'a> {
     }
 
     pub(crate) fn take(&mut self, at: u64, step: &Step) {
-        let facts = self.timeline;
+        let timeline = self.timeline;
         self.now = at;
         match step {
             Step::Fault { at, is_over } => self.change_fault(*at, *is_over),
             Step::Alarm(i) => self.raise_alarm(at, *i),
-            Step::Fact(i) => self.learn(at, &facts.facts[*i]),
+            Step::Fact(i) => self.apply_fact(at, &timeline.facts[*i]),
             Step::Sent(i) => self.send(*i, false, at),
             Step::Arrived(i) => {
                 self.deliver(*i, false);
-                let flight = &facts.flights[*i];
+                let flight = &timeline.flights[*i];
                 if flight.answered().is_some() && late_answer(flight).is_none() {
                     self.send(*i, true, at);
                 }
@@ -252,11 +213,11 @@ impl<'a> Cluster<'a> {
         self.trace.record(EventKind::Noted { text });
     }
 
-    fn learn(&mut self, at: u64, fact: &Fact<'_>) {
+    fn apply_fact(&mut self, at: u64, fact: &Fact<'_>) {
         let id = fact.node;
         let Some(node) = self.node(id) else { return };
         match fact.content {
-            // What others have told of it stays.
+            // Keep what the records of other nodes say about it.
             Content::Started if node.starts == 0 => {
                 node.starts = 1;
                 self.trace.record(EventKind::ProcessStarted { node: id });
@@ -277,7 +238,7 @@ impl<'a> Cluster<'a> {
                     node.starts = 1;
                     self.trace.record(EventKind::ProcessStarted { node: id });
                 }
-                self.learn_state(at, fact, raft);
+                self.apply_state(at, fact, raft);
             }
             Content::Vote { term, is_elected } => {
                 let role = match (fact.peer == Some(id), is_elected) {
@@ -296,7 +257,7 @@ impl<'a> Cluster<'a> {
                 }
             }
             Content::Append { term, first, last, .. } => {
-                // Their terms tell whether two logs are equal; a long batch is only kept as far as the page shows it.
+                // Only the entries that the page shows are kept.
                 let shown = first.max(last.saturating_sub(View::LOG_ENTRIES_MAX as u64));
                 node.entries.extend((shown..=last).map(|index| (index, term)));
                 while node.entries.len() > View::LOG_ENTRIES_MAX {
@@ -308,14 +269,14 @@ impl<'a> Cluster<'a> {
                 node.entries.split_off(&last_kept.saturating_add(1));
                 node.last = last_kept;
                 self.note(format!(
-                    "{id} removed its entries after {last_kept}: its leader has others"
+                    "{id} removed its entries after {last_kept}: they differ from those of its leader"
                 ));
             }
             Content::Purged { last } => {
                 node.entries = node.entries.split_off(&last.saturating_add(1));
                 node.purged = last;
             }
-            Content::Applied { term, last, .. } => self.apply(id, term, last),
+            Content::Applied { term, last, .. } => self.record_applied(id, term, last),
             Content::SnapshotBuilt { last } => {
                 node.snapshot = last;
                 self.note(format!("{id} took a snapshot up to entry {last}"));
@@ -332,18 +293,18 @@ impl<'a> Cluster<'a> {
         }
     }
 
-    fn learn_state(&mut self, at: u64, fact: &Fact<'_>, raft: RaftState) {
+    fn apply_state(&mut self, at: u64, fact: &Fact<'_>, raft: RaftState) {
         let (id, RaftState { term, last, committed, applied, .. }) = (fact.node, raft);
         let role = match raft.state {
             State::Learner => Role::Learner,
             State::Follower => Role::Follower,
             State::Candidate => Role::Candidate,
             State::Leader => Role::Leader,
-            State::Absent => return self.remove_copy(id),
+            State::Absent => return self.remove_replica(id),
             State::Stopped | State::Starting => return,
         };
         let Some(node) = self.node(id) else { return };
-        // The state comes a little later than the vote that it tells about.
+        // A state can be older than the last recorded vote.
         let is_newer = term > node.term;
         let is_late = node.role == Some(Role::Leader) && role == Role::Candidate;
         let is_news = is_newer || term == node.term && !is_late;
@@ -357,11 +318,11 @@ impl<'a> Cluster<'a> {
         if is_news {
             self.set_role(id, role, term);
         }
-        self.learn_of_unrecorded(fact.peer, term);
+        self.infer_unrecorded_roles(fact.peer, term);
     }
 
     /// A node without records leads if others follow it, and no longer once they are in a later term.
-    fn learn_of_unrecorded(&mut self, leader: Option<NodeId>, term: u64) {
+    fn infer_unrecorded_roles(&mut self, leader: Option<NodeId>, term: u64) {
         for at in 0..self.nodes.len() {
             let Node { id, starts: 0, role, term: known, .. } = self.nodes[at] else { continue };
             if leader == Some(id) && term >= known {
@@ -372,12 +333,12 @@ impl<'a> Cluster<'a> {
         }
     }
 
-    /// A node runs on without a copy of the group.
-    fn remove_copy(&mut self, id: NodeId) {
+    /// A node runs on without a replica of the group.
+    fn remove_replica(&mut self, id: NodeId) {
         let Some(node) = self.node(id) else { return };
-        let had_copy = node.role.is_some();
+        let had_replica = node.role.is_some();
         *node = Node { starts: node.starts, ..Node::new(id, node.name.clone()) };
-        if had_copy {
+        if had_replica {
             let (replica, epoch) = (ReplicaId(id.0.into()), Epoch::default());
             self.trace.record(EventKind::ReplicaDestroyed {
                 node: id,
@@ -408,7 +369,7 @@ impl<'a> Cluster<'a> {
         self.trace.record(EventKind::RoleChanged { node: id, shard: GROUP, replica, role, term });
     }
 
-    fn apply(&mut self, id: NodeId, term: u64, last: u64) {
+    fn record_applied(&mut self, id: NodeId, term: u64, last: u64) {
         let Some(node) = self.node(id) else { return };
         (node.applied, node.committed) = (last, node.committed.max(last));
         self.trace.record(EventKind::Applied {
@@ -420,227 +381,5 @@ impl<'a> Cluster<'a> {
             kind: EntryKind::Data,
             digest: 0,
         });
-    }
-
-    fn message(flight: &Flight, is_reply: bool) -> (Endpoint, Endpoint) {
-        let (from, to) = (Endpoint::Node(flight.from), Endpoint::Node(flight.to));
-        if is_reply { (to, from) } else { (from, to) }
-    }
-
-    fn send(&mut self, i: usize, reply: bool, at: u64) {
-        let flight = &self.timeline.flights[i];
-        let (from, to) = Self::message(flight, reply);
-        let (id, kind, shard) = (number(i, reply), flight.kind, Some(GROUP));
-        let due = if reply { flight.ended.map(|(at, _)| at) } else { arrival(flight) };
-        let (before, last) = flight.entries;
-        let summary = match kind {
-            MessageKind::Append if !reply => format!("entries {}..{last}", before + 1),
-            _ => String::new(),
-        };
-        // The page finds the nodes by their numbers, not by their names.
-        let (sender, receiver) =
-            if reply { (flight.to, flight.from) } else { (flight.from, flight.to) };
-        let view = MessageView {
-            id,
-            kind,
-            reply,
-            ok: flight.is_granted(),
-            shard: Some(GROUP.0),
-            from: format!("n{}", sender.0),
-            to: format!("n{}", receiver.0),
-            sent_ns: at,
-            due_ns: due.or(flight.ended.map(|(at, _)| at)),
-            bytes: 0,
-            summary,
-        };
-        self.in_flight.insert(id, view);
-        self.trace.record(EventKind::MessageSent { id, kind, reply, shard, from, to, bytes: 0 });
-    }
-
-    fn deliver(&mut self, i: usize, reply: bool) {
-        let flight = &self.timeline.flights[i];
-        let (from, to) = Self::message(flight, reply);
-        let (id, kind, shard) = (number(i, reply), flight.kind, Some(GROUP));
-        self.in_flight.remove(&id);
-        self.trace.record(EventKind::MessageDelivered { id, kind, reply, shard, from, to });
-    }
-
-    /// The sender has its answer, or has stopped to wait for it.
-    fn end(&mut self, at: u64, i: usize) {
-        let flight = &self.timeline.flights[i];
-        if flight.answered().is_none() {
-            let id = number(i, false);
-            if self.in_flight.remove(&id).is_some() {
-                let reason = DropReason::Lost;
-                self.trace.record(EventKind::MessageDropped { id, reason });
-            }
-            return;
-        }
-        self.deliver(i, true);
-        let is_done = flight.is_granted();
-        if flight.kind == MessageKind::Vote && is_done {
-            self.win(at, flight);
-        }
-        let (_, last) = flight.entries;
-        if let Some(node) = self.node(flight.from)
-            && is_done
-            && matches!(flight.kind, MessageKind::Append | MessageKind::Snapshot)
-        {
-            let matched = node.matched.entry(flight.to).or_default();
-            *matched = last.max(*matched);
-        }
-    }
-
-    /// Records the election of a leader in the step of the vote that decided it.
-    fn win(&mut self, at: u64, vote: &Flight) {
-        let is_won = |fact: &&Fact<'_>| {
-            fact.node == vote.from
-                && fact.peer == Some(vote.from)
-                && fact.content == Content::Vote { term: vote.term, is_elected: true }
-        };
-        let facts = self.timeline;
-        let from = facts.facts.partition_point(|fact| fact.at < at);
-        let near = facts.facts[from..].iter().take_while(|fact| fact.at < at + DECIDED_WITHIN_NS);
-        if { near }.find(is_won).is_some() {
-            self.set_role(vote.from, Role::Leader, vote.term);
-        }
-    }
-
-    /// What the page draws.
-    pub(crate) fn state(&self) -> GroupState {
-        let leader = self.leader();
-        let served = |node: &Node| {
-            let (Some((_, first)), Some((_, last))) = (node.progress.first(), node.progress.last())
-            else {
-                return 0;
-            };
-            u32::try_from(last.saturating_sub(*first)).unwrap_or(u32::MAX)
-        };
-        let per_second = self.nodes.iter().find(|node| Some(node.id) == leader).map_or(0, served);
-        let lasting = || self.lasting.iter().map(|at| &self.faults[*at].fault);
-        let link = |(from, to)| LinkView { from, to, cut: true, ..LinkView::default() };
-        let nodes = self.nodes.iter().map(|node| NodeView {
-            name: match self
-                .analysis
-                .early_ends
-                .iter()
-                .any(|(of, at)| *of == node.id && *at < self.now)
-            {
-                true => format!("{}, no recording", node.name),
-                false => node.name.clone(),
-            },
-            isolated: lasting().any(|fault| *fault == Fault::Isolation { node: node.id.0 }),
-            disk_held: lasting()
-                .any(|fault| matches!(fault, Fault::Disk { node: at, .. } if *at == node.id.0)),
-            ops_per_second: if Some(node.id) == leader { per_second } else { 0 },
-            ..NodeView::new(node.id, node.status, node.starts)
-        });
-        let replica =
-            |node: &Node| {
-                node.replica(lasting().any(
-                    |fault| matches!(fault, Fault::Apply { node: at, .. } if *at == node.id.0),
-                ))
-            };
-        let members = self.timeline.members(self.now).filter(|members| members.at <= self.now);
-        let (voters, learners) =
-            members.map_or((&[][..], &[][..]), |members| (&members.voters, &members.learners));
-        let recorded = || {
-            self.nodes
-                .iter()
-                .filter(|node| node.role.is_some() || node.last > 0 || voters.contains(&node.id))
-        };
-        let numbers = |nodes: &[NodeId]| nodes.iter().map(|node| node.0).collect();
-        let violation = self.violation.clone();
-        GroupState {
-            nodes: nodes.collect(),
-            replicas: recorded().map(replica).collect(),
-            logs: recorded().map(Node::log).collect(),
-            messages: self.in_flight.values().take(View::MESSAGES_MAX).cloned().collect(),
-            messages_total: self.in_flight.len() as u64,
-            links: lasting().flat_map(|fault| self.links_of(fault)).map(link).collect(),
-            leader: leader.map(|node| node.0),
-            voters: numbers(voters),
-            learners: numbers(learners),
-            is_joint: members.is_some_and(|members| members.sets.len() > 1),
-            load: Load { per_second, ..Load::default() },
-            safety: SafetyView {
-                holds: violation.is_none(),
-                properties: PROPERTIES,
-                checks: self.analysis.checks.restarts.saturating_add(self.analysis.checks.entries),
-                violation,
-            },
-            ..GroupState::default()
-        }
-    }
-}
-
-/// The id of a request, or of its answer.
-fn number(flight: usize, reply: bool) -> u64 {
-    2 * flight as u64 + 1 + u64::from(reply)
-}
-
-impl Node {
-    fn new(id: NodeId, name: String) -> Self {
-        Self {
-            id,
-            name,
-            // Nothing is known of a node before its first record, so no fault is shown.
-            status: NodeStatus::Up,
-            starts: 0,
-            role: None,
-            term: 0,
-            leader: None,
-            last: 0,
-            reported_last: None,
-            committed: 0,
-            applied: 0,
-            snapshot: 0,
-            purged: 0,
-            entries: BTreeMap::new(),
-            votes: Vec::new(),
-            matched: BTreeMap::new(),
-            progress: Vec::new(),
-        }
-    }
-
-    fn replica(&self, apply_held: bool) -> GroupReplica {
-        let address =
-            ReplicaAddress { shard: GROUP, node: self.id, replica: ReplicaId(self.id.0.into()) };
-        let role = self.role.map_or(RoleView::Asleep, RoleView::from);
-        let progress = self
-            .matched
-            .iter()
-            .map(|(node, matched)| ProgressView { node: node.0, matched: *matched });
-        let view = ReplicaView {
-            term: self.term,
-            committed: self.committed,
-            applied: self.applied,
-            last_log: self.last,
-            snapshot: self.snapshot,
-            range: Some((ALL.start.0, ALL.last().0)),
-            leader: self.leader.map(|node| node.0),
-            catch_up_permille: (role == RoleView::Learner).then_some(1_000),
-            votes_granted: self.votes.clone(),
-            progress: progress.collect(),
-            apply_held,
-            ..ReplicaView::blank(address, role)
-        };
-        GroupReplica { view, since_quorum_ack: None }
-    }
-
-    fn log(&self) -> LogView {
-        let entry = |(index, term): (&u64, &u64)| LogEntryView {
-            index: *index,
-            term: *term,
-            kind: LogEntryKind::Data,
-            text: String::new(),
-        };
-        LogView {
-            replica: self.id.0.into(),
-            shard: GROUP.0,
-            node: self.id.0,
-            purged: self.purged,
-            entries: self.entries.iter().map(entry).collect(),
-        }
     }
 }
