@@ -19,8 +19,9 @@ use crate::view::{
 /// Stands for everything that the application stores.
 pub const ALL: KeyRange = KeyRange { start: Key(1), end: Key(2) };
 
-/// The steps in which an election timeout runs, and in which the page counts the time since a leader's last message.
-const CLOCK_PERMILLE: u64 = 20;
+/// The resolution of election timeouts and of a learner's progress on the page.
+const STEP_PERMILLE: u64 = 20;
+/// The resolution of the time since a leader's last message.
 const HEARD_NS: u64 = 10_000_000;
 
 /// The state of all nodes at one moment.
@@ -186,13 +187,14 @@ impl GroupHistory {
         }
     }
 
-    /// Adds what follows from events: when each node heard from a leader, and who answered a candidate.
+    /// Adds what follows from events: when each node heard from a leader, who answered a candidate, and how far a learner is.
     fn replicas(
         &self,
         replicas: Vec<GroupReplica>,
         (low, high): (Duration, Duration),
         now: Time,
     ) -> Vec<ReplicaView> {
+        let longest_log = replicas.iter().map(|replica| replica.view.last_log).max().unwrap_or(0);
         let complete = |GroupReplica { mut view, since_quorum_ack }: GroupReplica| {
             let node = NodeId(view.node);
             let heard = self.heard.get(&node).map(|at| now.since(*at));
@@ -200,6 +202,10 @@ impl GroupHistory {
             let (whole, passed) = match view.role {
                 RoleView::Leader => (high, since_quorum_ack),
                 RoleView::Follower | RoleView::Candidate => (high + low, heard),
+                RoleView::Learner => {
+                    view.catch_up_permille = permille(view.last_log, longest_log);
+                    return view;
+                }
                 _ => return view,
             };
             view.leader_heard_ns = heard.map(|heard| nanos(heard) / HEARD_NS * HEARD_NS);
@@ -208,14 +214,17 @@ impl GroupHistory {
                 return view;
             }
             let left = passed.map_or(Duration::ZERO, |passed| whole.saturating_sub(passed));
-            let permille = nanos(left) * 1_000 / nanos(whole).max(1);
-            // Nobody sees smaller steps, and each would need room in the film of the run.
-            let permille = permille.next_multiple_of(CLOCK_PERMILLE);
-            view.election_left_permille = u32::try_from(permille.min(1_000)).ok();
+            view.election_left_permille = permille(nanos(left), nanos(whole));
             view
         };
         replicas.into_iter().map(complete).collect()
     }
+}
+
+/// Rounds up to [`STEP_PERMILLE`]. Nobody sees smaller steps, and each would need room in the film of the run.
+fn permille(part: u64, whole: u64) -> Option<u32> {
+    let permille = (part.saturating_mul(1_000) / whole.max(1)).min(1_000);
+    u32::try_from(permille.next_multiple_of(STEP_PERMILLE)).ok()
 }
 
 /// The letter of a role in the placement table.

@@ -147,7 +147,6 @@ where
                 applied: index(metrics.last_applied.as_ref()),
                 snapshot: index(metrics.snapshot.as_ref()),
                 leader: metrics.current_leader.as_ref().map(|id| terms.position(id)),
-                catch_up_permille: (role == RoleView::Learner).then_some(1_000),
                 votes_granted: voters.map(|node| node.records.node.0).collect(),
                 progress: progress.collect(),
                 ..basic.clone()
