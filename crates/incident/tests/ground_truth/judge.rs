@@ -7,9 +7,9 @@ use crate::plan::{Fault, Kind, Plan};
 use crate::world::MS;
 
 /// States are recorded every 100 ms, so the ends of an outage are no more exact than this.
-const EDGE_MS: u64 = 150;
+pub(crate) const EDGE_MS: u64 = 150;
 /// A fault can be noticed this long after it began, and its effects can outlast it by as much.
-const SLACK_MS: u64 = 700;
+pub(crate) const SLACK_MS: u64 = 700;
 
 /// What was compared, and what was wrong.
 #[derive(Debug, Default)]
@@ -115,7 +115,7 @@ impl Judge<'_> {
     }
 
     /// The long times without an acknowledged write, while all nodes were recorded.
-    fn gaps(&self) -> Vec<(u64, u64)> {
+    pub(crate) fn gaps(&self) -> Vec<(u64, u64)> {
         let copied = self.plan.copied_ms.iter().min().copied().flatten();
         let Some(end) =
             copied.filter(|_| self.plan.has_writes).map(|ms| ms.min(self.analysis.length_ns / MS))

@@ -5,8 +5,10 @@
 
 #![allow(clippy::print_stdout)]
 
+mod headlines;
 mod judge;
 mod plan;
+mod planted;
 mod stores;
 mod world;
 
