@@ -346,9 +346,10 @@ impl Options {
         }
         let (low, high) = self.election_timeout_ms;
         if self.heartbeat_ms == 0 || low <= self.heartbeat_ms * 2 || high <= low {
-            return bad(
-                "election_timeout_ms must be (low, high) with 0 < 2 heartbeats < low < high".into(),
-            );
+            return bad(format!(
+                "election_timeout_ms must be (low, high) with 0 < 2 × heartbeat_ms < low < high, and heartbeat_ms is {}",
+                self.heartbeat_ms
+            ));
         }
         if self.sleep_after_ms > 0 && self.sleep_after_ms < high {
             return bad(format!(

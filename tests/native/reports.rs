@@ -44,6 +44,20 @@ fn compare(incident: &str, name: &str) -> [MeasuredReplay; 2] {
     both
 }
 
+/// A leader transfer needs a second before each crash. If the script has less, the gain may come from the delay.
+#[test]
+fn a_change_that_spreads_the_faults_says_so() {
+    for (pause, is_spread) in [("20 ms", true), ("2 s", false)] {
+        let script = format!(
+            "phase 1\ncrash n1\nafter 3 s restart n1\nafter {pause} crash leader of shard_a\nwait 3 s"
+        );
+        let measures = ReplayPlan::from_run(&run(&script)).countermeasures();
+        let transfer = measures.iter().find(|measure| measure.change == "drain");
+        let cost = &transfer.expect("it is offered").cost;
+        assert_eq!(cost.contains("more time between the faults"), is_spread, "{cost}");
+    }
+}
+
 #[test]
 fn the_worked_examples_are_up_to_date_and_their_scripts_repeat_them() {
     for name in INCIDENTS {

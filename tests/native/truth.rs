@@ -185,7 +185,7 @@ fn a_harmless_fault_is_named_for_what_it_is() {
     assert_eq!(said("crash n1; wait 5 s; restart n1; wait 1 s"), "n1 is back.");
     assert_eq!(
         said("cut_off node=n1 from=clients; wait 1 s; crash n5; wait 1 s"),
-        "No client can reach n1, which leads."
+        "Clients cannot reach n1, which leads."
     );
     assert_eq!(
         said("crash_placement; wait 1 s"),

@@ -116,7 +116,7 @@ test('the headline does not say that a leader answers whom no client reaches', a
   await button(page, 'More…').click();
   await button(page, 'No clients').click();
   const headline = page.locator('#headline');
-  await expect(headline).toHaveText('No client can reach n1, which leads.');
+  await expect(headline).toHaveText('Clients cannot reach n1, which leads.');
   await button(page, 'Reconnect clients').click();
   await expect(headline).toHaveText('Clients can reach n1 again.');
 });

@@ -63,7 +63,7 @@ impl<O: RunOptions> ReplayPlan<O> {
     }
 
     /// The position of the first command that breaks something.
-    fn first_fault(&self) -> Option<usize> {
+    pub(super) fn first_fault(&self) -> Option<usize> {
         self.commands
             .iter()
             .position(|planned| planned.command.as_ref().is_some_and(Command::is_fault))

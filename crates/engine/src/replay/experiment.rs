@@ -13,6 +13,7 @@ use crate::script::option_number;
 const TRANSFER: &str = "a leader transfer first";
 const CAPACITY: &str = "twice the capacity";
 const NEW_COPIES: &str = "replacement after 3 s";
+const SPREAD: &str = "; this row also has more time between the faults, which can help by itself";
 const READ_INDEX: &str = "read_policy = read_index";
 
 /// A change that the page offers.
@@ -92,12 +93,19 @@ impl<O: RunOptions> ReplayPlan<O> {
         };
         self.candidates()
             .filter(|(tried, cost)| !cost.is_empty() && can_help(tried))
-            .map(|(Experiment { name, change, .. }, cost)| Countermeasure {
-                name: name.into(),
-                change: change.into(),
-                cost: cost.into(),
+            .map(|(Experiment { name, change, .. }, cost)| {
+                let spreads = self
+                    .with_change(&change)
+                    .is_ok_and(|changed| changed.fault_span_ns() > self.fault_span_ns());
+                let cost = [cost, if spreads { SPREAD } else { "" }].concat();
+                Countermeasure { name: name.into(), change: change.into(), cost }
             })
             .collect()
+    }
+
+    /// The time from the first fault to the last command.
+    fn fault_span_ns(&self) -> Option<u64> {
+        Some(self.commands.last()?.time_ns - self.commands[self.first_fault()?].time_ns)
     }
 
     /// Changes that remove a cause come before those that only change the timing.

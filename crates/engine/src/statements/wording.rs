@@ -54,7 +54,7 @@ pub(super) fn words(statement: &Statement, facts: &Circumstances) -> (String, St
             return (say, more);
         }
         Statement::NoClients { node } => (
-            format!("**No client** can reach n{node}, which leads."),
+            format!("Clients cannot reach **n{node}**, which leads."),
             {
                 let also = if facts.writes == Writes::Succeed { " Some writes still succeed." } else { "" };
                 format!("Raft does not notice this, so it causes no election.{also}")
@@ -270,7 +270,7 @@ fn harmless(fault: &Fault, facts: &Circumstances) -> (String, String) {
             format!("**n{node}** has stopped applying entries of {}", ShardId(*shard))
         }
         Fault::Clock { node } => format!("The clock of **n{node}** is off"),
-        Fault::NoClients { node } => format!("**No client** can reach n{node}"),
+        Fault::NoClients { node } => format!("Clients cannot reach **n{node}**"),
         Fault::NoPlacement { node } => format!("**Placement** cannot reach n{node}"),
         Fault::PlacementDown => {
             let say = "**Placement** is down: no shard is split or moved until it is back.";

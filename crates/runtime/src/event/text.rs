@@ -91,7 +91,7 @@ fn replica(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
                 Origin::Bootstrap => ("created", " for the new cluster"),
                 Origin::Split => ("created", " in the split"),
                 Origin::Message => ("created", ", still empty"),
-                Origin::Restart => ("restarted", ""),
+                Origin::Restart => ("loaded", " from its disk"),
             };
             let range = range.map_or_else(String::new, |range| format!(" {range}"));
             write!(f, "{node} {verb} {shard} {replica}{range}{detail}")
