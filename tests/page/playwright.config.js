@@ -4,6 +4,10 @@ import { defineConfig } from '@playwright/test';
 
 const chromium = process.env.SHARDSCOPE_CHROMIUM;
 
+/** Each test compiles the engine anew, and runs it too briefly to gain from these optimizations. */
+const QUICK_COMPILER =
+  '--js-flags=--no-wasm-inlining --no-wasm-loop-unrolling --no-wasm-loop-peeling';
+
 export default defineConfig({
   testDir: '.',
   fullyParallel: true,
@@ -31,6 +35,7 @@ export default defineConfig({
         '--disable-background-networking',
         '--disable-component-update',
         '--disable-sync',
+        ...(process.env.SHARDSCOPE_QUICK ? [QUICK_COMPILER] : []),
         // Otherwise, Chromium loads two hidden pages for the address bar of each window, which takes a quarter of the
         // tests' time. Chromium only reads the last list of disabled features, so this one repeats three of Playwright's.
         '--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,HttpsUpgrades,MediaRouter,PaintHolding',

@@ -98,6 +98,7 @@ pub(super) fn page(&Context { project, selection }: &Context<'_>) -> Result<Tall
     ];
     if !selection.is_thorough() {
         let browser = browsers::fastest_chromium(project)?;
+        variables.push(("SHARDSCOPE_QUICK", "1".into()));
         return playwright(project, &browser, &["--grep-invert=@firefox|@nightly"], &variables);
     }
     let firefox = browsers::firefox(project)?;

@@ -29,7 +29,11 @@ pub(crate) fn compile() -> Option<Result<ExitCode>> {
 
 /// The last level counts. Cargo names debug assertions and overflow checks itself if the profile optimizes, so they stay on.
 fn with_opt_level(mut arguments: Vec<OsString>) -> Vec<OsString> {
-    if arguments.iter().any(|argument| argument == "--test") {
+    // An integration test is compiled only once, so it keeps the level of its package.
+    let is_in_src = |argument: &OsString| {
+        Path::new(argument).is_relative() && Path::new(argument).iter().any(|part| part == "src")
+    };
+    if arguments.iter().any(|argument| argument == "--test") && arguments.iter().any(is_in_src) {
         arguments.push("-Copt-level=0".into());
     }
     arguments
