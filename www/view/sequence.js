@@ -114,11 +114,14 @@ export class SequenceDiagram {
   }
 
   /** @param {MessageDiagram} diagram */
-  #drawNotes({ history: { fromNs, toNs, messages }, folded, completeFromNs }) {
+  #drawNotes({ history: { fromNs, messages }, folded, completeFromNs }) {
     const isComplete = completeFromNs <= fromNs;
     if (isComplete && messages.length + folded === 0)
       return html`<p class="soft">Nothing was sent.</p>`;
-    const goBack = () => this.session.seek(toNs < this.period.nowNs ? toNs : completeFromNs);
+    // The diagram can still be that of an earlier period.
+    const { period } = this;
+    const goBack = () =>
+      this.session.seek(period.toNs < period.nowNs ? period.toNs : completeFromNs);
     return html`<p class="soft">
         Select a line or a dot to see what caused it, or a name to zoom to it.
         ${folded > 0 ? `${count(folded)} heartbeats, entries and their replies are hidden.` : nothing}
