@@ -16,9 +16,10 @@ export const SPEEDS = new Map([
   ['100', 100],
 ]);
 
-/** While the user reads a new caption, nearly nothing moves: the next caption comes some milliseconds of virtual time later. */
-const READING_SPEED = 0.0003;
-/** How long that takes: people read four to five words a second. */
+/**
+ * Time stands still while the user reads a new caption, because the next one can be only microseconds away. People read four to five words a
+ * second.
+ */
 const [START_S, WORD_S] = [0.4, 0.19];
 /** The speed after that: a message, which takes 2 to 4 ms, travels for half a second. */
 const FOLLOWED_SPEED = 0.006;
@@ -61,7 +62,7 @@ export class Pacing {
     if (this.#hasNewEvent(state)) this.eventUntilS = nowS + EVENT_S;
     // After a pause, the user has read it.
     if (!state.playing) this.readUntilS = 0;
-    if (nowS < this.readUntilS) return READING_SPEED;
+    if (nowS < this.readUntilS) return 0;
     const followedUntilS = this.readUntilS + FOLLOWED_S;
     if (nowS < followedUntilS) return FOLLOWED_SPEED;
     const quietS = nowS - Math.max(followedUntilS, this.eventUntilS);
