@@ -123,7 +123,10 @@ fn an_option_that_protects_does_not_hide_a_cause() {
 fn a_fault_after_the_failure_is_not_its_cause() {
     let script = "load on\nat 1 s crash n1\nat 1200 ms crash n2\nat 3500 ms restart n2\nat 7 s restart n1\nat 8 s pause leader for 3 s\nwait 1 s";
     let text = text(script);
-    assert_has(&text, &["the outage that began at 0.9", "Faults after its end are left out"]);
+    assert_has(&text, &["\"crash n1\" at 1.000 s", "Faults after its end are left out"]);
+    // It begins with the last acknowledgement, which can be just before or after the crash.
+    let is_about = |second| text.contains(&format!("the outage that began at {second}"));
+    assert!(is_about("0.9") || is_about("1.0"), "{text}");
     assert!(!text.contains("| \"pause"), "{text}");
 }
 

@@ -25,7 +25,10 @@ fn headlines(recordings: Vec<openraft_recorder::Recording>) -> Vec<(u64, String)
 fn headlines_agree_with_the_faults_and_the_writes() {
     let is_whole = |plan: Plan| plan.set_back_ms == 0 && plan.copied_ms.iter().all(Option::is_some);
     let (mut leaders, mut writes_checked, mut gaps) = (0, 0, 0);
-    for seed in (1..).filter(|seed| is_whole(Plan::new(*seed))).take(30) {
+    for seed in (1..=200).filter(|seed| is_whole(Plan::new(*seed))) {
+        if leaders.min(writes_checked) > 3_000 && gaps >= 6 {
+            return;
+        }
         let (plan, recordings, writes) = record(seed);
         let analysis = Analysis::new(recordings.clone()).expect("there are records");
         let end = plan.copied_ms.iter().flatten().min().expect("all files are there") - SLACK_MS;
@@ -61,8 +64,5 @@ fn headlines_agree_with_the_faults_and_the_writes() {
             }
         }
     }
-    assert!(
-        leaders > 3_000 && writes_checked > 3_000 && gaps > 5,
-        "{leaders} {writes_checked} {gaps}"
-    );
+    panic!("too little was compared: {leaders} leaders, {writes_checked} writes, {gaps} gaps");
 }

@@ -97,11 +97,13 @@ fn recordings_of_different_clusters_are_refused() {
             .is_some_and(|plan| plan.has_writes && plan.copied_ms.iter().all(Option::is_some))
     };
     let seeds: Vec<u64> = (1..).filter(is_usual).take(21).collect();
-    let of_node = |seed: u64, node: &str| {
-        record(seed).1.into_iter().find(|recording| recording.names[0] == node)
+    let runs: Vec<Vec<Recording>> = seeds.iter().map(|seed| record(*seed).1).collect();
+    let of_node = |run: &[Recording], node: &str| {
+        run.iter().find(|recording| recording.names[0] == node).cloned()
     };
-    for pair in seeds.windows(2) {
-        let mixed = [of_node(pair[0], "1"), of_node(pair[1], "2")].into_iter().flatten().collect();
+    for (pair, runs) in seeds.windows(2).zip(runs.windows(2)) {
+        let mixed =
+            [of_node(&runs[0], "1"), of_node(&runs[1], "2")].into_iter().flatten().collect();
         let refusal = Analysis::new(mixed).err().unwrap_or_default();
         assert!(refusal.contains("different groups or clusters"), "{pair:?}: {refusal:?}");
     }
