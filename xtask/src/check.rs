@@ -9,7 +9,7 @@ use anyhow::{Context, Result, bail};
 use duct::{Expression, cmd};
 
 use crate::layers;
-use crate::page::{self, Build, TOOLS_PROFILE as PROFILE};
+use crate::page::{self, Build};
 use crate::setup::rust::{self, WASM};
 use crate::setup::{cargo_tools, npm};
 use crate::test::EXAMPLE_MANIFEST;
@@ -63,6 +63,7 @@ pub(crate) fn run(project: &Project) -> Result<()> {
     bail!("these checks failed; their reports are above: {}", failed.join(", "))
 }
 
+/// Lints use the profile of the tests, so that both share the compiled macros and build scripts.
 fn clippy(project: &Project) -> Result<()> {
     rust::set_up_clippy()?;
     let lint = |arguments: &[&str]| {
@@ -71,16 +72,22 @@ fn clippy(project: &Project) -> Result<()> {
         process::run(&clippy.dir(&project.root), "cargo clippy")
     };
     // The code for builds without these features is linted with the page's engine.
-    lint(&["--profile", PROFILE, "--workspace", "--all-features"])?;
+    lint(&["--workspace", "--all-features"])?;
     // With all features, the newest version of OpenRaft counts.
     let for_0_9 = [
         "--package=openraft-recorder",
         "--no-default-features",
         "--features=openraft-0.9,storage-v2",
     ];
-    lint(&[&["--profile", PROFILE], &for_0_9[..]].concat())?;
-    // With the workspace's profile and folder, it shares the macros and most dependencies.
-    lint(&["--manifest-path", EXAMPLE_MANIFEST, "--profile", PROFILE, "--target-dir=target"])
+    lint(&for_0_9)?;
+    // With the workspace's settings and folder, it shares the macros and many dependencies.
+    let as_workspace = [
+        "--config=profile.dev.debug=false",
+        "--config=profile.dev.opt-level=0",
+        "--config=profile.dev.lto='off'",
+        "--target-dir=target",
+    ];
+    lint(&[&["--manifest-path", EXAMPLE_MANIFEST], &as_workspace[..]].concat())
 }
 
 fn clippy_for_wasm(project: &Project) -> Result<()> {
@@ -88,7 +95,7 @@ fn clippy_for_wasm(project: &Project) -> Result<()> {
     // Clippy checks the packages that these depend on too.
     let packages =
         ["--package=shardscope-web", "--package=shardscope-clients", "--package=shardscope-tests"];
-    let targets = ["--lib", "--tests", "--profile", PROFILE, "--target", WASM];
+    let targets = ["--lib", "--tests", "--target", WASM];
     let arguments = [&["clippy"], &packages[..], &targets, &DENY_WARNINGS].concat();
     process::run(&cmd("cargo", arguments).dir(&project.root), "cargo clippy for wasm32")
 }
