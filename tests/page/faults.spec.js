@@ -224,9 +224,11 @@ test('a second fault is shown to its end, too', async ({ page }) => {
   await expect(button(page, 'Pause')).toBeVisible();
   await button(page, 'Crash n1').click();
   await expect(button(page, 'Play')).toBeVisible({ timeout: 60_000 });
+  // The wall clock chooses the time of the second crash. After some, a second outage follows the first.
   await expect(page.locator('#headline')).toHaveText(
-    /^Keys 1–200 could not be written for .+ took over/,
+    /^Keys 1–200 could not be written for .+ took over|two write outages; the longer lasted/,
   );
+  expect((await placement(page)).shard_a).toMatch(/^\S+ (L F|F L)/);
 });
 
 test('a fault right after a drag of the timeline is shown to its end, too', async ({ page }) => {
