@@ -105,7 +105,7 @@ export function range(range) {
  * @param {number} speed virtual seconds a second
  */
 export function describeSpeed(speed) {
-  if (speed === 0) return 'pause for reading';
+  if (speed === 0) return 'reading pause';
   if (speed >= 1.5) return `${Math.round(speed)} times faster`;
   if (speed >= 0.75) return 'in real time';
   const times = 1 / speed;

@@ -132,7 +132,7 @@ export class Timeline {
     const scales = { ...scale, y };
     const endNs = Math.max(headNs, view.timeNs);
     const histories = historiesOf(view.shards, marks);
-    const { bands, outage, noLeader, pause } = pathsOf(interruptions, histories, scales);
+    const { bands, outage, noLeader, pause } = pathsOf(interruptions, histories, scales, endNs);
     const inside = marks.filter((m) => m.timeNs >= scale.from && m.timeNs <= scale.to);
     // Shards that sleep have no band.
     const isShown = (/** @type {Mark} */ { shard }) =>
@@ -293,8 +293,9 @@ function historiesOf(shards, marks) {
  * @param {Interruption[]} interruptions
  * @param {ShardHistory[]} histories
  * @param {Scales} scales
+ * @param {number} runEndNs how far the run has come; an interruption that lasts is drawn only up to there
  */
-function pathsOf(interruptions, histories, { x, y, from: startNs, to: endNs }) {
+function pathsOf(interruptions, histories, { x, y, from: startNs, to: endNs }, runEndNs) {
   const box = (
     /** @type {number} */ a,
     /** @type {number} */ b,
@@ -317,7 +318,7 @@ function pathsOf(interruptions, histories, { x, y, from: startNs, to: endNs }) {
   }
   const gaps = { outage: '', noLeader: '', pause: '' };
   for (const { kind, fromNs, toNs, first, last } of interruptions)
-    gaps[kind] += box(fromNs, toNs ?? endNs, [first, last]);
+    gaps[kind] += box(fromNs, toNs ?? runEndNs, [first, last]);
   return { bands, ...gaps };
 }
 
