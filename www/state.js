@@ -29,15 +29,16 @@ const GLYPHS = [
 ];
 
 /**
- * @param {EventView} event
+ * @param {EventView & { problem?: string }} event
  * @returns {Mark}
  */
 function toMark(event) {
   const found = GLYPHS.find(([name]) => name.test(`${event.name} ${event.text}`));
   const glyph = found?.[1] === '' ? (/\d/.exec(event.text)?.[0] ?? '·') : (found?.[1] ?? '');
-  const { seq, timeNs, text, name, node, shard } = event;
+  const { seq, timeNs, text, name, node, shard, problem = '' } = event;
   const who = name === 'node_crashed' ? ` n${node}` : '';
-  return { seq, timeNs, glyph: glyph + who, text, rank: found?.[2] ?? 0, name, node, shard };
+  const rank = found?.[2] ?? 0;
+  return { seq, timeNs, glyph: glyph + who, text, rank, name, node, shard, problem };
 }
 
 /**
@@ -218,11 +219,11 @@ export class Store {
    * Lists and marks the event at which a checker found a violation.
    * @param {Violation} violation
    */
-  #markViolation({ id, name, event }) {
+  #markViolation({ id, name, text: problem, event }) {
     const { state } = this;
     const isViolation = (/** @type {{ name: string }} */ event) => event.name === 'violation';
     const text = id ? `✗ ${id} ${name} does not hold: ${event.text}` : '✗ the test fails here';
-    const violation = { ...event, name: 'violation', text, major: true };
+    const violation = { ...event, name: 'violation', text, major: true, problem };
     if (!state.events.some(isViolation)) state.events = insert(state.events, violation);
     if (!state.marks.some(isViolation)) state.marks = insert(state.marks, toMark(violation));
   }

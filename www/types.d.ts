@@ -141,6 +141,8 @@ export type Selection = {
   key?: number;
 };
 export interface Mark {
+  /** For a violation: what is wrong. */
+  problem: string;
   seq: number;
   timeNs: number;
   glyph: string;

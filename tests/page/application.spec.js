@@ -13,7 +13,16 @@ import { button, openTab } from './scope.js';
 /** @import { Browser, Page } from '@playwright/test' */
 
 /** Cargo's arguments to run the test whose name follows. */
-const TEST = ['test', '--package', 'openraft-simulator', '--test', 'suite', '--', '--exact'];
+const TEST = [
+  'test',
+  '--package',
+  'openraft-simulator',
+  '--config=profile.dev.package.tokio.opt-level=2',
+  '--test',
+  'suite',
+  '--',
+  '--exact',
+];
 
 /** What ends the processes of a test, and the errors of its pages. */
 /** @type {(() => unknown)[]} */
@@ -141,6 +150,8 @@ test('a failure opens from a file, without its test', async ({ browser }) => {
   const name = 'stores::a_forgotten_vote_is_found';
   const { stderr } = await promisify(execFile)('cargo', [...TEST, name, '--nocapture']);
   const page = await show(browser, /SHOW=(\d+)/.exec(stderr)?.[1] ?? stderr, name);
+  await expect(page.locator('#violation')).toContainText(/The test fails at .* forgot its vote/);
+  await expect(page.locator('#safety')).toContainText('No violation so far');
   await button(page, 'Share').click();
   const [download] = await Promise.all([
     page.waitForEvent('download'),
@@ -157,9 +168,10 @@ test('a failure opens from a file, without its test', async ({ browser }) => {
   await expect(phone.locator('.chip.leader').first()).toBeVisible();
   await expect(phone.locator('#next')).toContainText('See it fail');
   await phone.locator('#next').click();
-  await expect(phone.locator('#violation')).toContainText('forgot its vote', { timeout: 60_000 });
+  await expect(phone.locator('#violation')).toContainText('fails here', { timeout: 60_000 });
 
-  await page.locator('#speed').selectOption('1');
-  await button(page, 'Play').click();
-  await expect(page.locator('#violation')).toContainText('forgot its vote in a restart');
+  await button(page, 'Go to the failure').click();
+  await expect(page.locator('#violation')).toContainText(
+    /fails here.* forgot its vote in a restart/,
+  );
 });

@@ -223,7 +223,8 @@ export class FilmEngine {
     if (!violation) return { marks };
     // The run is known up to its failure, so the timeline shows where that is.
     const { event } = violation;
-    const failure = { ...event, name: 'violation', text: '✗ the test fails here', major: true };
+    const [name, text] = ['violation', '✗ the test fails here'];
+    const failure = { ...event, name, text, major: true, problem: violation.text };
     const [before, after] = [
       marks.filter(({ seq }) => seq < event.seq),
       marks.filter(({ seq }) => seq > event.seq),

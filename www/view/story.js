@@ -7,6 +7,7 @@ import { hue, plural, span } from '../format.js';
 import { html, nothing, render, repeat } from '../vendor/lit-html.js';
 import { captionsOf, headlineIndex, momentOf } from './headline.js';
 import { remediesFor } from './remedy.js';
+import { failureAhead } from './violation.js';
 
 /** A phase that takes longer in virtual time waits for something. The last three need a tenth of a second. */
 const PHASE_NS = 2e9;
@@ -64,7 +65,7 @@ export class Story {
     const isBusy = busy || state.isOpening;
     setAttribute(this.next, 'aria-disabled', isBusy ? 'true' : null);
     setReason(this.next, '', isBusy ? 'Wait until this is complete' : '');
-    this.#drawSafety(view.safety, state.isDetailed);
+    this.#drawSafety(view.safety, state.isDetailed, failureAhead(state) !== null);
     this.#drawCaption(state, view);
   }
 
@@ -159,15 +160,17 @@ export class Story {
   /**
    * @param {View['safety']} safety
    * @param {boolean} isDetailed whether everything is shown
+   * @param {boolean} failsLater
    */
-  #drawSafety({ holds, properties, checks, violation }, isDetailed) {
+  #drawSafety({ holds, properties, checks, violation }, isDetailed, failsLater) {
     const property = violation?.id ? `${violation.id} ${violation.name}: ` : '';
     const found = violation ? property + violation.text : '';
     const counts = `${plural(properties, 'property', 'properties')} · ${plural(checks, 'check', 'checks')}`;
     const [verdict, detail] = this.safety.children;
     if (!verdict || !detail) return;
-    setText(verdict, holds ? (isRecorded() ? 'No violation so far' : 'Safety holds') : 'Violation');
-    const checked = isDetailed ? counts : 'no committed data lost';
+    const passed = isRecorded() || failsLater ? 'No violation so far' : 'Safety holds';
+    setText(verdict, holds ? passed : 'Violation');
+    const checked = isDetailed || failsLater ? counts : 'no committed data lost';
     setText(detail, holds ? (isRecorded() ? 'equal entries, durable logs' : checked) : found);
     setAttribute(this.safety, 'class', `safety ${holds ? 'holds' : 'violated'}`);
     setAttribute(this.safety, 'title', holds ? counts : found);

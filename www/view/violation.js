@@ -1,13 +1,24 @@
-// The alert for a violation. It names the property and the event. Playback stops at that event.
+// The alert for a violation. It names the property and the event. Playback stops at that event. The page of a failed test has
+// the alert from the start.
 
 import { byId } from '../dom.js';
+import { isOwnApplication, isRecorded } from '../engine/embedded.js';
 import { clock } from '../format.js';
 import { selectionFor } from '../selection.js';
 import { html, render } from '../vendor/lit-html.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
-/** @import { EventView, State, Violation } from '../types.d.ts' */
+/** @import { EventView, Mark, State, Violation } from '../types.d.ts' */
+
+/**
+ * The failure of an application's test, if it comes after the moment that is shown.
+ * @param {State} state
+ */
+export function failureAhead({ view, marks }) {
+  if (!view?.safety.holds || !isOwnApplication() || isRecorded()) return null;
+  return marks.find(({ name }) => name === 'violation') ?? null;
+}
 
 export class ViolationAlert {
   /**
@@ -18,16 +29,32 @@ export class ViolationAlert {
     this.store = store;
     this.session = session;
     this.root = byId('violation');
-    /** @type {Violation | null} */
-    this.violation = null;
+    /** @type {Violation | Mark | null} */
+    this.shown = null;
   }
 
   /** @param {State} state */
-  update({ view }) {
-    const violation = view?.safety.violation ?? null;
-    this.root.hidden = violation === null;
-    if (!violation || violation === this.violation) return;
-    this.violation = violation;
+  update(state) {
+    const [violation, ahead] = [state.view?.safety.violation, failureAhead(state)];
+    const shown = violation ?? ahead;
+    this.root.hidden = shown === null;
+    if (shown === this.shown) return;
+    this.shown = shown;
+    if (violation) this.#draw(violation);
+    else if (ahead) this.#announce(ahead);
+  }
+
+  /** @param {Mark} failure */
+  #announce({ timeNs, problem }) {
+    render(
+      html`<p><b>The test fails at ${clock(timeNs)}.</b> <span>${problem}.</span></p>
+        <p class="row"><button type="button" @click=${() => this.session.seek(timeNs + 1)}>Go to the failure</button></p>`,
+      this.root,
+    );
+  }
+
+  /** @param {Violation} violation */
+  #draw(violation) {
     const { id, name, text, event } = violation;
     render(
       html`<p>${id ? html`<b>${id} ${name}</b> does not hold. ` : html`<b>The test fails here.</b> `}<span>${text}.</span></p>

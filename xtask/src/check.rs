@@ -74,12 +74,12 @@ fn clippy(project: &Project) -> Result<()> {
     // The code for builds without these features is linted with the page's engine.
     lint(&["--workspace", "--all-features"])?;
     // With all features, the newest version of OpenRaft counts.
-    let for_0_9 = [
-        "--package=openraft-recorder",
-        "--no-default-features",
-        "--features=openraft-0.9,storage-v2",
-    ];
-    lint(&for_0_9)?;
+    let for_0_9 = ["--no-default-features", "--features=openraft-0.9,storage-v2"];
+    lint(&[&["--package=openraft-recorder"], &for_0_9[..]].concat())?;
+    // Its tests are linted above. Without the feature `portable`, it simulates Linux.
+    let simulator =
+        [&["clippy", "--package=openraft-simulator"], &for_0_9[..], &DENY_WARNINGS].concat();
+    process::run(&cmd("cargo", simulator).dir(&project.root), "cargo clippy")?;
     // With the workspace's settings and folder, it shares the macros and many dependencies.
     let as_workspace = [
         "--config=profile.dev.debug=false",

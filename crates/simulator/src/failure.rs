@@ -1,6 +1,7 @@
 //! A run that found a problem.
 
 use std::fmt;
+use std::io::Write as _;
 use std::panic::Location;
 use std::path::{Path, PathBuf};
 use std::thread;
@@ -10,6 +11,7 @@ use shardscope_runtime::runtime::Time;
 
 use crate::fault::{FAULTS_END, TimedFault, repeat_call};
 use crate::page::film_page;
+use crate::problem::Problem;
 
 /// A run that found a problem: what is wrong, and how to repeat it.
 ///
@@ -33,22 +35,12 @@ pub struct Failure {
 }
 
 impl Failure {
-    /// The failure of a run without random faults.
-    pub(crate) fn new(seed: u64, (time, problem): (Time, String)) -> Self {
-        Self { seed, time, problem, faults: Vec::new(), file: None, page: None }
-    }
-
-    /// The same, with the page that shows it.
-    pub(crate) fn with_page(
-        seed: u64,
-        problem: (Time, String),
-        test: &TestName,
-        name: &str,
-        film: String,
-    ) -> Self {
-        let mut failure = Self::new(seed, problem);
-        failure.save_page(test, name, film);
-        failure
+    /// The failure of a run with this plan. Its faults are those before the problem.
+    pub(crate) fn new(seed: u64, Problem { time, text, .. }: Problem, plan: &[TimedFault]) -> Self {
+        let is_before =
+            |fault: &&TimedFault| u128::from(fault.at_ms) <= time.since(Time::ZERO).as_millis();
+        let faults = plan.iter().filter(is_before).copied().collect();
+        Self { seed, time, problem: text, faults, file: None, page: None }
     }
 
     /// Writes the file that repeats the run.
@@ -70,7 +62,9 @@ impl Failure {
 
     /// Writes the page that shows the run. `film` is what it draws.
     pub(crate) fn save_page(&mut self, test: &TestName, name: &str, film: String) {
-        let page = film_page(&format!("Seed {}", self.seed), &[film], self.time);
+        let film = Some(film).filter(|film| !film.is_empty());
+        let page =
+            film.and_then(|film| film_page(&format!("Seed {}", self.seed), &[film], self.time));
         self.page =
             page.and_then(|page| test.write_file(&format!("{name}-{}.html", self.seed), &page));
     }
@@ -85,14 +79,20 @@ impl TestName {
     pub(crate) fn current(call: &Location<'_>) -> Self {
         let thread = thread::current();
         let name = thread.name().filter(|name| *name != "main");
-        Self(name.map_or_else(|| format!("line-{}", call.line()), |name| name.replace("::", "-")))
+        Self(name.map_or_else(|| format!("line-{}", call.line()), str::to_owned))
+    }
+
+    /// Tells the person who runs the test at once. The test harness would keep what `eprintln!` writes until the test ends.
+    pub(crate) fn say(&self, text: impl fmt::Display) {
+        drop(std::io::stderr().write_all(format!("{}: {text}\n", self.0).as_bytes()));
     }
 
     /// Writes a file into the system's temporary folder, which has a folder for each test.
     fn write_file(&self, name: &str, text: &str) -> Option<PathBuf> {
         let program = std::env::current_exe().unwrap_or_default();
         let folder = std::env::temp_dir().join("openraft-simulator");
-        let folder = folder.join(program.file_stem().unwrap_or_default()).join(&self.0);
+        let folder =
+            folder.join(program.file_stem().unwrap_or_default()).join(self.0.replace("::", "-"));
         let file = folder.join(name);
         let written = std::fs::create_dir_all(&folder).and_then(|()| std::fs::write(&file, text));
         written.is_ok().then_some(file)
@@ -101,9 +101,21 @@ impl TestName {
 
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "seed {}, after {}: {}.", self.seed, self.time, self.problem)?;
+        self.write_report(f, "Faults that reproduce it")
+    }
+}
+
+impl Failure {
+    /// Its first line.
+    pub(crate) fn headline(&self) -> String {
+        format!("seed {}, after {}: {}.", self.seed, self.time, self.problem.trim_end_matches('.'))
+    }
+
+    /// `heading` stands above the faults.
+    pub(crate) fn write_report(&self, f: &mut dyn fmt::Write, heading: &str) -> fmt::Result {
+        writeln!(f, "{}", self.headline())?;
         if !self.faults.is_empty() {
-            writeln!(f, "\nMinimal faults that reproduce it:")?;
+            writeln!(f, "\n{heading}:")?;
             self.faults.iter().try_for_each(|fault| writeln!(f, "  {fault}"))?;
             if self.time.since(Time::ZERO) >= FAULTS_END {
                 writeln!(f, "  at {:>5} ms  end all faults", FAULTS_END.as_millis())?;

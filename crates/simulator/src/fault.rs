@@ -4,7 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use shardscope_runtime::runtime::Rng;
+use shardscope_runtime::runtime::{Rng, Runtime, WakeOrder};
 
 /// A fault, or its end. Nodes are numbered from 1 in the order of their ids, the initial members first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,6 +48,48 @@ pub enum Fault {
     FillDisk(u16, u16),
     /// The node's disk has room again.
     FreeDisk(u16),
+    /// The next node that makes this call crashes in it, after so many steps. A step is a change or a flush of a file; for stores
+    /// without files, it is a wait. If the call has fewer steps, the node crashes as soon as the call is complete. It restarts by
+    /// itself.
+    CrashIn(StoreCall, u16),
+    /// The next node that makes this call crashes when its log store has acknowledged one more entry. It restarts by itself.
+    CrashAfter(StoreCall),
+}
+
+/// A call that changes a store.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum StoreCall {
+    /// The log store saves a vote.
+    SaveVote,
+    /// It appends entries. The call is complete when it acknowledges them.
+    Append,
+    /// It removes the end of the log.
+    Truncate,
+    /// It removes the start of the log.
+    Purge,
+    /// The state machine applies entries.
+    Apply,
+    /// It builds a snapshot.
+    BuildSnapshot,
+    /// It installs a snapshot of the leader.
+    InstallSnapshot,
+}
+
+impl StoreCall {
+    /// What a node does that makes this call.
+    fn action(self) -> &'static str {
+        match self {
+            Self::SaveVote => "saves a vote",
+            Self::Append => "appends entries",
+            Self::Truncate => "truncates its log",
+            Self::Purge => "purges its log",
+            Self::Apply => "applies entries",
+            Self::BuildSnapshot => "builds a snapshot",
+            Self::InstallSnapshot => "installs a snapshot",
+        }
+    }
 }
 
 impl Fault {
@@ -71,6 +113,8 @@ impl Fault {
             | Self::HealLinks
             | Self::IsolateLeader
             | Self::CrashAtTruncation
+            | Self::CrashIn(..)
+            | Self::CrashAfter(_)
             | Self::FailSnapshot => Vec::new(),
         }
     }
@@ -107,6 +151,17 @@ impl fmt::Display for Fault {
                 write!(f, "fill the disk of node {node}, except for {bytes} bytes")
             }
             Self::FreeDisk(node) => write!(f, "free the disk of node {node}"),
+            Self::CrashIn(call, steps) => {
+                let action = call.action();
+                write!(
+                    f,
+                    "crash the next node that {action}, at step {} of that call or at its end",
+                    u32::from(*steps) + 1
+                )
+            }
+            Self::CrashAfter(call) => {
+                write!(f, "crash the next node that {}, after its next append", call.action())
+            }
         }
     }
 }
@@ -128,7 +183,13 @@ impl fmt::Display for TimedFault {
 
 /// The call of [`Simulation::repeat`](crate::Simulation::repeat) for these faults, as Rust.
 pub(crate) fn repeat_call(seed: u64, faults: &[TimedFault]) -> String {
-    let pair = |TimedFault { at_ms, fault }: &TimedFault| format!("({at_ms}, Fault::{fault:?})");
+    let pair = |TimedFault { at_ms, fault }: &TimedFault| match fault {
+        Fault::CrashIn(call, steps) => {
+            format!("({at_ms}, Fault::CrashIn(StoreCall::{call:?}, {steps}))")
+        }
+        Fault::CrashAfter(call) => format!("({at_ms}, Fault::CrashAfter(StoreCall::{call:?}))"),
+        _ => format!("({at_ms}, Fault::{fault:?})"),
+    };
     let pairs: Vec<String> = faults.iter().map(pair).collect();
     format!("repeat({seed}, &[{}]).unwrap()", pairs.join(", "))
 }
@@ -137,8 +198,25 @@ pub(crate) fn repeat_call(seed: u64, faults: &[TimedFault]) -> String {
 pub(crate) const FAULTS: std::ops::Range<u64> = 1_000..6_000;
 pub(crate) const FAULTS_END: Duration = Duration::from_secs(8);
 
+/// So many crashes of a run wait for one of these calls. Random times would seldom hit them.
+const CRASHES_IN_CALLS: usize = 4;
+const CRASHED_CALLS: [StoreCall; 8] = {
+    use StoreCall::{Append, Apply, BuildSnapshot, InstallSnapshot, Purge, SaveVote};
+    [
+        SaveVote,
+        Append,
+        Purge,
+        Apply,
+        BuildSnapshot,
+        InstallSnapshot,
+        InstallSnapshot,
+        InstallSnapshot,
+    ]
+};
+
 /// The faults of a run, each followed by its end. The nodes after the first `members` join during the run.
-pub(crate) fn random_plan(rng: &mut Rng, members: u16, nodes: u16) -> Vec<TimedFault> {
+pub(crate) fn random_plan(seed: u64, members: u16, nodes: u16) -> Vec<TimedFault> {
+    let rng = &mut Runtime::new(seed, WakeOrder::Fifo).rng("faults", &[]);
     let join = |node| TimedFault {
         at_ms: FAULTS.start + rng.below(FAULTS.end - FAULTS.start),
         fault: Fault::Join(node),
@@ -172,7 +250,7 @@ pub(crate) fn random_plan(rng: &mut Rng, members: u16, nodes: u16) -> Vec<TimedF
         if fault == Fault::IsolateLeader {
             // Until the others have elected another leader and it has got requests too.
             ends_ms += 600;
-            plan.push(TimedFault { at_ms: ends_ms, fault: Fault::CrashAtTruncation });
+            plan.push(TimedFault { at_ms: ends_ms, fault: crash_at(rng, StoreCall::Truncate) });
             at_ms = ends_ms;
         }
         plan.extend(end.map(|fault| TimedFault { at_ms: ends_ms, fault }));
@@ -187,6 +265,22 @@ pub(crate) fn random_plan(rng: &mut Rng, members: u16, nodes: u16) -> Vec<TimedF
     let lasts_ms = 50 + rng.below(400);
     plan.push(TimedFault { at_ms: filled_ms, fault: Fault::FillDisk(node, bytes) });
     plan.push(TimedFault { at_ms: filled_ms + lasts_ms, fault: Fault::FreeDisk(node) });
+    for _ in 0..CRASHES_IN_CALLS {
+        let at_ms = FAULTS.start + rng.below(FAULTS.end - FAULTS.start);
+        let call = CRASHED_CALLS[rng.index(CRASHED_CALLS.len())];
+        plan.push(TimedFault { at_ms, fault: crash_at(rng, call) });
+    }
     plan.sort_by_key(|timed| timed.at_ms);
     plan
+}
+
+/// A crash in this call, or soon after it.
+pub(crate) fn crash_at(rng: &mut Rng, call: StoreCall) -> Fault {
+    // Most calls have a few steps, and some have one for each entry.
+    let steps = [4, 4, 12, 64][rng.index(4)];
+    match rng.below(6) {
+        0 => Fault::CrashAfter(call),
+        1 | 2 if call == StoreCall::Truncate => Fault::CrashAfter(call),
+        _ => Fault::CrashIn(call, rng.below(steps) as u16),
+    }
 }

@@ -1,88 +1,61 @@
-//! Tests an [OpenRaft](openraft) application under faults: its own types, log store and state machine.
+//! Tests an [OpenRaft](openraft) application under faults, as it is: with its own types, log store and state machine.
 //!
-//! All nodes run in one thread and in virtual time. Nodes crash and restart, links are cut, disks are slow, and
-//! clocks jump. Everything follows from a seed, so each failure can be repeated. Only the runtime of the
-//! application differs: it is [`RaftRuntime`].
+//! All nodes run in virtual time. They crash and restart, links are cut, disks fail, and clocks jump. Everything follows from a
+//! seed, so each failure can be repeated. On Linux, that includes tokio's tasks and timers, threads, the clock and random numbers.
 //!
 //! ```text
-//! openraft::declare_raft_types!(pub Simulated: D = Request, R = Response, AsyncRuntime = RaftRuntime);
-//!
-//! /// What survives a crash of a node.
-//! #[derive(Default)]
-//! struct Disk { log: LogStore<Simulated>, machine: StateMachineStore<Simulated> }
-//!
-//! fn kv() -> Simulation<Simulated, Disk, LogStore<Simulated>, StateMachineStore<Simulated>> {
-//!     Simulation::new(
-//!         (1..=5).map(|n| (n, BasicNode::default())),
-//!         |disk: &Disk| (disk.log.clone(), disk.machine.clone()),
+//! #[test]
+//! fn survives_200_seeds() {
+//!     Simulation::with_folders(
+//!         (1..=3).map(|n| (n, BasicNode::default())),
+//!         async |_node, folder| kv::open_stores(folder).await.unwrap(),
 //!         |rng| Request::set(format!("k{}", rng.below(8)), rng.next_u64().to_string()),
 //!     )
+//!     .power_loss()
+//!     .check(200);
 //! }
-//!
-//! #[test]
-//! fn survives_200_seeds() { kv().check(200); }
 //! ```
+//!
+//! A feature chooses the version of OpenRaft: `openraft-0.9`, or one of `alpha-25` to `alpha-37` for 0.10.
 
-mod calls;
+#[cfg(not(any(feature = "openraft-0.9", feature = "alpha-25")))]
+compile_error!(
+    "choose the feature of your version of OpenRaft: `openraft-0.9`, or one of `alpha-25` to `alpha-37`"
+);
+
+#[cfg(all(feature = "openraft-0.9", not(feature = "alpha-25")))]
+extern crate openraft_0_9 as openraft;
+
+// Only these two know OpenRaft.
+mod adapter;
+mod simulation;
+
+mod application;
+mod check;
 mod cluster;
 mod debug_digest;
 mod failure;
 mod fault;
+mod folder;
 mod links;
-mod load;
-mod log;
-mod log_model;
-mod machine;
 mod message;
-mod model;
-mod node_records;
 mod observer;
-mod own_client;
-mod own_network;
 mod page;
-mod quiet;
+mod problem;
+mod raft;
 mod record;
 mod run;
-mod simulation;
-mod state_checks;
-mod states;
+mod stores;
 mod system;
-mod terms;
-mod transport;
-mod undropped;
-mod version;
-mod watchdog;
 
-pub use cluster::{Cluster, WriteError};
+#[cfg(feature = "alpha-37")]
+pub use adapter::version::SimulatedConfig;
+pub use adapter::version::{SimulatedRaft, SimulatedTypes};
 pub use failure::Failure;
-pub use fault::{Fault, TimedFault};
+pub use fault::{Fault, StoreCall, TimedFault};
+pub use folder::Folder;
 pub use links::{Links, RequestError};
-pub use machine::SimulatedRaft;
-pub use shardscope_runtime::runtime::{RaftRuntime, Rng, Time};
-pub use simulation::Simulation;
-
-use openraft::RaftTypeConfig;
-
-/// The types of an application that can be simulated. Every [`RaftTypeConfig`] with [`RaftRuntime`] is one if
-/// its requests and entries can be cloned.
-pub trait SimulatedConfig:
-    RaftTypeConfig<
-        AsyncRuntime = RaftRuntime,
-        Entry: Clone,
-        D: Clone,
-        NodeId: Send + Sync,
-        Node: Default + Send + Sync,
-    >
-{
-}
-
-impl<C> SimulatedConfig for C where
-    C: RaftTypeConfig<
-            AsyncRuntime = RaftRuntime,
-            Entry: Clone,
-            D: Clone,
-            NodeId: Send + Sync,
-            Node: Default + Send + Sync,
-        >
-{
-}
+#[cfg(feature = "alpha-37")]
+pub use shardscope_runtime::runtime::RaftRuntime;
+pub use shardscope_runtime::runtime::{Rng, Time};
+pub use simulation::{Cluster, Simulation, WriteError};

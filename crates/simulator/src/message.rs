@@ -1,136 +1,212 @@
-//! The messages between nodes.
+//! The messages between nodes. A request carries what its receiver is to do, so the links need no type of OpenRaft.
 
-use std::cell::RefCell;
+use std::any::Any;
+use std::cell::Cell;
 use std::rc::Rc;
+use std::time::Duration;
 
-use openraft::OptionalSend;
-use openraft::alias::{SnapshotOf, VoteOf};
-use openraft::entry::RaftEntry;
-use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, ClientWriteResponse, SnapshotResponse,
-    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
-};
-use shardscope_runtime::network::{HEADER_BYTES, Payload};
-use shardscope_runtime::traffic::MessageKind;
+use futures::future::LocalBoxFuture;
+use shardscope_runtime::id::{NodeId, ShardId};
+use shardscope_runtime::network::{HEADER_BYTES, Network, Payload};
+use shardscope_runtime::traffic::{Endpoint, MessageKind};
 
-use crate::SimulatedConfig;
+use crate::raft::{Answer, LogId, Request, Status};
 
-/// A request to a node, or its reply.
-pub(crate) enum Message<C: SimulatedConfig, SD: OptionalSend + 'static> {
-    Append(AppendEntriesRequest<C>),
-    Vote(VoteRequest<C>),
-    PreVote(VoteRequest<C>),
-    Snapshot(VoteOf<C>, Once<SnapshotOf<C, SD>>),
-    Transfer(TransferLeaderRequest<C>),
-    Appended(AppendEntriesResponse<C>),
-    Voted(VoteResponse<C>),
-    SnapshotTaken(SnapshotResponse<C>),
-    Transferred(TransferLeaderResponse<C>),
-    /// A client's request.
-    Write(C::D),
-    /// The answer to it.
-    Written(Once<ClientWriteResponse<C>>),
-    /// A client has asked a node that cannot answer it.
-    Refused,
-    /// A request of the application's own network layer or client.
-    Request(OwnRequest),
-    /// The body of the answer to it.
-    Response(MessageKind, Vec<u8>),
-    /// The node's raft has stopped.
-    Stopped,
+/// What a request of the application is taken to weigh.
+const ENTRY_BYTES: u64 = 64;
+
+/// The running raft of a node. The methods return `None` or `false` if it does not lead, or if it has stopped.
+pub(crate) trait Replica: Any {
+    fn status(&self) -> Status;
+
+    /// Calls `changed` now, and after each change of its role or its vote. Returns the error with which raft has stopped.
+    fn watch<'a>(&'a self, changed: &'a mut dyn FnMut()) -> LocalBoxFuture<'a, Option<String>>;
+
+    /// Makes the first `count` nodes a cluster.
+    fn initialize(&self, count: u16) -> LocalBoxFuture<'_, ()>;
+
+    fn write(&self, request: &Request) -> LocalBoxFuture<'_, Option<(LogId, Answer)>>;
+
+    fn change_members(&self, change: MemberChange) -> LocalBoxFuture<'_, bool>;
+
+    fn campaign(&self) -> LocalBoxFuture<'_, ()>;
+
+    fn transfer_leader(&self, to: u16) -> LocalBoxFuture<'_, ()>;
+
+    /// Answers a request of the application's own network layer or client.
+    fn serve(&self, path: String, body: Vec<u8>) -> LocalBoxFuture<'static, Vec<u8>>;
 }
 
-/// A request of the application's own network layer or client, with its path and its body. It is never carried out
-/// twice, because a connection delivers it once.
 #[derive(Clone)]
-pub(crate) struct OwnRequest {
-    pub(crate) kind: MessageKind,
-    pub(crate) bytes: u64,
-    pub(crate) content: Once<(String, Vec<u8>)>,
+pub(crate) enum MemberChange {
+    AddLearner(u16),
+    Promote(u16),
+    /// The node becomes a learner.
+    Demote(u16),
+    /// All others become learners.
+    SetVoters(Vec<u16>),
 }
 
-/// A value that only one of its copies can give away. So snapshots need not be copied; a duplicate of one is lost.
-pub(crate) struct Once<T>(Rc<RefCell<Option<T>>>);
-
-impl<T> Once<T> {
-    pub(crate) fn new(value: T) -> Self {
-        Self(Rc::new(RefCell::new(Some(value))))
-    }
-
-    pub(crate) fn take(&self) -> Option<T> {
-        self.0.borrow_mut().take()
-    }
+/// What the links and the page know of a message.
+#[derive(Clone)]
+pub(crate) enum Content {
+    /// Entries with these indices.
+    Entries(u64, u64),
+    Write(Request),
+    /// This many bytes of the application's own network layer or client.
+    Bytes(MessageKind, usize),
+    Other(MessageKind),
 }
 
-impl<T> Clone for Once<T> {
-    fn clone(&self) -> Self {
-        Self(Rc::clone(&self.0))
-    }
-}
-
-impl<C: SimulatedConfig, SD: OptionalSend + 'static> Clone for Message<C, SD> {
-    fn clone(&self) -> Self {
-        match self {
-            Self::Append(request) => Self::Append(request.clone()),
-            Self::Vote(request) => Self::Vote(request.clone()),
-            Self::PreVote(request) => Self::PreVote(request.clone()),
-            Self::Snapshot(vote, snapshot) => Self::Snapshot(vote.clone(), snapshot.clone()),
-            Self::Transfer(request) => Self::Transfer(request.clone()),
-            Self::Appended(reply) => Self::Appended(reply.clone()),
-            Self::Voted(reply) => Self::Voted(reply.clone()),
-            Self::SnapshotTaken(reply) => Self::SnapshotTaken(reply.clone()),
-            Self::Transferred(reply) => Self::Transferred(reply.clone()),
-            Self::Write(request) => Self::Write(request.clone()),
-            Self::Written(reply) => Self::Written(reply.clone()),
-            Self::Refused => Self::Refused,
-            Self::Request(request) => Self::Request(request.clone()),
-            Self::Response(kind, body) => Self::Response(*kind, body.clone()),
-            Self::Stopped => Self::Stopped,
-        }
-    }
-}
-
-impl<C: SimulatedConfig, SD: OptionalSend + 'static> Payload for Message<C, SD> {
+impl Content {
     fn kind(&self) -> MessageKind {
         match self {
-            Self::Append(request) if request.entries.is_empty() => MessageKind::Heartbeat,
-            Self::Append(_) | Self::Appended(_) | Self::Stopped => MessageKind::Append,
-            Self::Vote(_) | Self::Voted(_) => MessageKind::Vote,
-            Self::PreVote(_) => MessageKind::PreVote,
-            Self::Snapshot(..) | Self::SnapshotTaken(_) => MessageKind::Snapshot,
-            Self::Transfer(_) | Self::Transferred(_) => MessageKind::Transfer,
-            Self::Write(_) | Self::Written(_) | Self::Refused => MessageKind::Write,
-            Self::Request(OwnRequest { kind, .. }) | Self::Response(kind, _) => *kind,
+            Self::Entries(..) => MessageKind::Append,
+            Self::Write(_) => MessageKind::Write,
+            Self::Bytes(kind, _) | Self::Other(kind) => *kind,
         }
+    }
+}
+
+/// A request to a node, or its reply.
+#[derive(Clone)]
+pub(crate) struct Message {
+    content: Content,
+    body: Body,
+}
+
+#[derive(Clone)]
+enum Body {
+    Request(Rc<Serve>),
+    /// Only the first copy that arrives is read.
+    Reply(Rc<Cell<Option<Box<dyn Any>>>>),
+    Refusal,
+}
+
+/// Carries out a request. It returns `None` for a second copy of one that is carried out only once.
+type Serve = dyn Fn(Rc<dyn Replica>) -> Option<LocalBoxFuture<'static, Option<Box<dyn Any>>>>;
+
+impl Message {
+    /// Lets the receiver of this request carry it out. Returns the reply, if there is one.
+    pub(crate) async fn answer(self, receiver: Rc<dyn Replica>) -> Option<Self> {
+        let Body::Request(serve) = self.body else { return None };
+        let (kind, reply) = (self.content.kind(), serve(receiver)?.await);
+        let content = match reply.as_ref().and_then(|reply| reply.downcast_ref::<Vec<u8>>()) {
+            Some(bytes) => Content::Bytes(kind, bytes.len()),
+            None => Content::Other(kind),
+        };
+        let body =
+            reply.map_or(Body::Refusal, |reply| Body::Reply(Rc::new(Cell::new(Some(reply)))));
+        Some(Self { content, body })
+    }
+}
+
+impl Payload for Message {
+    fn kind(&self) -> MessageKind {
+        self.content.kind()
     }
 
     fn bytes(&self) -> u64 {
-        const ENTRY_BYTES: u64 = 64;
-        let content = match self {
-            Self::Append(request) => request.entries.len() as u64 * ENTRY_BYTES,
-            Self::Write(_) | Self::Written(_) => ENTRY_BYTES,
-            Self::Request(request) => request.bytes,
-            Self::Response(_, body) => body.len() as u64,
-            _ => 0,
+        let content = match self.content {
+            Content::Entries(first, last) => (last - first + 1) * ENTRY_BYTES,
+            Content::Write(_) => ENTRY_BYTES,
+            Content::Bytes(_, bytes) => bytes as u64,
+            Content::Other(_) => 0,
         };
         HEADER_BYTES + content
     }
 
     fn summary(&self) -> String {
-        match self {
-            Self::Append(AppendEntriesRequest { entries, .. }) if !entries.is_empty() => {
-                let index = |entry: Option<&C::Entry>| entry.map_or(0, RaftEntry::index);
-                match (index(entries.first()), index(entries.last())) {
-                    (first, last) if first == last => format!("entry {first}"),
-                    (first, last) => format!("entries {first}..{last}"),
-                }
-            }
-            Self::Write(request) => request.to_string(),
+        match &self.content {
+            Content::Entries(first, last) if first == last => format!("entry {first}"),
+            Content::Entries(first, last) => format!("entries {first}..{last}"),
+            Content::Write(request) => request.to_string(),
             _ => self.kind().to_string(),
         }
     }
 
     fn ok(&self) -> bool {
-        !matches!(self, Self::Stopped | Self::Refused)
+        !matches!(self.body, Body::Refusal)
     }
+}
+
+/// Why a request got no answer.
+#[derive(Clone, Copy, Debug, thiserror::Error)]
+pub(crate) enum CallError {
+    #[error("no reply in time")]
+    TimedOut,
+    #[error("the node does not answer such requests now")]
+    Refused,
+}
+
+/// The access of a node or a client to the nodes.
+#[derive(Clone)]
+pub(crate) struct Port {
+    pub(crate) network: Network<Message>,
+    pub(crate) from: Endpoint,
+}
+
+impl Port {
+    /// Lets another node run `serve`. It runs again if the link duplicates the request.
+    pub(crate) fn call<
+        T: 'static,
+        F: AsyncFnOnce(Rc<dyn Replica>) -> Option<T> + Clone + 'static,
+    >(
+        &self,
+        to: u16,
+        content: Content,
+        timeout: Duration,
+        serve: F,
+    ) -> impl Future<Output = Result<T, CallError>> + use<T, F> {
+        let reply = self.send(
+            to,
+            content,
+            timeout,
+            Rc::new(move |receiver| Some(erased(serve.clone(), receiver))),
+        );
+        typed(reply)
+    }
+
+    /// Like [`call`](Self::call), but a duplicate is ignored, as over one connection.
+    pub(crate) fn call_once<T: 'static, F: AsyncFnOnce(Rc<dyn Replica>) -> Option<T> + 'static>(
+        &self,
+        to: u16,
+        content: Content,
+        timeout: Duration,
+        serve: F,
+    ) -> impl Future<Output = Result<T, CallError>> + use<T, F> {
+        let serve = Cell::new(Some(serve));
+        let reply = self.send(
+            to,
+            content,
+            timeout,
+            Rc::new(move |receiver| Some(erased(serve.take()?, receiver))),
+        );
+        typed(reply)
+    }
+
+    fn send(&self, to: u16, content: Content, timeout: Duration, serve: Rc<Serve>) -> Reply {
+        let (Self { network, from }, to) = (self.clone(), Endpoint::Node(NodeId(to)));
+        let request = Message { content, body: Body::Request(serve) };
+        Box::pin(async move {
+            let reply = network.call(from, to, Some(ShardId::GROUP), request, timeout).await;
+            match reply.map_err(|_| CallError::TimedOut)?.body {
+                Body::Reply(reply) => reply.take().ok_or(CallError::Refused),
+                _ => Err(CallError::Refused),
+            }
+        })
+    }
+}
+
+type Reply = LocalBoxFuture<'static, Result<Box<dyn Any>, CallError>>;
+
+fn erased<T: 'static>(
+    serve: impl AsyncFnOnce(Rc<dyn Replica>) -> Option<T> + 'static,
+    receiver: Rc<dyn Replica>,
+) -> LocalBoxFuture<'static, Option<Box<dyn Any>>> {
+    Box::pin(async move { serve(receiver).await.map(|reply| Box::new(reply) as Box<dyn Any>) })
+}
+
+async fn typed<T: 'static>(reply: Reply) -> Result<T, CallError> {
+    Ok(*reply.await?.downcast().expect("a reply has the type of its request"))
 }

@@ -3,21 +3,9 @@
 use std::collections::BTreeMap;
 
 use bank::store::{self, Bank, LogStore};
-use bank::{ACCOUNTS, FIRST_BALANCE, Request, Response};
+use bank::{ACCOUNTS, FIRST_BALANCE, Request, Response, TypeConfig};
 use openraft::BasicNode;
-use openraft_simulator::{RaftRuntime, Simulation};
-use tempfile::TempDir;
-
-openraft::declare_raft_types!(pub Simulated: D = Request, R = Response, AsyncRuntime = RaftRuntime);
-
-/// The folder of a node.
-struct Disk(TempDir);
-
-impl Default for Disk {
-    fn default() -> Self {
-        Self(TempDir::new().expect("the system has a temporary folder"))
-    }
-}
+use openraft_simulator::{Folder, Simulation};
 
 /// What the bank should answer.
 fn model(paid: &mut BTreeMap<u32, i64>, request: &Request, _index: u64) -> Response {
@@ -33,10 +21,10 @@ fn model(paid: &mut BTreeMap<u32, i64>, request: &Request, _index: u64) -> Respo
     balance(paid, request.from)
 }
 
-fn simulation() -> Simulation<Simulated, Disk, LogStore<Simulated>, Bank<Simulated>> {
-    Simulation::new(
+fn simulation() -> Simulation<TypeConfig, Folder, LogStore<TypeConfig>, Bank<TypeConfig>> {
+    Simulation::with_folders(
         (1..=3).map(|n| (n, BasicNode::default())),
-        |disk: &Disk| store::open(disk.0.path()).expect("the file can be opened"),
+        async |_id, folder| store::open(folder).expect("the file can be opened"),
         |rng| {
             let mut account = || rng.below(ACCOUNTS.into()) as u32;
             let (from, to) = (account(), account());
@@ -44,8 +32,8 @@ fn simulation() -> Simulation<Simulated, Disk, LogStore<Simulated>, Bank<Simulat
         },
     )
     .joining([(4, BasicNode::default())])
-    .same_state(async |bank: &Bank<Simulated>| bank.balances().expect("the file can be read"))
-    .invariant("the balances add up to what there was at first", async |bank: &Bank<Simulated>| {
+    .same_state(async |bank: &Bank<TypeConfig>| bank.balances().expect("the file can be read"))
+    .invariant("the balances add up to what there was at first", async |bank: &Bank<TypeConfig>| {
         let balances = bank.balances().expect("the file can be read");
         let total: u64 = balances.iter().map(|(_, balance)| balance).sum();
         total == FIRST_BALANCE * u64::from(ACCOUNTS)

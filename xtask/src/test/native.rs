@@ -32,7 +32,9 @@ const WORKSPACE: [&str; 5] = [
 ];
 
 /// The simulator is built alone, as its users build it: without OpenRaft's feature `single-threaded`.
-const SIMULATOR: [&str; 1] = ["--package=openraft-simulator"];
+/// Its runs spend much of their time in tokio. `tests/page/application.spec.js` has the same arguments.
+const SIMULATOR: [&str; 2] =
+    ["--package=openraft-simulator", "--config=profile.dev.package.tokio.opt-level=2"];
 
 /// The manifest of an example application, which is a separate workspace.
 pub(crate) const EXAMPLE_MANIFEST: &str = "examples/bank/Cargo.toml";
@@ -124,7 +126,16 @@ pub(super) fn longest(context: &Context<'_>) -> Result<Tally> {
 }
 
 pub(super) fn simulator(context: &Context<'_>) -> Result<Tally> {
-    cargo_test(context.project, &SIMULATOR, &["--include-ignored"])
+    cargo_test(context.project, &SIMULATOR, &[])
+}
+
+/// As it runs where tokio cannot be simulated.
+pub(super) fn portable_simulator(context: &Context<'_>) -> Result<Tally> {
+    cargo_test(
+        context.project,
+        &[SIMULATOR[0], "--all-features", "--test=suite"],
+        &["raft_runtime::"],
+    )
 }
 
 pub(super) fn example(context: &Context<'_>) -> Result<Tally> {

@@ -59,7 +59,7 @@ const fn suite(
 
 /// All suites, in the order in which they run.
 #[rustfmt::skip]
-pub(super) const SUITES: [Suite; 17] = {
+pub(super) const SUITES: [Suite; 19] = {
     use Level::{Ci, Nightly, Usual};
     use Part::{Native, Page, Wasm};
     [
@@ -73,7 +73,9 @@ pub(super) const SUITES: [Suite; 17] = {
         suite("wasm tests in Firefox", (Nightly, Wasm), &[WASM], browser::wasm_in_firefox),
         suite("faults on real processes", (Nightly, Native), &[NATIVE], native::torture),
         suite("an application with files", (Nightly, Native), &[EXAMPLE], native::example),
-        suite("versions of OpenRaft", (Nightly, Native), &[NATIVE], versions::test),
+        suite("the recorder on each version", (Nightly, Native), &[NATIVE], versions::recorder),
+        suite("the simulator on each version", (Nightly, Native), &[], versions::simulator),
+        suite("the simulator without tokio", (Nightly, Native), &[], native::portable_simulator),
         suite("upgrades", (Nightly, Native), &[NATIVE, OLD_SERVER], native::upgrades),
         suite("the long swarm", (Nightly, Native), &[NATIVE], native::long_swarm),
         suite("the swarm finds planted bugs", (Nightly, Native), &[NATIVE], native::verify),

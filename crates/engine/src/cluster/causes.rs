@@ -63,6 +63,8 @@ pub(super) enum Trigger {
     Sleep(u64),
     /// The end of a flush, or the arrival of a message: the number of its timer.
     Work(u64),
+    /// A timer of another runtime. Nobody knows which step created it.
+    Foreign,
 }
 
 /// What caused a step, and the event that caused that; `None` if the chain starts here.
@@ -95,6 +97,15 @@ impl StepStarts {
             self.0.pop_front();
         }
         self.0.push_back(start);
+    }
+
+    /// The timer with this number, which has just fired, stood for one of another runtime.
+    pub(super) fn mark_foreign(&mut self, timer: u64) {
+        if let Some(last) = self.0.back_mut()
+            && matches!(last.trigger, Trigger::Sleep(fired) if fired == timer)
+        {
+            last.trigger = Trigger::Foreign;
+        }
     }
 
     /// The step that recorded this event.
@@ -184,6 +195,10 @@ impl RunLog {
                 Trigger::Command(index) => return Cause::first(self.describe_command(index)),
                 Trigger::Sleep(timer) => (timer, true),
                 Trigger::Work(timer) => (timer, false),
+                Trigger::Foreign if is_campaign(&effect.kind) => {
+                    return self.timeout(first, effect, Duration::ZERO);
+                }
+                Trigger::Foreign => return Cause::first(format!("a timer of {actor} fired")),
             };
             let Some(before) = self.starts.with_timer(timer) else {
                 return match self.is_recorded {
@@ -539,6 +554,15 @@ fn is_from_outside(kind: &EventKind) -> bool {
             | E::Noted { .. }
     );
     is_end || Fault::of(kind).is_some()
+}
+
+fn is_campaign(kind: &EventKind) -> bool {
+    use MessageKind::{PreVote, Vote};
+    matches!(
+        kind,
+        EventKind::MessageSent { kind: Vote | PreVote, reply: false, .. }
+            | EventKind::RoleChanged { role: Role::Candidate, .. }
+    )
 }
 
 /// The node or client that caused an event.

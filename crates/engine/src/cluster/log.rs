@@ -132,6 +132,11 @@ impl RunLog {
         Some(fired)
     }
 
+    /// Tells that the timer with this number, which has just fired, stood for a timer of another runtime. Chains of causes end there.
+    pub fn mark_foreign_timer(&mut self, timer: u64) {
+        self.starts.mark_foreign(timer);
+    }
+
     /// Virtual time now.
     #[must_use]
     pub fn time(&self) -> Time {

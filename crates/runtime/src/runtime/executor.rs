@@ -185,11 +185,21 @@ impl Running<'_> {
         }
     }
 
+    fn poll_once(&self, task: &mut PolledTask) -> Poll<()> {
+        let mut context = Context::from_waker(&task.waker.1);
+        #[cfg(not(target_arch = "wasm32"))]
+        if let Some(hook) = self.runtime.0.poll_hook.get() {
+            let mut poll = Poll::Pending;
+            hook(task.owner, &mut || poll = task.future.as_mut().poll(&mut context));
+            return poll;
+        }
+        task.future.as_mut().poll(&mut context)
+    }
+
     fn poll(&self, id: TaskId, mut task: PolledTask) {
         let owner = task.owner;
         self.run_as(owner, || {
-            let poll = task.future.as_mut().poll(&mut Context::from_waker(&task.waker.1));
-            let ended = match poll {
+            let ended = match self.poll_once(&mut task) {
                 Poll::Pending => self.runtime.0.tasks.borrow_mut().put_back(id, task),
                 Poll::Ready(()) => {
                     let was_alive = self.runtime.0.tasks.borrow_mut().finish(id, task.waker);

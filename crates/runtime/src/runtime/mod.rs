@@ -100,7 +100,13 @@ struct Inner {
     schedule: RefCell<Rng>,
     /// See [`Runtime::set_extension`].
     extension: OnceCell<Rc<dyn Any>>,
+    #[cfg(not(target_arch = "wasm32"))]
+    poll_hook: OnceCell<PollHook>,
 }
+
+/// See [`Runtime::set_poll_hook`].
+#[cfg(not(target_arch = "wasm32"))]
+type PollHook = Box<dyn Fn(Owner, &mut dyn FnMut())>;
 
 impl Runtime {
     /// A runtime with virtual time, which starts at zero.
@@ -131,6 +137,8 @@ impl Runtime {
             election_draws: RefCell::default(),
             schedule: RefCell::new(Rng::new(seed, "schedule", &[])),
             extension: OnceCell::new(),
+            #[cfg(not(target_arch = "wasm32"))]
+            poll_hook: OnceCell::new(),
         }))
     }
 
@@ -147,6 +155,14 @@ impl Runtime {
     pub fn set_extension(&self, value: Rc<dyn Any>) {
         let result = self.0.extension.set(value);
         assert!(result.is_ok(), "a runtime has one extension, and this one has it already");
+    }
+
+    /// Lets `hook` wrap every poll of a task. It gets the task's owner, and a function that polls the task. If it does not call that
+    /// function, the task misses this wake-up. It can be set once.
+    #[cfg(not(target_arch = "wasm32"))]
+    pub fn set_poll_hook(&self, hook: impl Fn(Owner, &mut dyn FnMut()) + 'static) {
+        let result = self.0.poll_hook.set(Box::new(hook));
+        assert!(result.is_ok(), "a runtime has one poll hook, and this one has it already");
     }
 
     /// Calls `read` with the extension of the current runtime, if there is one of this type.

@@ -1,83 +1,155 @@
-//! The clients of a random run.
+//! What clients and tests ask of the leader.
 
+use std::future::poll_fn;
+use std::rc::Rc;
 use std::time::Duration;
 
-use futures::future::join_all;
-use openraft::storage::{RaftLogStorage, RaftStateMachine};
-use shardscope_runtime::id::{ClientId, NodeId};
+use futures::future::{Either, LocalBoxFuture, join_all, select};
+use shardscope_runtime::id::ClientId;
 use shardscope_runtime::traffic::Endpoint;
 
-use super::{Cluster, POLL};
-use crate::SimulatedConfig;
-use crate::message::Message;
-use crate::observer::SHARD;
-use crate::own_client::{MakeRequest, Write};
+use super::{Group, POLL_INTERVAL};
+use crate::application::OwnClient;
+use crate::message::{Content, MemberChange, Replica};
+use crate::raft::{Answer, Request};
 
 /// How long a client tries to get an answer, and how long it waits for one node.
 const GIVE_UP: Duration = Duration::from_secs(1);
 const ATTEMPT: Duration = Duration::from_millis(300);
 
-impl<C, D, L, S> Cluster<C, D, L, S>
-where
-    C: SimulatedConfig,
-    D: 'static,
-    L: RaftLogStorage<C>,
-    S: RaftStateMachine<C>,
-{
-    /// Sends random requests while `goes_on` says so. `name` begins with the number of the client, and decides the requests.
-    pub(crate) async fn run_client(
+impl Group {
+    /// Sends random requests, until one is answered that was sent when `goes_on` no longer said so.
+    /// `name` begins with the number of the client, and decides the requests.
+    pub(super) async fn run_client(
         &self,
         name: &[u64],
-        request: &MakeRequest<C::D>,
-        own_client: Option<&Write<C>>,
+        own_client: Option<&OwnClient>,
         goes_on: impl Fn() -> bool,
     ) {
-        let mut rng = self.runtime().rng("client", name);
-        let client = name[0];
-        while goes_on() {
-            // Sometimes several at once, so that state machines get batches.
-            let count = if rng.chance(1, 4) { 3 } else { 1 };
-            let requests: Vec<C::D> = (0..count).map(|_| request(&mut rng)).collect();
-            let write = async |request: C::D| {
-                let record = &self.observer().record;
-                let started = self.runtime().now();
-                let operation = record.start_operation(client, started, || request.to_string());
-                let answer = match own_client {
-                    Some(write) => self.write_through(write, request).await,
-                    None => {
-                        let asks = |node| record.ask(operation, node);
-                        self.write_from(client, request, asks).await
-                    }
-                };
-                let text = answer.as_ref().and_then(|answer| self.observer().describe(answer));
-                record.end_operation(operation, self.runtime().now(), answer.is_some(), text);
+        // With streams of their own, the times of the requests are the same for all applications.
+        let [mut times, mut requests] =
+            ["client", "requests"].map(|kind| self.runtime().rng(kind, name));
+        let (client, record) = (name[0], &self.observer().record);
+        let write = async |request: Request| {
+            let operation =
+                record.start_operation(client, self.runtime().now(), || request.to_string());
+            let answer = match own_client {
+                Some(write) => self.write_through(write, request).await,
+                None => self.write_from(client, request, |node| record.ask(operation, node)).await,
             };
-            join_all(requests.into_iter().map(write)).await;
-            self.sleep(Duration::from_millis(5 + rng.below(20))).await;
+            let text = answer.as_deref().and_then(|answer| self.observer().describe(answer));
+            record.end_operation(operation, self.runtime().now(), answer.is_some(), text);
+            answer.is_some()
+        };
+        loop {
+            let is_last = !goes_on();
+            // Sometimes several at once, so that state machines get batches.
+            let count = if times.chance(1, 4) { 3 } else { 1 };
+            let writes = (0..count).map(|_| write(self.instance().random_request(&mut requests)));
+            if join_all(writes).await.contains(&true) && is_last {
+                return;
+            }
+            self.sleep(Duration::from_millis(5 + times.below(20))).await;
         }
     }
 
     /// Sends a request to the leader until an answer comes. Without one, it may or may not have taken effect.
-    async fn write_from(&self, client: u64, request: C::D, asks: impl Fn(u16)) -> Option<C::R> {
-        let runtime = self.runtime();
+    async fn write_from(
+        &self,
+        client: u64,
+        request: Request,
+        asks: impl Fn(u16),
+    ) -> Option<Answer> {
+        let (runtime, port) = (self.runtime(), self.port(Endpoint::Client(ClientId(client))));
         let until = runtime.now() + GIVE_UP;
         while runtime.now() < until {
-            if let Some(leader) = self.current_leader().map(|leader| self.position(&leader)) {
+            if let Some(leader) = self.leader() {
                 asks(leader);
-                let last_answered = self.observer().last_answered();
-                let [from, to] =
-                    [Endpoint::Client(ClientId(client)), Endpoint::Node(NodeId(leader))];
-                let (message, network) = (Message::Write(request.clone()), &self.0.parts.network);
-                let reply = network.call(from, to, Some(SHARD), message, ATTEMPT).await;
-                if let Ok(Message::Written(response)) = reply
-                    && let Some(response) = response.take()
+                let (last_answered, sent) = (self.observer().last_answered(), request.clone());
+                let write = async move |raft: Rc<dyn Replica>| raft.write(&sent).await;
+                if let Ok((id, answer)) =
+                    port.call(leader, Content::Write(request.clone()), ATTEMPT, write).await
                 {
-                    self.observer().answered(last_answered, &response);
-                    return Some(response.data);
+                    self.observer().answered(last_answered, id, &*answer);
+                    return Some(answer);
                 }
             }
-            self.sleep(POLL).await;
+            self.sleep(POLL_INTERVAL).await;
         }
         None
+    }
+
+    /// Writes through the application's own client.
+    async fn write_through(&self, write: &OwnClient, request: Request) -> Option<Answer> {
+        let last_answered = self.observer().last_answered();
+        self.observer().sent(&request);
+        // Without an answer, a write may or may not have taken effect.
+        let answer = write(request.clone()).await?;
+        self.observer().client_answered(last_answered, &request, &*answer);
+        Some(answer)
+    }
+
+    /// Writes on the leader's node, without a message.
+    pub(crate) async fn write(&self, request: Request, timeout: Duration) -> Option<Answer> {
+        let write = async |raft: Rc<dyn Replica>| {
+            let last_answered = self.observer().last_answered();
+            let (id, answer) = raft.write(&request).await?;
+            self.observer().answered(last_answered, id, &*answer);
+            Some(answer)
+        };
+        self.ask_leader(timeout, write).await
+    }
+
+    /// Returns whether the change was acknowledged in time. A new learner is started first.
+    pub(crate) async fn change_members(&self, change: MemberChange, timeout: Duration) -> bool {
+        if let MemberChange::AddLearner(node) = change
+            && !self.node(node).has_started()
+        {
+            self.start_node(node);
+        }
+        let change =
+            async |raft: Rc<dyn Replica>| raft.change_members(change.clone()).await.then_some(());
+        self.ask_leader(timeout, change).await.is_some()
+    }
+
+    /// Asks the leader until one gives an answer.
+    async fn ask_leader<T>(
+        &self,
+        timeout: Duration,
+        ask: impl AsyncFn(Rc<dyn Replica>) -> Option<T>,
+    ) -> Option<T> {
+        let runtime = self.runtime();
+        let until = runtime.now() + timeout;
+        while runtime.now() < until {
+            if let Some((leader, raft)) =
+                self.leader().and_then(|node| Some((node, self.node(node).replica()?)))
+            {
+                let asked = self.while_up(leader, Box::pin(ask(raft)));
+                match select(asked, runtime.sleep(until.since(runtime.now()))).await {
+                    Either::Left((Some(answer), _)) => return Some(answer),
+                    // The cluster has another leader now, or none.
+                    Either::Left((None, _)) => {}
+                    Either::Right(_) => break,
+                }
+            }
+            self.sleep(POLL_INTERVAL).await;
+        }
+        None
+    }
+
+    /// Polls a future as a part of this node. It ends with `None` if the node has crashed.
+    fn while_up<T>(
+        &self,
+        node: u16,
+        mut future: LocalBoxFuture<'_, Option<T>>,
+    ) -> impl Future<Output = Option<T>> + Unpin {
+        let (state, starts) = (self.node(node), self.node(node).starts.get());
+        poll_fn(move |task| match state.is_up.get() && state.starts.get() == starts {
+            true => {
+                self.processes().look_for_timers(node);
+                self.on_node(node, || future.as_mut().poll(task))
+            }
+            false => None.into(),
+        })
     }
 }

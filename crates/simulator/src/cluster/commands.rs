@@ -1,19 +1,18 @@
 //! The engine's commands. Tests give the same faults as [`Fault`](crate::Fault).
 
+use std::rc::Rc;
 use std::time::Duration;
 
-use openraft::storage::{RaftLogStorage, RaftStateMachine};
 use shardscope_engine::command::Command;
 use shardscope_engine::error::CommandError;
 use shardscope_runtime::event::EventKind;
-use shardscope_runtime::id::NodeId;
+use shardscope_runtime::id::{NodeId, ShardId};
 use shardscope_runtime::traffic::ExternalPeer;
 
-use super::{Cluster, Node};
-use crate::SimulatedConfig;
+use super::{Group, Node};
+use crate::application::Setup;
 use crate::fault::Fault;
-use crate::machine::SimulatedRaft;
-use crate::observer::SHARD;
+use crate::message::Replica;
 
 /// The commands that a group has besides those of its network.
 const OF_NODES: [&str; 16] = [
@@ -35,31 +34,28 @@ const OF_NODES: [&str; 16] = [
     "say",
 ];
 
-/// The commands that every application has, as the page names them.
-pub(crate) fn names() -> Vec<&'static str> {
-    OF_NODES.into_iter().chain(Command::names_of_network()).collect()
+/// The commands that an application has, as the page names them.
+pub(crate) fn names(setup: &Setup) -> Vec<&'static str> {
+    let own =
+        OF_NODES.into_iter().filter(|name| setup.can_transfer_leader || *name != "transfer_leader");
+    own.chain(Command::names_of_network()).collect()
 }
 
-impl<C, D, L, S> Cluster<C, D, L, S>
-where
-    C: SimulatedConfig,
-    D: 'static,
-    L: RaftLogStorage<C>,
-    S: RaftStateMachine<C>,
-{
-    fn known(&self, id: NodeId) -> Result<&Node<C, D, S>, CommandError> {
-        let count = u16::try_from(self.0.nodes.len()).unwrap_or(u16::MAX);
+impl Group {
+    fn known(&self, id: NodeId) -> Result<&Node, CommandError> {
+        let count = self.setup().node_count();
         let is_known = (1..=count).contains(&id.0);
         is_known.then(|| self.node(id.0)).ok_or(CommandError::NoSuchNode(id, NodeId(count)))
     }
 
-    fn running(&self, id: NodeId) -> Result<SimulatedRaft<C, S>, CommandError> {
+    fn running(&self, id: NodeId) -> Result<Rc<dyn Replica>, CommandError> {
         let node = self.known(id)?;
-        let raft = node.raft.borrow().clone().filter(|_| !node.is_paused.get());
+        let raft = node.replica().filter(|_| !node.is_paused.get());
         raft.ok_or(CommandError::NotUp(id))
     }
 
-    pub(super) fn carry_out_command(&self, command: &Command) -> Result<(), CommandError> {
+    /// Carries out a command. If it is refused, nothing has changed.
+    pub(crate) fn carry_out_command(&self, command: &Command) -> Result<(), CommandError> {
         match *command {
             Command::Crash { node } => match self.known(node)?.is_up.get() {
                 true => self.apply(Fault::Crash(node.0)),
@@ -75,9 +71,9 @@ where
                 false => return Err(CommandError::NotPaused(node)),
             },
             Command::SlowDisk { node, flush_latency_ns } => {
-                let state = self.known(node)?;
+                self.known(node)?;
                 CommandError::check("flush_latency_ns", flush_latency_ns, Command::DELAY_MAX_NS)?;
-                self.set_flush_latency(state, Duration::from_nanos(flush_latency_ns));
+                self.set_flush_latency(node.0, Duration::from_nanos(flush_latency_ns));
             }
             Command::HoldDisk { node } => self.hold_disk_by_command(node, true)?,
             Command::ReleaseDisk { node } => self.hold_disk_by_command(node, false)?,
@@ -102,9 +98,9 @@ where
                 self.change_voters(voters, learners)?;
             }
             _ => {
-                let count = u16::try_from(self.0.nodes.len()).unwrap_or(u16::MAX);
+                let count = self.setup().node_count();
                 let done =
-                    shardscope_engine::link_commands::carry_out(&self.0.parts.wire, count, command);
+                    shardscope_engine::link_commands::carry_out(&self.0.wire, count, command);
                 return done.unwrap_or_else(|| Err(CommandError::not_here()));
             }
         }
@@ -116,7 +112,7 @@ where
         if node.is_up.get() {
             return Err(CommandError::NotDown(id));
         }
-        if !node.has_started.get() {
+        if !node.has_started() {
             let text = format!("{id} has not joined the group yet: move the group to it");
             return Err(CommandError::NotNow(text));
         }
@@ -125,7 +121,8 @@ where
     }
 
     fn hold_disk_by_command(&self, id: NodeId, is_held: bool) -> Result<(), CommandError> {
-        if self.known(id)?.records.hold_disk(is_held) {
+        self.known(id)?;
+        if self.hold_disk(id.0, is_held) {
             return Ok(());
         }
         Err(CommandError::NotNow(format!(
@@ -136,7 +133,7 @@ where
 
     fn fill_disk_by_command(&self, id: NodeId, is_full: bool) -> Result<(), CommandError> {
         let node = self.known(id)?;
-        let refused = if !node.records.files.exist() {
+        let refused = if !node.stores.host.files.exist() {
             format!("the stores of {id} keep no files")
         } else if node.is_disk_full.get() == is_full {
             format!("{id}'s disk is {} full", if is_full { "already" } else { "not" })
@@ -153,13 +150,10 @@ where
             let text = format!("{node} already leads: name another voter");
             return Err(CommandError::NotNow(text));
         }
-        let records = &self.node(node.0).records;
-        let replica = records.replica();
-        self.observer().trace.record(EventKind::ElectionForced { node, shard: SHARD, replica });
-        self.runtime().spawn(records.owner(), async move {
-            // Fails only if raft stops.
-            drop(raft.trigger().elect(false).await);
-        });
+        let stores = &self.node(node.0).stores;
+        let (shard, replica) = (ShardId::GROUP, stores.replica());
+        self.observer().trace.record(EventKind::ElectionForced { node, shard, replica });
+        self.runtime().spawn(stores.owner(), async move { raft.campaign().await });
         Ok(())
     }
 
@@ -173,13 +167,18 @@ where
         if leader == to {
             return Ok(());
         }
+        if !self.setup().can_transfer_leader {
+            let text = format!("OpenRaft {} cannot transfer the leadership", self.setup().version);
+            return Err(CommandError::NotNow(text));
+        }
         let raft = self.running(leader)?;
-        let id = self.0.parts.nodes[usize::from(to.0) - 1].0.clone();
-        self.observer().trace.record(EventKind::TransferStarted { node: leader, shard: SHARD, to });
-        self.runtime().spawn(self.node(leader.0).records.owner(), async move {
-            // Fails only if raft stops.
-            drop(raft.trigger().transfer_leader(id).await);
+        self.observer().trace.record(EventKind::TransferStarted {
+            node: leader,
+            shard: ShardId::GROUP,
+            to,
         });
+        let transfer = async move { raft.transfer_leader(to.0).await };
+        self.runtime().spawn(self.node(leader.0).stores.owner(), transfer);
         Ok(())
     }
 
@@ -191,9 +190,9 @@ where
         if voters.is_empty() {
             return Err(CommandError::NotNow("a group needs at least one voter".into()));
         }
-        for node in self.0.nodes.iter().map(|node| node.records.node) {
+        for node in self.0.nodes.iter().map(|node| node.stores.node) {
             let is_voter = voters.contains(&node);
-            if is_voter || learners.contains(&node) || self.node(node.0).has_started.get() {
+            if is_voter || learners.contains(&node) || self.node(node.0).has_started() {
                 self.apply(if is_voter { Fault::Join(node.0) } else { Fault::Demote(node.0) });
             }
         }

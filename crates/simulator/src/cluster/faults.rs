@@ -1,36 +1,24 @@
 //! The faults of a run.
 
-use std::collections::BTreeSet;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use openraft::ChangeMembers;
-use openraft::storage::{RaftLogStorage, RaftStateMachine};
 use shardscope_runtime::event::EventKind;
 use shardscope_runtime::id::NodeId;
-use shardscope_runtime::runtime::Owner;
+use shardscope_runtime::runtime::{Owner, nanos};
 use shardscope_runtime::traffic::{LinkFaults, Traffic};
 
-use super::{Cluster, Node, Parts};
-use crate::SimulatedConfig;
-use crate::fault::Fault;
-use shardscope_runtime::runtime::nanos;
+use super::Group;
+use crate::fault::{Fault, StoreCall, crash_at};
+use crate::message::MemberChange;
+use crate::stores::FLUSH;
 
 /// One of so many file operations fails.
 const FILE_OPERATIONS: u64 = 30;
 const FILE_READS: u64 = 6;
-/// How long a node is down after a crash that is part of another fault.
-const DOWN: Duration = Duration::from_millis(100);
 /// How long a run's own membership change waits for an answer before it asks again.
 const CHANGE_MAX: Duration = Duration::from_secs(2);
 
-impl<C, D, L, S> Cluster<C, D, L, S>
-where
-    C: SimulatedConfig,
-    D: 'static,
-    L: RaftLogStorage<C>,
-    S: RaftStateMachine<C>,
-{
+impl Group {
     /// Carries out a fault, and records it.
     pub(crate) fn apply(&self, fault: Fault) {
         // All others have an event of their own.
@@ -38,6 +26,8 @@ where
         | Fault::Join(_)
         | Fault::FailFile(_)
         | Fault::FailSnapshot
+        | Fault::CrashIn(..)
+        | Fault::CrashAfter(_)
         | Fault::CrashAtTruncation = fault
         {
             self.observer().trace.record(EventKind::Noted { text: fault.to_string() });
@@ -45,29 +35,39 @@ where
         self.carry_out(fault);
     }
 
-    pub(super) fn set_flush_latency(&self, node: &Node<C, D, S>, latency: Duration) {
-        if node.records.flush_latency.replace(latency) != latency {
-            let flush_latency_ns = nanos(latency);
-            let node = node.records.node;
+    pub(crate) fn set_flush_latency(&self, node: u16, latency: Duration) {
+        if self.node(node).stores.disk.latency.replace(latency) != latency {
+            let (node, flush_latency_ns) = (NodeId(node), nanos(latency));
             self.observer().trace.record(EventKind::DiskSlowed { node, flush_latency_ns });
         }
     }
 
-    pub(super) fn set_node_clock(&self, node: NodeId, offset_ns: i64, drift_ppm: i32) {
+    /// Stops all flushes of a node, or lets them go on. Returns whether that is a change.
+    pub(crate) fn hold_disk(&self, node: u16, is_held: bool) -> bool {
+        let (changes, node) = (self.node(node).stores.disk.hold(is_held), NodeId(node));
+        match is_held {
+            _ if !changes => {}
+            true => self.observer().trace.record(EventKind::DiskHeld { node }),
+            false => self.observer().trace.record(EventKind::DiskReleased { node }),
+        }
+        changes
+    }
+
+    pub(crate) fn set_node_clock(&self, node: NodeId, offset_ns: i64, drift_ppm: i32) {
         self.observer().trace.record(EventKind::ClockSet { node, offset_ns, drift_ppm });
         self.runtime().set_clock(node.0, offset_ns, drift_ppm);
     }
 
     fn carry_out(&self, fault: Fault) {
-        let Parts { wire, .. } = &self.0.parts;
+        let (wire, call_faults) = (&self.0.wire, &self.0.call_faults);
         let (runtime, trace) = (self.runtime(), &self.observer().trace);
-        let count = u16::try_from(self.0.nodes.len()).unwrap_or(u16::MAX);
+        let count = self.setup().node_count();
         let pairs = (1..=count).flat_map(|a| (1..=count).map(move |b| (a, b)));
         let pairs = pairs.filter(|(a, b)| a != b);
         let cut = |from, to| wire.cut(Traffic::between(NodeId(from), NodeId(to)));
         match fault {
-            Fault::Crash(node) => self.stop(node),
-            Fault::Restart(node) if self.node(node).has_started.get() => self.start(node),
+            Fault::Crash(node) => self.stop_node(node),
+            Fault::Restart(node) if self.node(node).has_started() => self.start_node(node),
             // It has not joined yet.
             Fault::Restart(_) => {}
             Fault::Isolate(node) => {
@@ -88,11 +88,11 @@ where
             }
             Fault::HealLinks => wire.heal(),
             Fault::SlowDisk(node, ms) => {
-                self.set_flush_latency(self.node(node), Duration::from_millis(ms.into()));
+                self.set_flush_latency(node, Duration::from_millis(ms.into()));
             }
             Fault::Pause(node) => {
-                runtime.pause_node(node);
                 if self.node(node).is_up.get() && !self.node(node).is_paused.replace(true) {
+                    runtime.pause_node(node);
                     trace.record(EventKind::NodePaused { node: NodeId(node) });
                 }
             }
@@ -108,8 +108,8 @@ where
             Fault::Demote(node) => self.change_voter(node, false),
             Fault::Join(node) => self.change_voter(node, true),
             Fault::IsolateLeader => {
-                if let Some(leader) = self.current_leader() {
-                    self.carry_out(Fault::Isolate(self.position(&leader)));
+                if let Some(leader) = self.leader() {
+                    self.carry_out(Fault::Isolate(leader));
                 }
             }
             Fault::FailFile(node) => {
@@ -118,19 +118,25 @@ where
                 let is_read = rng.chance(1, 2);
                 let count = if is_read { FILE_READS } else { FILE_OPERATIONS };
                 let after = u32::try_from(rng.below(count)).unwrap_or_default();
-                self.node(node).records.calls.failure.plan(after, is_read);
+                self.node(node).stores.host.files.plan_failure(after, is_read);
             }
-            Fault::CrashAtTruncation => self.observer().crashes_at_truncation.set(true),
-            Fault::FailSnapshot => self.observer().fails_at_install.set(true),
+            Fault::CrashAtTruncation => {
+                let mut rng = runtime.rng("truncation", &[runtime.now().as_nanos()]);
+                self.carry_out(crash_at(&mut rng, StoreCall::Truncate));
+            }
+            Fault::CrashIn(..) | Fault::CrashAfter(_) => {
+                call_faults.crashes.borrow_mut().push(fault);
+            }
+            Fault::FailSnapshot => call_faults.fails_at_install.set(true),
             Fault::FillDisk(node, bytes) => {
-                let state = self.node(node);
-                state.records.fill_disk(bytes.into());
-                if state.records.files.exist() && !state.is_disk_full.replace(true) {
+                let (state, files) = (self.node(node), &self.node(node).stores.host.files);
+                files.set_room(Some(bytes.into()));
+                if files.exist() && !state.is_disk_full.replace(true) {
                     trace.record(EventKind::DiskFilled { node: NodeId(node) });
                 }
             }
             Fault::FreeDisk(node) => {
-                self.node(node).records.free_disk();
+                self.node(node).stores.host.files.set_room(None);
                 if self.node(node).is_disk_full.replace(false) {
                     trace.record(EventKind::DiskFreed { node: NodeId(node) });
                 }
@@ -141,64 +147,36 @@ where
     /// Ends all faults.
     pub(crate) fn recover_all(&self) {
         self.observer().trace.record(EventKind::Noted { text: "all faults end".into() });
-        self.observer().crashes_at_truncation.set(false);
-        self.observer().fails_at_install.set(false);
+        self.0.call_faults.crashes.take();
+        self.0.call_faults.fails_at_install.set(false);
         self.carry_out(Fault::HealLinks);
-        for node in 1..=u16::try_from(self.0.nodes.len()).unwrap_or(u16::MAX) {
+        for node in 1..=self.setup().node_count() {
             self.carry_out(Fault::Resume(node));
-            self.carry_out(Fault::SlowDisk(node, 1));
-            self.node(node).records.hold_disk(false);
+            self.set_flush_latency(node, FLUSH);
+            self.hold_disk(node, false);
+            self.node(node).stores.end_faults();
             self.carry_out(Fault::FreeDisk(node));
             self.carry_out(Fault::Restart(node));
         }
     }
 
-    /// Crashes what is to crash after the last step.
-    pub(crate) fn end_step(&self) {
-        self.crash_at_truncation();
-        for (node, state) in (1..).zip(&self.0.nodes) {
-            let has_panicked = &state.records.calls.has_panicked;
-            // A load is much faster than a swap, and this runs at every step.
-            if has_panicked.load(Ordering::Relaxed) && has_panicked.swap(false, Ordering::Relaxed) {
-                self.apply(Fault::Crash(node));
-                let (cluster, runtime) = (self.clone(), self.runtime());
-                let restart = move || cluster.apply(Fault::Restart(node));
-                runtime.at(runtime.now() + DOWN, Owner::WORLD, restart);
-            }
-        }
-    }
-
-    /// Crashes a node that begins to remove the end of its log, if it is to crash then.
-    fn crash_at_truncation(&self) {
-        let Some(NodeId(node)) = self.observer().truncating.take() else { return };
-        let runtime = self.runtime();
-        let mut rng = runtime.rng("truncation", &[runtime.now().as_nanos()]);
-        // Before the call returns, or when the log store has acknowledged the entries that follow.
-        let after = if rng.chance(1, 2) { rng.below(1_000) } else { rng.below(20_000) };
-        let crashes = runtime.now() + Duration::from_micros(after);
-        let at = |time, fault| {
-            let cluster = self.clone();
-            runtime.at(time, Owner::WORLD, move || cluster.apply(fault));
-        };
-        at(crashes, Fault::Crash(node));
-        at(crashes + DOWN, Fault::Restart(node));
-    }
-
     /// Makes a node a voter or a learner, as soon as a leader can do it.
     fn change_voter(&self, node: u16, is_voter: bool) {
         self.0.changes.update(|changes| changes + 1);
-        let cluster = self.clone();
+        let group = self.clone();
         self.runtime().spawn(Owner::WORLD, async move {
-            let id = cluster.0.parts.nodes[usize::from(node) - 1].0.clone();
-            let is_new = usize::from(node) > cluster.0.parts.member_count;
-            while is_new && cluster.add_learner(id.clone(), CHANGE_MAX).await.is_err() {}
-            let ids = BTreeSet::from([id]);
-            let change = match is_voter {
-                true => ChangeMembers::AddVoterIds(ids),
-                false => ChangeMembers::RemoveVoters(ids),
+            let change = async |change| group.change_members(change, CHANGE_MAX).await;
+            let is_new = node > group.setup().member_count;
+            while is_new && !change(MemberChange::AddLearner(node)).await {}
+            let step =
+                if is_voter { MemberChange::Promote(node) } else { MemberChange::Demote(node) };
+            // The last voter stays one.
+            let is_last = || {
+                let status = group.leader().and_then(|leader| group.status(leader));
+                status.is_some_and(|status| status.members.voters == [[node]])
             };
-            while cluster.change_members(change.clone(), CHANGE_MAX).await.is_err() {}
-            cluster.0.changes.update(|changes| changes - 1);
+            while !is_last() && !change(step.clone()).await {}
+            group.0.changes.update(|changes| changes - 1);
         });
     }
 }

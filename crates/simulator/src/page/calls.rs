@@ -18,10 +18,9 @@ use shardscope_runtime::runtime::{Time, nanos};
 
 use super::{BEFORE_FAILURE, film_page};
 use crate::cluster::commands;
-use crate::quiet::catch_panic;
 use crate::run::Run;
-use crate::run::options::Options;
-use crate::version::OPENRAFT;
+use crate::run::options::{Options, application};
+use crate::system::catch_panic;
 
 type Session = session::Session<Run>;
 type Recording = shardscope_engine::cluster::Recording<Options>;
@@ -152,18 +151,19 @@ shardscope_engine::declare_calls! {
     without_run {
         /// The versions of this crate and of OpenRaft.
         fn versions() -> Value {
-            json!({ "shardscope": env!("CARGO_PKG_VERSION"), "engine": "", "openraft": OPENRAFT })
+            json!({ "shardscope": env!("CARGO_PKG_VERSION"), "engine": "", "openraft": application().setup().version })
         }
 
-        /// The commands that work with every application.
+        /// The commands that work with this application.
         fn commands() -> Vec<&str> {
-            commands::names().to_vec()
+            commands::names(&application().setup())
         }
 
         /// An example of each of these commands.
         fn commandReference() -> Vec<Value> {
+            let names = commands::names(&application().setup());
             let known = |line: &&CommandReference| {
-                commands::names().contains(&line.example.split(' ').next().unwrap_or_default())
+                names.contains(&line.example.split(' ').next().unwrap_or_default())
             };
             let lines = Script::reference().iter().filter(known).map(|line| {
                 let own = |text: &str| text.replace("shard_a", "group");

@@ -13,8 +13,8 @@ use shardscope_engine::film_page::{FilmPage, PageFiles};
 use shardscope_page_server::{Server, listen};
 use shardscope_runtime::runtime::{Time, nanos};
 
-use crate::run::options::{Application, Options, set_application};
-use crate::system::threads;
+use crate::application::Application;
+use crate::run::options::{Options, record_films, set_application};
 use calls::Player;
 use server::Routes;
 
@@ -46,9 +46,14 @@ pub(crate) fn show(
     let folder =
         page_folder().expect("the page is in the repository of this crate: depend on that");
     let port = std::env::var("SHOW_PORT").ok();
-    let wanted = port.as_ref().map_or(0, |port| port.parse().expect("SHOW_PORT is a number"));
-    let listener =
-        listen(wanted).unwrap_or_else(|error| panic!("cannot listen on port {wanted}: {error}"));
+    let read =
+        |port: &String| port.parse().unwrap_or_else(|_| panic!("SHOW_PORT={port} is not a port"));
+    let wanted = port.as_ref().map_or(0, read);
+    let listener = listen(wanted).unwrap_or_else(|error| {
+        panic!(
+            "cannot serve the page on port {wanted}: {error}. With SHOW_PORT=0 it gets a free one"
+        )
+    });
     let (sender, calls) = mpsc::channel();
     let routes = Routes::new(folder, sender, Arc::clone(&application), options.seed);
     let server = Server::start(listener, move |request| routes.answer(request));
@@ -63,8 +68,8 @@ pub(crate) fn show(
         drop(open::that_detached(&url));
     }
     let failed = failure.map(|(time, _)| time);
-    set_application(application, Some(failed.unwrap_or_default()));
-    let _entered = threads::enter();
+    set_application(application);
+    record_films(failed.unwrap_or_default());
     let mut player = Player::new(options, failed);
     for (call, reply) in calls {
         // Fails only if the browser no longer waits.

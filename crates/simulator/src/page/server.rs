@@ -12,9 +12,9 @@ use shardscope_page_server::{
 };
 
 use super::calls::{answer_without_run, parse, written};
-use crate::quiet::catch_panic;
-use crate::run::options::{Application, set_application};
-use crate::system::threads;
+use crate::application::Application;
+use crate::run::options::set_application;
+use crate::system::catch_panic;
 
 /// A call of the page as JSON, and where its answer goes.
 pub(super) type Call = (String, Sender<String>);
@@ -74,11 +74,10 @@ impl Routes {
     /// Answers on this thread, so that several replays run at once. `None` if the call needs the run.
     fn call_without_run(&self, call: &str) -> Option<String> {
         let (name, arguments) = parse(call)?;
-        set_application(Arc::clone(&self.application), None);
-        let _entered = threads::enter();
+        set_application(Arc::clone(&self.application));
         let answer = catch_panic(|| answer_without_run(&name, arguments));
-        let answer =
-            answer.unwrap_or_else(|text| Some(Err(format!("a node panicked: {text}").into())));
+        let answer = answer
+            .unwrap_or_else(|text| Some(Err(format!("the simulator panicked: {text}").into())));
         Some(written(answer?, ""))
     }
 }

@@ -11,6 +11,7 @@ use shardscope_runtime::event::{Event, EventKind};
 use shardscope_runtime::runtime::Time;
 use shardscope_runtime::trace::Trace;
 
+use crate::problem::Problem;
 use crate::record::operations::Operations;
 
 /// For how long before a failure the film shows every step, and for how long after it.
@@ -23,13 +24,15 @@ pub(crate) struct Record {
     /// Only the problem is recorded if nobody will read the rest.
     pub(crate) has_reader: bool,
     /// The first problem that was found.
-    pub(crate) problem: RefCell<Option<(Time, String)>>,
+    pub(crate) problem: RefCell<Option<Problem>>,
     /// The last event when it was found.
     found_at: Cell<u64>,
     /// The time that the run has reached.
     pub(crate) reached: Cell<Time>,
     pub(crate) trace: RefCell<Trace>,
     pub(crate) operations: RefCell<Operations>,
+    /// All events, if they are to be compared with those of another run.
+    pub(crate) events: RefCell<Option<Vec<Event>>>,
     /// What the page draws at each moment, if it needs the past as well.
     pub(crate) film: Option<RefCell<Film>>,
 }
@@ -38,6 +41,11 @@ impl Record {
     /// A record that somebody will read when the run has ended.
     pub(crate) fn with_reader() -> Self {
         Self { has_reader: true, ..Self::default() }
+    }
+
+    /// A record with all events.
+    pub(crate) fn with_events() -> Self {
+        Self { events: RefCell::new(Some(Vec::new())), ..Self::default() }
     }
 
     /// A record with a film, which shows every step shortly before a failure at this time.
@@ -53,28 +61,18 @@ impl Record {
         self.film.as_ref().map_or_else(String::new, |film| film.borrow_mut().take(operations))
     }
 
-    /// Forgets a run, before it is repeated.
-    pub(crate) fn clear(&self) {
-        self.problem.take();
-        self.reached.take();
-        self.operations.take();
-        if let Some(film) = &self.film {
-            film.borrow_mut().clear();
-        }
-    }
-
     /// Reports what must not happen. Only the first problem counts: others may follow from it.
-    pub(crate) fn report(&self, now: Time, text: impl Into<String>) {
-        let mut problem = self.problem.borrow_mut();
-        if problem.is_none() {
-            *problem = Some((now, text.into()));
+    pub(crate) fn report(&self, problem: Problem) {
+        let mut first = self.problem.borrow_mut();
+        if first.is_none() {
+            *first = Some(problem);
             self.found_at.set(self.trace.borrow().seq());
         }
     }
 
     /// The first problem, as the engine knows them.
     pub(crate) fn violation(&self) -> Option<Violation> {
-        let (time, text) = self.problem.borrow().clone()?;
+        let Problem { time, text, .. } = self.problem.borrow().clone()?;
         let kind = EventKind::Noted { text: "found here".into() };
         let event = Event { seq: self.found_at.get(), time, kind };
         // Its text says all.

@@ -1,130 +1,88 @@
-//! A run as the engine sees it: it takes commands, advances, and describes the moment. It does not know the types of the
-//! application.
+//! A run as the engine sees it: it takes commands, advances, and describes the moment.
 
 pub(crate) mod options;
-mod view;
 
-use std::cell::Cell;
 use std::rc::Rc;
+use std::sync::Arc;
 
 use shardscope_engine::cluster::{RunLog, SimulatedCluster};
 use shardscope_engine::command::Command;
 use shardscope_engine::error::CommandError;
-use shardscope_engine::group::{GroupHistory, GroupState};
+use shardscope_engine::group::GroupHistory;
 use shardscope_engine::history::OutageHistory;
-use shardscope_engine::view::{OperationsView, OutcomeView, View};
+use shardscope_engine::view::{OperationsView, OutcomeView, SafetyView, View};
 use shardscope_runtime::checker::Violation;
 use shardscope_runtime::id::{NodeId, ShardId};
-use shardscope_runtime::runtime::{Runtime, Time};
-use shardscope_runtime::trace::Trace;
+use shardscope_runtime::runtime::{Owner, Time};
 use shardscope_runtime::traffic::{Endpoint, MessageKind};
 
-use crate::quiet::catch_panic;
+use crate::application::Application;
+use crate::cluster::Group;
+use crate::problem::Kind;
 use crate::record::Record;
-use crate::run::options::Options;
-use crate::system::threads::{Entered, Threads};
-use crate::watchdog::Watchdog;
+use crate::run::options::{Options, set_application};
+use crate::system::{RunThread, catch_panic};
 
-/// The nodes of a run, whatever the types of their application.
-pub(crate) trait Group {
-    /// Ends a step: crashes what is to crash, and runs the checkers now and then.
-    fn end_step(&self);
-
-    /// Carries out a command.
-    ///
-    /// # Errors
-    /// [`CommandError`] says why the command is refused. Nothing has changed then.
-    fn carry_out(&self, command: &Command) -> Result<(), CommandError>;
-
-    /// Whether the leader on this node reaches a majority now.
-    fn reaches_majority(&self, leader: NodeId) -> bool;
-
-    /// The state of all nodes, with the ends of their logs or without.
-    fn state(&self, logs: bool) -> GroupState;
-
-    /// See [`SimulatedCluster::in_flight`].
-    fn in_flight(&self, kind: MessageKind, reply: bool, from: Endpoint, to: Endpoint) -> Vec<u64>;
-
-    /// The clients whose requests are on their way.
-    fn clients_with_messages(&self) -> Vec<u64>;
-
-    /// Runs the checkers on what is new. Returns the first problem so far.
-    fn check(&self) -> Option<(Time, String)>;
-
-    /// The number of properties, and of their comparisons so far.
-    fn check_counts(&self) -> (u32, u64);
-
-    /// Frees the memory of the run.
-    fn shut_down(&self);
-}
-
-/// One run.
+/// One run. Its code runs on its own thread, whichever thread calls it.
 pub(crate) struct Run {
     options: Options,
     log: RunLog,
-    pub(crate) group: Box<dyn Group>,
+    pub(crate) group: Group,
     pub(crate) record: Rc<Record>,
-    pub(crate) events: GroupHistory,
-    /// Ends the process if the run stands still.
-    watchdog: Option<Watchdog>,
-    pub(crate) tasks: Tasks,
-}
-
-/// The tasks of a run, and the threads that its stores have started.
-pub(crate) struct Tasks {
-    pub(crate) runtime: Runtime,
-    pub(crate) threads: &'static Threads,
-    /// `None` if the thread with the run has entered already, because it has several runs.
-    pub(crate) _entered: Option<Entered>,
-    /// Whether to wait for threads before time goes on.
-    pub(crate) has_threads: bool,
-    /// Whether a thread has woken a task.
-    pub(crate) was_woken: Cell<bool>,
-}
-
-impl Tasks {
-    /// Lets the threads finish their work, and then the tasks that they have woken.
-    fn settle(&self) {
-        loop {
-            self.runtime.run_ready();
-            if self.has_threads {
-                self.threads.wait();
-            }
-            if !self.runtime.admit_wakes() {
-                return;
-            }
-            self.was_woken.set(true);
-        }
-    }
+    events: GroupHistory,
+    /// Whether a panic outside of the nodes is a problem of the run. Otherwise it is the test's own.
+    catches_panics: bool,
+    thread: Rc<RunThread>,
 }
 
 /// How a run is started.
 pub(crate) struct Start {
+    pub(crate) application: Arc<dyn Application>,
     pub(crate) options: Options,
-    pub(crate) trace: Trace,
-    pub(crate) record: Rc<Record>,
-    pub(crate) tasks: Tasks,
-    /// Whether a person looks at the run. Then nothing ends the process, and panics are shown.
-    pub(crate) is_shown: bool,
+    pub(crate) record: Record,
+    pub(crate) catches_panics: bool,
 }
 
 impl Run {
-    /// A run at its start. The tasks of its nodes and clients have been spawned.
-    pub(crate) fn new(start: Start, group: Box<dyn Group>) -> Self {
-        let Start { options, trace, record, tasks, is_shown } = start;
-        let watchdog = (!is_shown).then(|| Watchdog::start(options.seed));
-        let mut run = Self {
-            options,
-            log: RunLog::start(tasks.runtime.clone(), trace),
-            group,
-            record,
-            events: GroupHistory::default(),
-            watchdog,
-            tasks,
-        };
-        run.tasks.settle();
-        run.observe();
-        run
+    /// A run at its start. `begin` spawns what uses its cluster.
+    pub(crate) fn start<T>(
+        thread: &Rc<RunThread>,
+        start: Start,
+        begin: impl FnOnce(&Group) -> T,
+    ) -> (Self, T) {
+        let Start { application, options, record, catches_panics } = start;
+        thread.call(|| {
+            set_application(Arc::clone(&application));
+            let record = Rc::new(record);
+            let group =
+                Group::start(application, options.seed, options.changes(), Rc::clone(&record));
+            let runtime = group.runtime().clone();
+            let log = RunLog::start(runtime.clone(), group.observer().trace.clone());
+            let begun =
+                runtime.enter(Owner::WORLD, || group.processes().enter(0, || begin(&group)));
+            let (events, thread) = (GroupHistory::default(), Rc::clone(thread));
+            let mut run = Self { options, log, group, record, events, catches_panics, thread };
+            run.act(|run| run.group.settle());
+            (run, begun)
+        })
+    }
+
+    /// Lets the run do something, and records it. `None` if that panics.
+    fn act<T>(&mut self, act: impl FnOnce(&mut Self) -> T) -> Option<T> {
+        Rc::clone(&self.thread).call(|| {
+            let result =
+                if self.catches_panics { catch_panic(|| act(self)) } else { Ok(act(self)) };
+            if let Err(panic) = &result {
+                let text = format!("a client or the test panicked: {panic}");
+                self.group.observer().report(Kind::from(panic), text);
+                // After such a panic the nodes stop; time still advances.
+                drop(catch_panic(|| self.group.shut_down()));
+            }
+            self.record.reached.set(self.log.time());
+            self.thread.step(self.log.time());
+            self.observe();
+            result.ok()
+        })
     }
 
     fn observe(&mut self) {
@@ -141,26 +99,19 @@ impl Run {
         }
     }
 
-    /// Runs until `is_done`, and at most until `limit`. Returns whether it is done.
-    pub(crate) fn advance(&mut self, limit: Time, is_done: impl Fn(&Self) -> bool) -> bool {
-        loop {
-            let fired = self.fire(limit);
-            if is_done(self) {
-                return true;
-            }
-            if fired.is_none() {
-                return false;
-            }
-        }
+    /// Runs until `is_done` or a problem, and at most until `limit`.
+    pub(crate) fn advance(&mut self, limit: Time, is_done: impl Fn() -> bool) {
+        while !is_done() && self.record.problem.borrow().is_none() && self.fire(limit).is_some() {}
     }
 
     fn step(&mut self, limit: Time) -> Option<Time> {
-        let Self { log, group, tasks, .. } = self;
-        let complete = || {
-            group.end_step();
-            tasks.settle();
-        };
-        log.fire_and(limit, complete, || ())
+        let Self { log, group, record, .. } = self;
+        let next = record.has_reader.then(|| group.runtime().next_timer()).flatten();
+        let foreign = next.filter(|(timer, _)| group.processes().is_foreign_timer(*timer));
+        let fired = log.fire_and(limit, || group.settle(), || ());
+        foreign.filter(|_| fired.is_some()).inspect(|(timer, _)| log.mark_foreign_timer(*timer));
+        group.observer().check_sometimes();
+        fired
     }
 
     /// What the film has got since the last call, up to this moment.
@@ -171,16 +122,30 @@ impl Run {
         self.record.take_film()
     }
 
-    /// What a node's panic has left cannot go on. Time can.
-    fn end_after_panic(&self, text: &str) {
-        self.record.report(self.log.time(), format!("a node panicked: {text}"));
-        drop(catch_panic(|| self.group.shut_down()));
+    fn view(&self, logs: bool) -> View {
+        let (now, observer) = (self.log.time(), self.group.observer());
+        let mut state = self.group.state(logs);
+        for node in &mut state.nodes {
+            node.ops_per_second = self.record.load(now, |one| one.node == node.id).per_second;
+        }
+        state.load = self.record.load(now, |_| true);
+        state.clients = self.record.client_views(now, &self.group.clients_with_messages());
+        observer.check();
+        let (properties, checks) = observer.check_counts();
+        state.safety = SafetyView::new(properties, checks, self.record.violation().as_ref());
+        self.events.view(
+            &self.log,
+            self.options.seed.to_string(),
+            self.group.setup().version,
+            state,
+        )
     }
 }
 
 impl Drop for Run {
     fn drop(&mut self) {
-        self.group.shut_down();
+        // A panic of the test may have left the run in any state.
+        drop(self.thread.call(|| catch_panic(|| self.group.shut_down())));
     }
 }
 
@@ -192,34 +157,23 @@ impl SimulatedCluster for Run {
     }
 
     fn submit(&mut self, command: Command) -> Result<(), CommandError> {
-        let (runtime, group) = (&self.tasks.runtime, &self.group);
-        self.log.submit(command, |command| match command {
-            Command::Luck { salt } => {
-                runtime.reseed(*salt);
-                Ok(())
-            }
-            Command::Title { .. } | Command::Say { .. } => command.check_text(),
-            _ => group.carry_out(command),
-        })?;
-        self.tasks.settle();
-        self.observe();
-        Ok(())
+        let submit = |Self { log, group, .. }: &mut Self| {
+            log.submit(command, |command| match command {
+                Command::Luck { salt } => {
+                    group.runtime().reseed(*salt);
+                    Ok(())
+                }
+                Command::Title { .. } | Command::Say { .. } => command.check_text(),
+                _ => group.carry_out_command(command),
+            })?;
+            group.settle();
+            Ok(())
+        };
+        self.act(submit).unwrap_or(Ok(()))
     }
 
     fn fire(&mut self, limit: Time) -> Option<Time> {
-        let fired = match &self.watchdog {
-            Some(watchdog) => {
-                watchdog.step();
-                self.step(limit)
-            }
-            None => catch_panic(|| self.step(limit)).unwrap_or_else(|text| {
-                self.end_after_panic(&text);
-                None
-            }),
-        };
-        self.record.reached.set(self.log.time());
-        self.observe();
-        fired
+        self.act(|run| run.step(limit)).flatten()
     }
 
     fn log(&self) -> &RunLog {
@@ -227,7 +181,7 @@ impl SimulatedCluster for Run {
     }
 
     fn view_with(&self, logs: bool) -> View {
-        self.view(logs)
+        self.thread.call(|| self.view(logs))
     }
 
     fn history(&self) -> &OutageHistory {
@@ -258,11 +212,11 @@ impl SimulatedCluster for Run {
     }
 
     fn leader_of(&self, _group: ShardId) -> Option<NodeId> {
-        self.group.state(false).leader.map(NodeId)
+        self.thread.call(|| self.group.newest_leader()).map(NodeId)
     }
 
     fn follower_of(&self, _group: ShardId) -> Option<NodeId> {
-        let state = self.group.state(false);
+        let state = self.thread.call(|| self.group.state(false));
         let voters = { state.voters }.into_iter().map(NodeId);
         let others = voters.filter(|node| Some(node.0) != state.leader);
         let is_up = |node: &NodeId| state.nodes.iter().any(|n| n.id == node.0 && n.is_up());

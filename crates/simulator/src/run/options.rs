@@ -6,15 +6,17 @@ use std::ops::RangeInclusive;
 use std::rc::Rc;
 use std::sync::{Arc, OnceLock};
 
-use openraft::Config;
 use serde::{Deserialize, Serialize};
 use shardscope_engine::cluster::{ElectionSettings, RunOptions};
 use shardscope_engine::error::Error;
 use shardscope_runtime::runtime::Time;
 
-use crate::fault::{TimedFault, repeat_call};
+use crate::application::{Application, ElectionChanges};
+use crate::cluster::Load;
+use crate::fault::{Fault, TimedFault, repeat_call};
 use crate::record::Record;
-use crate::run::Run;
+use crate::run::{Run, Start};
+use crate::system::RunThread;
 
 /// The options of a run of the application that this thread shows.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -42,22 +44,13 @@ impl Options {
         Self { seed, faults, ..Self::default() }
     }
 
-    /// The application's configuration, with what these options replace.
-    pub(crate) fn configure(&self, own: &Config) -> Config {
-        let (election_timeout_min, election_timeout_max) = self
-            .election_timeout_ms
-            .unwrap_or((own.election_timeout_min, own.election_timeout_max));
-        Config {
-            heartbeat_interval: self.heartbeat_ms.unwrap_or(own.heartbeat_interval),
-            election_timeout_min,
-            election_timeout_max,
-            enable_pre_vote: self.pre_vote.or(own.enable_pre_vote),
-            ..own.clone()
-        }
+    pub(super) fn changes(&self) -> ElectionChanges {
+        let Self { heartbeat_ms, election_timeout_ms, pre_vote, .. } = *self;
+        ElectionChanges { heartbeat_ms, election_timeout_ms, pre_vote }
     }
 
     fn plan(&self) -> Vec<TimedFault> {
-        self.faults.clone().unwrap_or_else(|| application().plan(self.seed))
+        self.faults.clone().unwrap_or_else(|| application().setup().plan(self.seed))
     }
 
     fn validate_elections(&self) -> Result<(), Error> {
@@ -67,24 +60,8 @@ impl Options {
             let text = format!("heartbeat_ms and election_timeout_ms must be {least} to {most}");
             return Err(Error::Options(text));
         }
-        let config = self.configure(application().raft_config());
-        config.validate().map(drop).map_err(|error| Error::Options(error.to_string()))
+        application().elections(self.changes()).map(drop).map_err(Error::Options)
     }
-}
-
-/// An application whose runs are shown.
-pub(crate) trait Application: Send + Sync {
-    /// Starts a run.
-    fn start(&self, options: &Options, record: Rc<Record>) -> Run;
-
-    /// The random faults of a seed.
-    fn plan(&self, seed: u64) -> Vec<TimedFault>;
-
-    /// The number of nodes.
-    fn node_count(&self) -> u16;
-
-    /// Its configuration of OpenRaft.
-    fn raft_config(&self) -> &Config;
 }
 
 thread_local! {
@@ -94,14 +71,17 @@ thread_local! {
     static FILMS: Cell<Option<Time>> = const { Cell::new(None) };
 }
 
-/// From now on, options on this thread start runs of this application. They have films if `failed` says when the first one
-/// failed, or ended.
-pub(crate) fn set_application(application: Arc<dyn Application>, failed: Option<Time>) {
+/// From now on, options on this thread start runs of this application.
+pub(crate) fn set_application(application: Arc<dyn Application>) {
     APPLICATION.set(Some(application));
-    FILMS.set(failed);
 }
 
-fn application() -> Arc<dyn Application> {
+/// From now on, these runs have films. `failed` is when the first one failed.
+pub(crate) fn record_films(failed: Time) {
+    FILMS.set(Some(failed));
+}
+
+pub(crate) fn application() -> Arc<dyn Application> {
     let application = APPLICATION.with_borrow(Clone::clone);
     application.expect("it is set before any options are used")
 }
@@ -136,7 +116,11 @@ impl RunOptions for Options {
     fn start(&self) -> Result<Run, Error> {
         self.validate()?;
         let record = FILMS.get().map_or_else(Record::with_reader, Record::with_film);
-        Ok(application().start(self, Rc::new(record)))
+        let (application, options, faults) = (application(), self.clone(), self.plan());
+        let start = Start { application, options, record, catches_panics: true };
+        // A person looks at this run, so it may stand still.
+        let thread = Rc::new(RunThread::start(self.seed, false));
+        Ok(Run::start(&thread, start, |group| Load::start(group, true).plan_faults(faults)).0)
     }
 
     fn validate(&self) -> Result<(), Error> {
@@ -166,16 +150,11 @@ impl RunOptions for Options {
     }
 
     fn nodes(&self) -> u16 {
-        application().node_count()
+        application().setup().node_count()
     }
 
     fn elections(&self) -> Option<ElectionSettings> {
-        let config = self.configure(application().raft_config());
-        Some(ElectionSettings {
-            heartbeat_ms: config.heartbeat_interval,
-            election_timeout_ms: (config.election_timeout_min, config.election_timeout_max),
-            pre_vote: config.enable_pre_vote == Some(true),
-        })
+        application().elections(self.changes()).ok()
     }
 
     fn planned_faults(&self) -> Vec<(u64, String)> {
@@ -191,8 +170,11 @@ impl RunOptions for Options {
 
     fn test_of_planned_faults(&self) -> Option<String> {
         let faults = Some(self.plan()).filter(|faults| !faults.is_empty())?;
+        let has_call =
+            |timed: &TimedFault| matches!(timed.fault, Fault::CrashIn(..) | Fault::CrashAfter(_));
+        let names = if faults.iter().any(has_call) { "{Fault, StoreCall}" } else { "Fault" };
         Some(format!(
-            "#[test]\nfn survives_seed_{}() {{\n    use openraft_simulator::Fault;\n    kv().{};\n}}\n",
+            "#[test]\nfn survives_seed_{}() {{\n    use openraft_simulator::{names};\n    kv().{};\n}}\n",
             self.seed,
             repeat_call(self.seed, &faults)
         ))

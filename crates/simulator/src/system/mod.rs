@@ -1,18 +1,87 @@
-//! What a simulation must know about the real files and threads of the stores that it tests.
+//! What the application gets from the operating system: files, threads, the clock and random numbers.
 //!
-//! The C library's functions that flush files and start threads are defined here once more. The linker
-//! prefers these to the library's, so the whole test program calls them. Each calls the library's own
-//! function, unless a simulated node is concerned.
+//! Some functions of the C library are defined here once more. The linker prefers these to the library's, so the whole test
+//! program calls them. Each calls the library's own function, unless a simulation is concerned.
+//!
+//! The folders `linux` and `portable` have the same interface. Only `linux` can simulate tokio, the clock and random numbers.
 
 #[cfg(any(all(target_os = "linux", target_env = "gnu"), target_os = "macos"))]
-mod c_library;
-pub(crate) mod failures;
-pub(crate) mod files;
-pub(crate) mod threads;
+#[macro_use]
+mod replace;
 
-#[cfg(any(all(target_os = "linux", target_env = "gnu"), target_os = "macos"))]
-pub(crate) use c_library::link;
+mod files;
+mod host;
+mod panics;
+mod watchdog;
 
-/// On this system, the C library's own functions are called.
-#[cfg(not(any(all(target_os = "linux", target_env = "gnu"), target_os = "macos")))]
-pub(crate) fn link() {}
+#[cfg(all(
+    target_os = "linux",
+    target_env = "gnu",
+    target_pointer_width = "64",
+    not(feature = "portable")
+))]
+#[path = "linux/mod.rs"]
+mod platform;
+#[cfg(not(all(
+    target_os = "linux",
+    target_env = "gnu",
+    target_pointer_width = "64",
+    not(feature = "portable")
+)))]
+#[path = "portable/mod.rs"]
+mod platform;
+
+use std::cell::Cell;
+
+use serde::{Deserialize, Serialize};
+use shardscope_runtime::runtime::Time;
+
+pub(crate) use host::Host;
+pub(crate) use panics::{Panic, catch_panic};
+pub(crate) use platform::{
+    Processes, RunThread, SIMULATES_TOKIO, complete, isolated, with_real_names,
+};
+pub(crate) use watchdog::STEP_MAX;
+
+thread_local! {
+    static IS_BYPASSED: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Runs a part of the simulator itself. It calls the C library's own functions.
+pub(crate) fn bypass<T>(run: impl FnOnce() -> T) -> T {
+    struct Restore(bool);
+    impl Drop for Restore {
+        fn drop(&mut self) {
+            IS_BYPASSED.set(self.0);
+        }
+    }
+    let _restore = Restore(IS_BYPASSED.replace(true));
+    run()
+}
+
+/// What [`isolated`] returns.
+pub(crate) struct Isolated<T> {
+    pub(crate) result: Result<T, Aborted>,
+    /// What the run has printed, if it had a process of its own.
+    pub(crate) output: String,
+}
+
+/// A run that ended without a result.
+pub(crate) struct Aborted {
+    /// The virtual time that it had reached.
+    pub(crate) time: Time,
+    /// The node whose code ran last; 0 for the clients.
+    pub(crate) node: u16,
+    pub(crate) reason: AbortReason,
+}
+
+/// Why a run ended without a result.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum AbortReason {
+    /// A step took longer than [`STEP_MAX`].
+    Stalled,
+    /// The runtime's thread waited for something that no thread was going to do.
+    Deadlock,
+    /// The process ended like this.
+    Exited(String),
+}

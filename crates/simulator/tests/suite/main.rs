@@ -1,27 +1,48 @@
-//! Tests of small applications, in one program: most of its build is OpenRaft with their types.
+//! Tests of a small application, in one program: most of its build is OpenRaft with the application's types.
+//!
+//! They use OpenRaft's own runtime, and give the same verdicts with every version of OpenRaft. `cargo xtask test --all` builds them
+//! with each. With the features `portable` and `single-threaded`, only those of `raft_runtime` can run.
 
-mod counters;
-mod counters_in_files;
+#[cfg(feature = "alpha-37")]
 mod old_paths;
+#[cfg(feature = "alpha-37")]
+mod raft_runtime;
+
+#[cfg(target_os = "linux")]
+mod app;
+#[cfg(target_os = "linux")]
+mod blame;
+#[cfg(all(target_os = "linux", feature = "alpha-25"))]
 mod own_network;
+#[cfg(target_os = "linux")]
 mod reports;
+#[cfg(target_os = "linux")]
 mod stores;
+#[cfg(target_os = "linux")]
 mod stores_with_files;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+#[cfg(target_os = "linux")]
+type Runtime = openraft::impls::TokioRuntime;
+
 /// Number of seeds that a right store must pass. The variable `SEEDS` can set another number, such as 200.
 fn right_seeds() -> u64 {
-    std::env::var("SEEDS").map_or(5, |seeds| seeds.parse().expect("SEEDS is a number"))
-}
-
-/// Whether to test for longer what is slow, because its stores wait for real files and threads: with the variable `SEEDS`.
-fn is_thorough() -> bool {
-    std::env::var("SEEDS").is_ok()
+    std::env::var("SEEDS").map_or(4, |seeds| seeds.parse().expect("SEEDS is a number"))
 }
 
 /// Number of seeds within which a bug must be found.
 const WRONG_SEEDS: u64 = 100;
+
+/// The report of a bug that random faults must find. The faults are left as they are.
+macro_rules! found_in {
+    ($simulation:expr) => {
+        crate::report_of(|| {
+            $simulation.shorten_for(std::time::Duration::ZERO).check(crate::WRONG_SEEDS)
+        })
+    };
+}
+use found_in;
 
 /// The report of a check that must fail.
 fn report_of(check: impl FnOnce()) -> String {

@@ -5,22 +5,22 @@ use std::io::Cursor;
 use std::time::Duration;
 
 use futures::future::{Either, select};
-use openraft::alias::{SnapshotMetaOf, SnapshotOf, VoteOf};
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
     AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse,
 };
-use openraft::storage::RaftStateMachine;
 use openraft::type_config::TypeConfigExt;
-use openraft::{BasicNode, OptionalSend, Raft};
-use openraft_simulator::{Links, RequestError, Simulation};
+use openraft::{BasicNode, OptionalSend};
+use openraft_simulator::{Links, RequestError, SimulatedRaft, Simulation};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::counters::{Add, Disk, LogStore, Machine, Types, Variant, model};
-use crate::{WRONG_SEEDS, report_of, right_seeds};
+use crate::app::in_memory::{Disk, Variant};
+use crate::app::version::{Bytes, Meta, Snapshot, Types, Vote};
+use crate::app::{Add, Store, model};
+use crate::{found_in, right_seeds};
 
 const MEMBERS: u64 = 5;
 
@@ -79,7 +79,8 @@ impl Connection {
 }
 
 impl RaftNetworkV2<Types> for Connection {
-    type SnapshotData = Cursor<Vec<u8>>;
+    #[cfg(feature = "alpha-29")]
+    type SnapshotData = Bytes;
 
     async fn append_entries(
         &mut self,
@@ -99,8 +100,8 @@ impl RaftNetworkV2<Types> for Connection {
 
     async fn full_snapshot(
         &mut self,
-        vote: VoteOf<Types>,
-        snapshot: SnapshotOf<Types, Cursor<Vec<u8>>>,
+        vote: Vote,
+        snapshot: Snapshot,
         cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         option: RPCOption,
     ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
@@ -136,16 +137,13 @@ enum Refusal {
 }
 
 /// Answers a request to a node. An error of raft becomes an empty answer, which its sender cannot read.
-async fn serve<S>(raft: Raft<Types, S>, path: String, body: Vec<u8>) -> Vec<u8>
-where
-    S: RaftStateMachine<Types, SnapshotData = Cursor<Vec<u8>>>,
-{
+async fn serve(raft: SimulatedRaft<Types, Store>, path: String, body: Vec<u8>) -> Vec<u8> {
     match path.as_str() {
         "append" => raft.append_entries(parsed(&body)).await.map(|answer| json(&answer)),
         "vote" => raft.vote(parsed(&body)).await.map(|answer| json(&answer)),
         "snapshot" => {
-            let (vote, meta, data): (_, SnapshotMetaOf<Types>, _) = parsed(&body);
-            let snapshot = SnapshotOf::<Types, _> { meta, snapshot: Cursor::new(data) };
+            let (vote, meta, data): (_, Meta, _) = parsed(&body);
+            let snapshot = Snapshot { meta, snapshot: Cursor::new(data) };
             let answer = raft.install_full_snapshot(vote, snapshot).await;
             return answer.map(|answer| json(&answer)).unwrap_or_default();
         }
@@ -155,7 +153,7 @@ where
     .unwrap_or_default()
 }
 
-async fn write<S: RaftStateMachine<Types>>(raft: &Raft<Types, S>, request: Add) -> Written {
+async fn write(raft: &SimulatedRaft<Types, Store>, request: Add) -> Written {
     let (id, leader) = {
         let metrics = raft.metrics();
         let metrics = metrics.borrow_watched();
@@ -193,11 +191,13 @@ impl Client {
     }
 }
 
-fn over_links(variant: Variant, code: Code) -> Simulation<Types, Disk, LogStore, Machine> {
+fn over_links(variant: Variant, code: Code) -> Simulation<Types, Disk, Store, Store> {
     let node = |n| (n, BasicNode::new(address(n)));
     let request = |rng: &mut openraft_simulator::Rng| {
-        let counter = format!("c{}", rng.below(4));
-        Add::new(&counter, rng.below(100)).with_id(rng.next_u64())
+        // The id tells it from other requests with the same counter.
+        let mut add = Add::random(rng);
+        add.labels.insert("id".to_owned(), rng.next_u64());
+        add
     };
     Simulation::new((1..=MEMBERS).map(node), move |disk: &Disk| disk.open(variant), request)
         .joining([node(MEMBERS + 1)])
@@ -214,7 +214,7 @@ fn over_links(variant: Variant, code: Code) -> Simulation<Types, Disk, LogStore,
 }
 
 fn report(code: Code) -> String {
-    report_of(|| over_links(Variant::Usual, code).check(WRONG_SEEDS))
+    found_in!(over_links(Variant::Usual, code))
 }
 
 #[test]

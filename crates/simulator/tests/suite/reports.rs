@@ -9,10 +9,12 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use flate2::read::GzDecoder;
 use openraft::BasicNode;
-use openraft_simulator::Fault;
+use openraft_simulator::{Fault, StoreCall};
 use serde_json::Value;
 
-use crate::counters::{Add, Machine, Variant, counters, model};
+use crate::app::in_memory::{Variant, counters};
+use crate::app::version::{Opened, values};
+use crate::app::{Add, model};
 use crate::{WRONG_SEEDS, report_of};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -88,7 +90,9 @@ fn a_failure_has_a_page_that_shows_what_happened() {
     let problem = view["safety"]["violation"]["text"].as_str().expect("the test fails here");
     assert!(report.contains(problem), "{problem}\n{report}");
     assert_eq!(view["nodes"].as_array().map(Vec::len), Some(5));
-    let has_request = |entry: &Value| entry["text"].as_str().is_some_and(|t| t.contains(" += "));
+    let has_request = |entry: &Value| {
+        entry["text"].as_str().is_some_and(|t| t.contains(" += ") || t.contains("by: "))
+    };
     let logs = view["logs"].as_array().expect("there are logs");
     assert!(logs.iter().flat_map(|log| list(log, "entries")).any(has_request), "{logs:?}");
     assert!(list(&film, "messages").iter().any(|message| message[1]["kind"] == "append"));
@@ -98,7 +102,7 @@ fn a_failure_has_a_page_that_shows_what_happened() {
 
 #[test]
 fn a_false_invariant_is_named() {
-    let are_small = async |machine: &Machine| machine.counters().iter().all(|(_, n)| *n < 500);
+    let are_small = async |machine: &Opened| values(machine).await.values().all(|n| *n < 500);
     let small_counters = counters(Variant::Usual).invariant("all counters are small", are_small);
     let report = report_of(|| small_counters.check(WRONG_SEEDS));
     assert!(report.contains("\"all counters are small\" is false on n"), "{report}");
@@ -114,7 +118,7 @@ fn a_report_names_the_faults_that_it_takes() {
 /// Given a run of more than 8 s, when it fails at its end, then the page still has its first messages.
 #[test]
 fn the_page_has_all_messages_of_a_long_run() {
-    let are_small = async |machine: &Machine| machine.counters().iter().all(|(_, n)| *n < 500);
+    let are_small = async |machine: &Opened| values(machine).await.values().all(|n| *n < 500);
     let small_counters = counters(Variant::Usual).invariant("all counters are small", are_small);
     let failure = small_counters.run(3, async |cluster| {
         cluster.sleep(Duration::from_secs(8)).await;
@@ -128,7 +132,7 @@ fn the_page_has_all_messages_of_a_long_run() {
 
 #[test]
 fn a_failed_run_explains_itself_when_it_is_unwrapped() {
-    let never = counters(Variant::Usual).invariant("it never holds", async |_: &Machine| false);
+    let never = counters(Variant::Usual).invariant("it never holds", async |_: &Opened| false);
     let failure = never.run(7, async |cluster| cluster.leader().await).expect_err("it is false");
     let text = format!("{failure:?}");
     assert!(text.starts_with("seed 7, after 0."), "{text}");
@@ -193,7 +197,6 @@ fn a_run_is_shown_to_this_machine_only() {
 
 /// The faults of an incident, as a report writes them for other applications.
 const OUTAGE: &str = "
-    at 1500 ms transfer_leader shard_a n1
     at 2 s cut n1 n2 for 3 s
     at 2500 ms crash leader for 2 s
     at 6 s slow_disk n3 flush_latency_ns=10s
@@ -212,14 +215,18 @@ fn a_test_can_follow_the_script_of_an_incident() {
     assert!(refused.contains("line 1"), "{refused}");
 }
 
+/// They begin with a leader transfer, which OpenRaft 0.9 does not have.
+#[cfg(feature = "alpha-25")]
 #[test]
 fn the_tests_in_the_reports_of_the_docs_run() {
-    for name in ["clients-only", "disk-hangs", "one-link"] {
-        let path = format!("{}/../../docs/incidents/{name}.md", env!("CARGO_MANIFEST_DIR"));
-        let report = std::fs::read_to_string(path).expect("it is part of the repository");
+    for report in [
+        include_str!("../../../../docs/incidents/clients-only.md"),
+        include_str!("../../../../docs/incidents/disk-hangs.md"),
+        include_str!("../../../../docs/incidents/one-link.md"),
+    ] {
         let (_, rest) = report.split_once("let script = \"").expect("it has a test");
         let (script, _) = rest.split_once('"').expect("the script ends");
-        counters(Variant::Usual).follow(1, script).expect(name);
+        counters(Variant::Usual).follow(1, script).expect(script);
     }
 }
 
@@ -277,4 +284,79 @@ fn held_disks_stop_writes_until_they_are_released() {
 fn a_store_is_not_blamed_for_the_backlog_of_a_very_slow_disk() {
     let script = "at 1 s slow_disk leader flush_latency_ns=10s\nwait 2 s";
     counters(Variant::Usual).follow(1, script).expect("its stores are right");
+}
+
+#[test]
+fn a_crash_in_a_call_is_printed_as_rust() {
+    let faults = [(1_000, Fault::CrashIn(StoreCall::Append, 3))];
+    let mut failure =
+        counters(Variant::AcknowledgedBeforeKept).repeat(2, &faults).expect_err("it loses entries");
+    failure.file = Some("seed-2.json".into());
+    assert!(
+        failure.to_string().contains("&[(1000, Fault::CrashIn(StoreCall::Append, 3))]"),
+        "{failure}"
+    );
+}
+
+/// Given other runs in this process, before and at the same time: then a seed still gives the same run.
+#[test]
+fn runs_in_one_process_repeat() {
+    let run = |seed| {
+        let steps = async |cluster: openraft_simulator::Cluster<_, _, _, _>| {
+            cluster.crash(cluster.leader().await);
+            let mut times = Vec::new();
+            for _ in 0..50 {
+                cluster.write(Add::new("city", 1), TIMEOUT).await.expect("a majority is left");
+                times.push(std::time::SystemTime::now());
+            }
+            times
+        };
+        counters(Variant::UsesEverything).run(seed, steps).expect("its stores are right")
+    };
+    let first = run(1);
+    std::thread::scope(|scope| {
+        (0..3).for_each(|_| drop(scope.spawn(|| assert_eq!(run(1), first))));
+    });
+    assert_ne!(run(2), first);
+}
+
+#[test]
+fn a_check_can_be_limited_by_time() {
+    let report =
+        report_of(|| counters(Variant::ForgottenVote).check_for(Duration::from_secs(3_600)));
+    assert!(report.contains("forgot its vote"), "{report}");
+    counters(Variant::Usual).check_for(Duration::ZERO);
+}
+
+#[test]
+fn runs_that_differ_are_reported() {
+    let depends_on_process = |_: &mut _| Add::new("city", std::process::id().into());
+    let members = (1..=3).map(|n| (n, BasicNode::default()));
+    let open = |disk: &crate::app::in_memory::Disk| disk.open(Variant::Usual);
+    let simulation =
+        openraft_simulator::Simulation::new(members, open, depends_on_process).same_state(values);
+    let report = report_of(|| simulation.check(1));
+    assert!(report.starts_with("two runs with seed 1 differ"), "{report}");
+}
+
+/// Given a test that fails, when it runs in a terminal: then it says so before it shortens the failure, although its output is
+/// captured.
+#[test]
+fn a_failure_is_printed_at_once() {
+    let mut test = Command::new(std::env::current_exe().expect("this is a program"));
+    let output =
+        test.args(["--exact", "stores::a_forgotten_vote_is_found"]).output().expect("it starts");
+    let printed = String::from_utf8_lossy(&output.stderr);
+    assert!(printed.starts_with("stores::a_forgotten_vote_is_found: seed "), "{printed}");
+    assert!(
+        printed.contains("two nodes in one term.\nLooking for the faults that matter"),
+        "{printed}"
+    );
+}
+
+#[test]
+fn a_cluster_that_cannot_be_simulated_is_refused() {
+    let twice =
+        report_of(|| counters(Variant::Usual).joining([(5, BasicNode::default())]).check(1));
+    assert_eq!(twice, "two nodes have the id 5");
 }

@@ -2,8 +2,9 @@
 
 use openraft::BasicNode;
 
-use crate::counters::{Variant, counters, model};
-use crate::{WRONG_SEEDS, is_thorough, report_of, right_seeds};
+use crate::app::in_memory::{Variant, counters};
+use crate::app::model;
+use crate::{found_in, right_seeds};
 
 fn passes(variant: Variant) {
     counters(variant).joining([(6, BasicNode::default())]).model(model).check(right_seeds());
@@ -15,7 +16,7 @@ fn passes_power_losses(variant: Variant) {
 
 /// Checks that the report contains one of these texts.
 fn is_found(variant: Variant, texts: &[&str]) {
-    let report = report_of(|| counters(variant).model(model).check(WRONG_SEEDS));
+    let report = found_in!(counters(variant).model(model));
     assert!(texts.iter().any(|text| report.contains(text)), "{report}");
 }
 
@@ -48,13 +49,32 @@ fn stores_may_use_blocking_tasks() {
 
 #[test]
 fn stores_may_use_their_own_threads() {
-    let seeds = if is_thorough() { right_seeds() } else { 1 };
-    counters(Variant::OwnThreads).model(model).check(seeds);
+    passes(Variant::OwnThreads);
 }
 
 #[test]
 fn a_task_may_wait_for_a_thread() {
     passes(Variant::FlushedByTask);
+}
+
+#[test]
+fn stores_may_use_tokio_the_clock_and_random_numbers() {
+    passes(Variant::UsesEverything);
+}
+
+#[test]
+fn a_thread_may_sleep_in_a_loop() {
+    passes(Variant::BackgroundLoop);
+}
+
+#[test]
+fn a_slow_build_may_leave_a_newer_snapshot_alone() {
+    passes(Variant::SlowBuild);
+}
+
+#[test]
+fn a_log_may_start_after_its_snapshot() {
+    passes(Variant::PurgedWhenOpened);
 }
 
 #[test]
@@ -108,9 +128,7 @@ fn a_state_that_is_written_before_its_index_is_found() {
 
 #[test]
 fn a_state_that_depends_on_the_order_of_a_map_is_found() {
-    // The order is random, so either two runs differ or two nodes of the first run.
-    let differ = ["two runs with seed 1 differ", "has a different state from the others"];
-    is_found(Variant::OrderOfAMap, &differ);
+    is_found(Variant::OrderOfAMap, &["has a different state from the others"]);
 }
 
 #[test]
@@ -124,4 +142,14 @@ fn wrong_answers_are_found() {
 #[test]
 fn a_batch_with_the_id_of_its_first_entry_is_found() {
     is_found(Variant::FirstIdOfBatch, &["but `applied_state` returns"]);
+}
+
+#[test]
+fn an_old_snapshot_that_replaces_a_newer_one_is_found() {
+    is_found(Variant::SlowBuildOverwrites, &["But now `get_current_snapshot` returns a snapshot"]);
+}
+
+#[test]
+fn a_snapshot_that_is_not_stored_is_found() {
+    is_found(Variant::SnapshotInMemory, &["So it cannot restore its state"]);
 }

@@ -1,14 +1,14 @@
 //! Right stores with files pass, and bugs in them are found.
 
-use crate::counters::model;
-use crate::counters_in_files::{Files, counters_in_files};
-use crate::{WRONG_SEEDS, is_thorough, report_of, right_seeds};
+use crate::app::in_files::{Files, counters_in_files};
+use crate::app::model;
+use crate::{found_in, right_seeds};
 
 /// The report of the first seed that finds a problem.
 fn report(files: Files, loses_power: bool) -> String {
     let simulation = counters_in_files(files).model(model);
     let simulation = if loses_power { simulation.power_loss() } else { simulation };
-    report_of(|| simulation.check(WRONG_SEEDS))
+    found_in!(simulation)
 }
 
 #[test]
@@ -22,13 +22,36 @@ fn flushed_files_survive_power_losses() {
 }
 
 #[test]
-fn files_that_are_not_flushed_are_found() {
-    let all = [Files::NeverFlushed, Files::VoteNotFlushed, Files::TruncationNotFlushed];
-    for files in all.into_iter().take(if is_thorough() { all.len() } else { 1 }) {
-        // It fails if no seed finds a problem.
-        let report = report(files, true);
-        assert!(report.starts_with("seed "), "{report}");
+fn threads_may_write_and_flush_files() {
+    for files in [Files::BlockingTasks, Files::FlushedByThread] {
+        counters_in_files(files).model(model).power_loss().check(right_seeds());
     }
+}
+
+#[test]
+fn files_that_are_not_flushed_are_found() {
+    let lost = "which its log store had acknowledged";
+    for (files, text) in [
+        (Files::NeverFlushed, "forgot its vote"),
+        (Files::VoteNotFlushed, "forgot its vote"),
+        (Files::RewriteNotFlushed, lost),
+        (Files::AcknowledgedBeforeFlush, lost),
+    ] {
+        let report = report(files, true);
+        assert!(report.contains(text), "{files:?}: {report}");
+    }
+}
+
+#[test]
+fn a_truncation_that_is_not_flushed_is_found() {
+    let report = report(Files::TruncationNotFlushed, true);
+    assert!(report.contains("which its log store should have removed"), "{report}");
+}
+
+#[test]
+fn a_truncation_that_is_not_atomic_is_found() {
+    let report = report(Files::TruncationNotAtomic, false);
+    assert!(report.contains("which its log store had acknowledged"), "{report}");
 }
 
 #[test]
@@ -38,7 +61,6 @@ fn a_buffer_that_only_the_destructor_writes_is_found() {
 }
 
 #[test]
-#[ignore = "takes a minute"]
 fn a_write_that_fails_on_a_full_disk_and_counts_as_done_is_found() {
     let report = report(Files::WriteErrorsIgnored, false);
     assert!(report.contains("which its log store had acknowledged"), "{report}");

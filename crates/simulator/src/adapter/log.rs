@@ -1,0 +1,137 @@
+//! Wraps the application's log store. An error of the store ends the node's process, so these methods return none.
+
+use std::fmt::{Debug, Display};
+use std::ops::RangeBounds;
+
+use openraft::storage::{LogState, RaftLogStorage};
+
+use super::OnNode;
+use super::version::{self, LogIdOf, SimulatedTypes, VoteOf};
+use crate::raft::next_index;
+use crate::stores::{Append, FoundLog, Undropped};
+
+/// The application's log store on a simulated disk.
+pub(super) struct SimulatedLog<C: SimulatedTypes, L: 'static> {
+    pub(super) store: Undropped<L>,
+    pub(super) node: OnNode<C>,
+}
+
+/// A reader of the application's log.
+pub(super) struct SimulatedReader<C: SimulatedTypes, R: 'static> {
+    pub(super) reader: Undropped<R>,
+    pub(super) node: OnNode<C>,
+}
+
+impl<C: SimulatedTypes, L: RaftLogStorage<C>> SimulatedLog<C, L> {
+    pub(super) async fn state(&mut self) -> LogState<C> {
+        self.node.stores.call("`get_log_state`", async { self.store.get_log_state().await }).await
+    }
+
+    pub(super) async fn reader(&mut self) -> SimulatedReader<C, L::LogReader> {
+        let stores = &self.node.stores;
+        let reader =
+            stores.run("`get_log_reader`", async { self.store.get_log_reader().await }).await;
+        SimulatedReader { reader: Undropped::new(reader, &stores.crashed), node: self.node.clone() }
+    }
+
+    pub(super) async fn store_vote(&mut self, vote: &VoteOf<C>) {
+        let (stores, names) = (&self.node.stores, &self.node.names);
+        let save = stores.call("`save_vote`", async { self.store.save_vote(vote).await });
+        stores.save_vote(names.vote(vote), save).await;
+    }
+
+    pub(super) async fn store_committed(&mut self, committed: Option<LogIdOf<C>>) {
+        let stores = &self.node.stores;
+        stores.committed.set(committed.as_ref().map_or(0, |committed| committed.index));
+        stores.call("`save_committed`", async { self.store.save_committed(committed).await }).await;
+    }
+
+    /// A node may know that an entry is committed before its log store has flushed it. If a crash takes the entry, OpenRaft does
+    /// not start with such a commit index. So it is capped at the end of the log.
+    pub(super) async fn committed(&mut self) -> Option<LogIdOf<C>> {
+        let read = async { self.store.read_committed().await };
+        let committed = self.node.stores.call("`read_committed`", read).await;
+        committed.min(self.state().await.last_log_id)
+    }
+
+    /// Returns the entries that the store gets.
+    pub(super) fn begin_append(&self, mut entries: Vec<C::Entry>) -> (Vec<C::Entry>, Append) {
+        let (stores, names) = (&self.node.stores, &self.node.names);
+        entries.truncate(stores.append_limit());
+        let append = stores.begin_append(
+            entries.iter().map(|entry| names.entry(entry, stores.has_reader())).collect(),
+        );
+        (entries, append)
+    }
+
+    /// `truncate` lets the store remove all entries from this index on.
+    pub(super) async fn remove_from<E: Display>(
+        &mut self,
+        from: u64,
+        truncate: impl AsyncFnOnce(&mut L) -> Result<(), E>,
+    ) {
+        let node = self.node.clone();
+        let call = node.stores.call(version::TRUNCATE, truncate(&mut self.store));
+        node.stores.truncate(from, call).await;
+        // OpenRaft reads the end of the log only after a restart, which seldom comes before the next entries.
+        node.stores.check_truncated(from, node.names.last(self.state().await.last_log_id.as_ref()));
+    }
+
+    pub(super) async fn remove_until(&mut self, last: LogIdOf<C>) {
+        let (stores, until) = (&self.node.stores, self.node.names.log_id(&last));
+        stores.purge(until, stores.call("`purge`", async { self.store.purge(last).await })).await;
+    }
+
+    /// Reads the whole log after a restart. With `loses_entries`, it first removes what a power loss takes from a store without
+    /// files.
+    pub(super) async fn read_all(&mut self, loses_entries: bool) -> FoundLog {
+        let node = self.node.clone();
+        let (stores, names) = (&node.stores, &node.names);
+        let LogState { last_purged_log_id, last_log_id } = self.state().await;
+        let (purged, mut last) =
+            (names.last(last_purged_log_id.as_ref()), names.last(last_log_id.as_ref()));
+        let mut reader = self.reader().await;
+        let range =
+            next_index(purged)..stores.log.borrow().end().max(next_index(last.max(purged)) + 1);
+        let read = async {
+            openraft::RaftLogReader::try_get_log_entries(&mut *reader.reader, range.clone()).await
+        };
+        let mut entries = stores.call("`try_get_log_entries`", read).await;
+        if loses_entries {
+            let end = next_index(stores.log.borrow_mut().lose_power()).max(next_index(purged));
+            let lost = entries
+                .split_off(entries.partition_point(|entry| version::id_of::<C>(entry).index < end));
+            if let Some(first) = lost.first() {
+                let kept = entries.last().map(version::id_of::<C>).or(last_purged_log_id);
+                last = names.last(kept.as_ref());
+                let truncate =
+                    version::truncate(&mut *self.store, kept, version::id_of::<C>(first));
+                stores.call(version::TRUNCATE, truncate).await;
+            }
+        }
+        let vote = stores
+            .call("`read_vote`", version::read_vote(&mut *self.store, &mut *reader.reader))
+            .await;
+        let entries = entries.iter().map(|entry| names.entry(entry, stores.has_reader())).collect();
+        FoundLog { vote: vote.map(|vote| names.vote(&vote)), purged, last, entries }
+    }
+}
+
+/// Runs a read of the log, and checks that it returns the entries in `needed` that the log has.
+pub(super) async fn checked_read<C: SimulatedTypes, E: Display>(
+    node: &OnNode<C>,
+    name: &'static str,
+    needed: impl RangeBounds<u64> + Debug,
+    read: impl Future<Output = Result<Vec<C::Entry>, E>>,
+) -> Vec<C::Entry> {
+    let (stores, names) = (&node.stores, &node.names);
+    let expected = stores.log.borrow().begin_read(&needed);
+    let found = stores.call(name, read).await;
+    let ids = found.iter().map(|entry| names.log_id(&version::id_of::<C>(entry)));
+    let missed = stores.log.borrow().missed_by(expected, ids).map(ToString::to_string);
+    if let Some(missed) = missed {
+        let count = found.len();
+        stores.report(format_args!("'s {name} did not return {missed} when OpenRaft read {needed:?}. It returned {count} entries"));
+    }
+    found
+}

@@ -1,0 +1,192 @@
+//! Wraps the application's state machine. An error of it ends the node's process, so these methods return none.
+#![allow(unreachable_pub, reason = "`SimulatedRaft` names these types with OpenRaft 0.10")]
+
+use std::fmt::Display;
+use std::rc::Rc;
+
+use futures::lock::Mutex;
+use openraft::RaftSnapshotBuilder as _;
+use openraft::storage::RaftStateMachine;
+use shardscope_runtime::runtime::OnThread;
+
+use super::version::{DataOf, LogIdOf, MembershipOf, MetaOf, SimulatedTypes, SnapshotOf};
+use super::{Names, OnNode, StateChecks};
+use crate::fault::StoreCall;
+use crate::observer::State;
+use crate::problem::Kind;
+use crate::raft::{Applied, Entry, entry_text};
+use crate::stores::Undropped;
+
+/// The application's state machine on a simulated node.
+pub struct SimulatedMachine<C: SimulatedTypes, S: 'static> {
+    /// Its snapshot builders ask it too.
+    machine: OnThread<Rc<Mutex<Undropped<S>>>>,
+    pub(super) node: OnNode<C>,
+    checks: StateChecks<S>,
+}
+
+/// The application's snapshot builder.
+pub struct SimulatedBuilder<C: SimulatedTypes, S: RaftStateMachine<C>> {
+    builder: Undropped<S::SnapshotBuilder>,
+    machine: SimulatedMachine<C, S>,
+}
+
+impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
+    pub(super) fn new(machine: S, node: OnNode<C>, checks: StateChecks<S>) -> Self {
+        let machine = Mutex::new(Undropped::new(machine, &node.stores.crashed));
+        Self { machine: OnThread::new(Rc::new(machine)), node, checks }
+    }
+
+    /// Runs a call of the state machine.
+    pub(super) async fn call<T, E: Display>(
+        &self,
+        name: &'static str,
+        call: impl AsyncFnOnce(&mut S) -> Result<T, E>,
+    ) -> T {
+        let mut machine = self.machine.lock().await;
+        self.node.stores.call(name, call(&mut machine)).await
+    }
+
+    pub(super) async fn run<T>(
+        &self,
+        name: &'static str,
+        call: impl AsyncFnOnce(&mut S) -> T,
+    ) -> T {
+        let mut machine = self.machine.lock().await;
+        self.node.stores.run(name, call(&mut machine)).await
+    }
+
+    pub(super) async fn applied(&self) -> (Option<LogIdOf<C>>, MembershipOf<C>) {
+        self.call("`applied_state`", async |machine| machine.applied_state().await).await
+    }
+
+    pub(super) async fn current_snapshot(&self) -> Option<SnapshotOf<C, S>> {
+        self.call("`get_current_snapshot`", async |machine| machine.get_current_snapshot().await)
+            .await
+    }
+
+    /// How far its current snapshot is.
+    pub(super) async fn snapshot_end(&self) -> Option<Applied> {
+        self.current_snapshot().await.map(|snapshot| self.node.names.snapshot(&snapshot.meta))
+    }
+
+    /// Waits until the log store has these entries, and splits them into the batches that the state machine gets.
+    ///
+    /// OpenRaft also applies entries that only others have flushed. It does not start if a crash takes those from the log, but
+    /// not from the state machine.
+    pub(super) async fn batches<T>(
+        &self,
+        all: Vec<T>,
+        entry: impl Fn(&T) -> &C::Entry,
+    ) -> Vec<(Vec<T>, Vec<Entry>)> {
+        let (stores, names) = (&self.node.stores, &self.node.names);
+        let known: Vec<Entry> =
+            all.iter().map(|one| names.entry(entry(one), stores.has_reader())).collect();
+        stores.until_durable(known.last().map_or(0, |last| last.id.index)).await;
+        for (known, one) in known.iter().zip(&all) {
+            stores.observer.begin_apply(known, || Names::<C>::request_in(entry(one)));
+        }
+        match stores.splits_batch() {
+            true => {
+                all.into_iter().zip(known).map(|(one, known)| (vec![one], vec![known])).collect()
+            }
+            false => vec![(all, known)],
+        }
+    }
+
+    /// `apply` lets the state machine apply these entries, and returns how many it has taken.
+    pub(super) async fn apply_batch<E: Display>(
+        &self,
+        entries: &[Entry],
+        apply: impl AsyncFnOnce(&mut S) -> Result<usize, E>,
+    ) {
+        let (stores, Some(last)) = (&self.node.stores, entries.last()) else { return };
+        stores.give(Some(last.id));
+        let begun = stores.begin(StoreCall::Apply);
+        let taken = self.call("`apply`", apply).await;
+        stores.end(begun).await;
+        if taken != entries.len() {
+            stores.report(format_args!(
+                "'s `apply` got {} entries, but it {} {taken}",
+                entries.len(),
+                super::version::TAKES
+            ));
+        }
+        let found = self.node.names.last(self.applied().await.0.as_ref());
+        stores.applied(entries, found, self.state().await.as_ref());
+        if stores.knows_state(last.id.index) {
+            self.check_invariants(last).await;
+        }
+    }
+
+    pub(super) async fn builder(&self) -> SimulatedBuilder<C, S> {
+        let builder = self
+            .run("`get_snapshot_builder`", async |machine| machine.get_snapshot_builder().await);
+        self.wrap_builder(builder.await)
+    }
+
+    pub(super) fn wrap_builder(&self, builder: S::SnapshotBuilder) -> SimulatedBuilder<C, S> {
+        let machine = Self {
+            machine: self.machine.clone(),
+            node: self.node.clone(),
+            checks: self.checks.clone(),
+        };
+        SimulatedBuilder { builder: Undropped::new(builder, &self.node.stores.crashed), machine }
+    }
+
+    pub(super) async fn install(&self, meta: &MetaOf<C>, data: DataOf<C, S>) {
+        let (stores, names) = (&self.node.stores, &self.node.names);
+        let snapshot = names.snapshot(meta);
+        stores.disk.flush().await;
+        stores.give(snapshot.last);
+        let begun = stores.begin(StoreCall::InstallSnapshot);
+        self.call("`install_snapshot`", async |machine| machine.install_snapshot(meta, data).await)
+            .await;
+        stores.end(begun).await;
+        let ((last, membership), state) = (self.applied().await, self.state().await);
+        let (found, current) =
+            (names.applied(last.as_ref(), &membership), self.snapshot_end().await);
+        stores.snapshot_installed(&snapshot, &found, state.as_ref(), current.as_ref());
+        self.check_invariants(format!(
+            "`install_snapshot` with a snapshot up to {}",
+            entry_text(snapshot.last)
+        ))
+        .await;
+    }
+
+    async fn state(&self) -> Option<State> {
+        let has_reader = self.node.stores.has_reader();
+        self.run("the function of `same_state`", async |machine| {
+            self.checks.state(machine, has_reader).await
+        })
+        .await
+    }
+
+    /// Reports an invariant that is false after what the state machine has just done.
+    async fn check_invariants(&self, done: impl Display) {
+        let (stores, checks) = (&self.node.stores, &self.checks);
+        if let Some(name) =
+            self.run("an invariant", async |machine| checks.violated(machine).await).await
+        {
+            stores.observer.report(
+                Kind::Application,
+                format!("\"{name}\" is false on {} after {done}", stores.node),
+            );
+        }
+    }
+}
+
+impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedBuilder<C, S> {
+    pub(super) async fn build(&mut self) -> SnapshotOf<C, S> {
+        let (stores, names) = (&self.machine.node.stores, &self.machine.node.names);
+        stores.disk.flush().await;
+        let begun = stores.begin(StoreCall::BuildSnapshot);
+        let snapshot =
+            stores.call("`build_snapshot`", async { self.builder.build_snapshot().await }).await;
+        stores.end(begun).await;
+        // It may rightly keep a newer snapshot that it has installed meanwhile.
+        let current = self.machine.snapshot_end().await;
+        stores.snapshot_built(&names.snapshot(&snapshot.meta), current.as_ref());
+        snapshot
+    }
+}

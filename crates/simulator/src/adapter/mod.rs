@@ -1,0 +1,54 @@
+//! Translates between one version of OpenRaft and the rest of the simulator.
+//!
+//! The files here are the same for all versions. `v0_9` and `v0_10` name their types, implement their traits, and have what
+//! differs.
+
+mod log;
+mod machine;
+mod names;
+mod own_network;
+mod replica;
+mod state_checks;
+mod transport;
+
+#[cfg(feature = "alpha-25")]
+#[path = "v0_10/mod.rs"]
+pub(crate) mod version;
+#[cfg(not(feature = "alpha-25"))]
+#[path = "v0_9/mod.rs"]
+pub(crate) mod version;
+
+use std::rc::Rc;
+
+use shardscope_runtime::runtime::OnThread;
+
+use crate::stores::NodeStores;
+use version::SimulatedTypes;
+
+pub(crate) use names::Names;
+pub(crate) use own_network::OwnNetwork;
+pub(crate) use replica::{Stores, start};
+pub(crate) use state_checks::StateChecks;
+
+/// What all wrappers of one node have. OpenRaft requires that it can be sent to other threads, but never does it here.
+type OnNode<C> = OnThread<Rc<Node<C>>>;
+
+struct Node<C: SimulatedTypes> {
+    stores: Rc<NodeStores>,
+    names: Rc<Names<C>>,
+}
+
+/// `T`, for aliases that need their parameter `Unused` only with some versions of OpenRaft.
+#[cfg(not(feature = "alpha-29"))]
+type Ignoring<T, Unused> = <T as Ignores<Unused>>::Itself;
+
+#[cfg(not(feature = "alpha-29"))]
+#[allow(unreachable_pub, reason = "public aliases use it")]
+pub trait Ignores<Unused> {
+    type Itself;
+}
+
+#[cfg(not(feature = "alpha-29"))]
+impl<T, Unused> Ignores<Unused> for T {
+    type Itself = T;
+}

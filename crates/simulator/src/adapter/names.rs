@@ -1,0 +1,146 @@
+//! Translates OpenRaft's ids, votes and entries.
+
+use std::any::Any;
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use shardscope_engine::view::LogEntryKind;
+use shardscope_runtime::id::LEADERS_PER_TERM;
+
+use super::version::{
+    self, LeaderOf, LogIdOf, MembershipOf, MetaOf, PayloadOf, SimulatedTypes, VoteOf,
+};
+use crate::debug_digest::debug_digest;
+use crate::observer::Terms;
+use crate::raft::{Applied, Entry, Leader, LogId, Members, Request, Vote};
+
+/// The nodes and the leaders of one run.
+pub(crate) struct Names<C: SimulatedTypes> {
+    /// In the order of their numbers.
+    nodes: Vec<(C::NodeId, C::Node)>,
+    /// Log ids name their leader in another form than votes do, from which the term cannot be read.
+    leaders: RefCell<BTreeMap<LeaderOf<C>, Leader>>,
+    terms: Rc<Terms>,
+}
+
+impl<C: SimulatedTypes> Names<C> {
+    pub(crate) fn new(nodes: Vec<(C::NodeId, C::Node)>, terms: Rc<Terms>) -> Self {
+        Self { nodes, leaders: RefCell::default(), terms }
+    }
+
+    /// The number of a node; 0 if there is none with this id.
+    pub(crate) fn number(&self, id: &C::NodeId) -> u16 {
+        (1..).zip(&self.nodes).find(|(_, (own, _))| own == id).map_or(0, |(number, _)| number)
+    }
+
+    pub(crate) fn node(&self, number: u16) -> (C::NodeId, C::Node) {
+        self.nodes[usize::from(number) - 1].clone()
+    }
+
+    pub(super) fn vote(&self, vote: &VoteOf<C>) -> Vote {
+        let (term, candidate, is_committed) = version::parts_of_vote::<C>(vote);
+        let mut number = term;
+        if let Some(candidate) = candidate.as_ref().filter(|_| term > 0) {
+            let leader = version::leader_of::<C>(vote, candidate);
+            let mut others = self.nodes.iter().map(|(id, _)| id).filter(|id| *id != candidate);
+            if others.next().is_some_and(|other| version::leader_of::<C>(vote, other) != leader) {
+                // The leaders of one term are in the order of their ids.
+                let rank = self.nodes.iter().filter(|(id, _)| id <= candidate).count();
+                number = term * LEADERS_PER_TERM + rank as u64;
+            }
+            self.leader(&leader, number);
+        }
+        Vote { number, candidate: candidate.map_or(0, |id| self.number(&id)), is_committed }
+    }
+
+    /// `number` counts if the leader is new. Every leader saves its vote before it writes an entry.
+    fn leader(&self, leader: &LeaderOf<C>, number: u64) -> Leader {
+        let mut leaders = self.leaders.borrow_mut();
+        if let Some(known) = leaders.get(leader).filter(|known| known.number >= number) {
+            return *known;
+        }
+        let new = Leader { number, name: leader.to_string().leak() };
+        leaders.insert(leader.clone(), new);
+        self.terms.add(new);
+        new
+    }
+
+    pub(super) fn log_id(&self, id: &LogIdOf<C>) -> LogId {
+        LogId { leader: self.leader(&id.leader_id, 0), index: id.index }
+    }
+
+    pub(super) fn last(&self, id: Option<&LogIdOf<C>>) -> Option<LogId> {
+        id.map(|id| self.log_id(id))
+    }
+
+    pub(super) fn members(&self, membership: &openraft::Membership<C::NodeId, C::Node>) -> Members {
+        let numbers = |ids: &mut dyn Iterator<Item = &C::NodeId>| {
+            let mut numbers: Vec<u16> = ids.map(|id| self.number(id)).collect();
+            numbers.sort_unstable();
+            numbers
+        };
+        Members {
+            voters: membership
+                .get_joint_config()
+                .iter()
+                .map(|voters| numbers(&mut voters.iter()))
+                .collect(),
+            nodes: numbers(&mut membership.nodes().map(|(id, _)| id)),
+        }
+    }
+
+    pub(super) fn applied(
+        &self,
+        last: Option<&LogIdOf<C>>,
+        membership: &MembershipOf<C>,
+    ) -> Applied {
+        Applied {
+            last: self.last(last),
+            membership: self.last(membership.log_id().as_ref()),
+            members: self.members(membership.membership()),
+            digest: debug_digest(membership.membership()),
+        }
+    }
+
+    pub(super) fn snapshot(&self, meta: &MetaOf<C>) -> Applied {
+        self.applied(meta.last_log_id.as_ref(), &meta.last_membership)
+    }
+
+    /// It has a text only if it `has_reader`.
+    pub(super) fn entry(&self, entry: &C::Entry, has_reader: bool) -> Entry {
+        let members =
+            version::membership_of::<C>(entry).map(|membership| self.members(&membership));
+        let payload = version::payload_of::<C>(entry);
+        let (kind, digest) = match payload {
+            // OpenRaft 0.9 leaves the request out of an entry's text.
+            Some(PayloadOf::<C>::Normal(request)) => (LogEntryKind::Data, debug_digest(request)),
+            Some(PayloadOf::<C>::Blank) => (LogEntryKind::Blank, 0),
+            _ if members.is_some() => (LogEntryKind::Membership, debug_digest(entry)),
+            _ => (LogEntryKind::Data, debug_digest(entry)),
+        };
+        let text = match (payload, &members) {
+            _ if !has_reader => String::new(),
+            (_, Some(members)) => members.to_string(),
+            (Some(PayloadOf::<C>::Normal(request)), _) => version::request_text::<C>(request),
+            (Some(_), _) => String::new(),
+            (None, _) => entry.to_string(),
+        };
+        Entry { id: self.log_id(&version::id_of::<C>(entry)), digest, kind, members, text }
+    }
+
+    /// `None` if the entry has no request, or is of a type of the application's own.
+    pub(super) fn request_in(entry: &C::Entry) -> Option<Request> {
+        match version::payload_of::<C>(entry)? {
+            PayloadOf::<C>::Normal(request) => Some(Self::request(request.clone())),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn request(request: C::D) -> Request {
+        let text = |request: &dyn Any| {
+            request.downcast_ref().map(version::request_text::<C>).unwrap_or_default()
+        };
+        Request { value: Rc::new(request), text }
+    }
+}

@@ -1,0 +1,180 @@
+//! Starts the raft of a node, and lets the simulator use it.
+
+use std::any::Any;
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::sync::Arc;
+
+use futures::future::LocalBoxFuture;
+use openraft::storage::{RaftLogStorage, RaftStateMachine};
+use openraft::{ChangeMembers, Config, ServerState};
+use shardscope_runtime::event::Role;
+use shardscope_runtime::runtime::OnThread;
+
+use super::log::SimulatedLog;
+use super::machine::SimulatedMachine;
+use super::own_network::Serve;
+use super::transport::Transport;
+use super::version::{self, SimulatedRaft, SimulatedTypes};
+use super::{Names, Node, OnNode, OwnNetwork, StateChecks};
+use crate::application::NodeStart;
+use crate::message::{MemberChange, Replica};
+use crate::raft::{Answer, LogId, Request, Status};
+use crate::stores::{Found, Undropped};
+
+/// The open stores of a node, and how the test uses them.
+pub(crate) struct Stores<C: SimulatedTypes, L: 'static, S: RaftStateMachine<C>> {
+    pub(crate) log: L,
+    pub(crate) machine: S,
+    pub(crate) checks: StateChecks<S>,
+    pub(crate) network: Option<OwnNetwork<C, L, S>>,
+    pub(crate) power_loss: bool,
+}
+
+/// What raft needs apart from its network.
+pub(super) struct Parts<C: SimulatedTypes, L: 'static, S: 'static> {
+    pub(super) id: C::NodeId,
+    pub(super) config: Arc<Config>,
+    pub(super) log: SimulatedLog<C, L>,
+    pub(super) machine: SimulatedMachine<C, S>,
+}
+
+/// Checks what the stores have after a restart, and starts raft with them. The error is OpenRaft's.
+pub(crate) async fn start<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C>>(
+    NodeStart { stores, is_restart, port, links }: NodeStart,
+    names: Rc<Names<C>>,
+    config: Arc<Config>,
+    Stores { log, machine, checks, network, power_loss }: Stores<C, L, S>,
+) -> Result<Rc<dyn Replica>, String> {
+    let id = names.node(stores.node.0).0;
+    let node = OnThread::new(Rc::new(Node { stores: Rc::clone(&stores), names }));
+    let mut log = SimulatedLog { store: Undropped::new(log, &stores.crashed), node: node.clone() };
+    let machine = SimulatedMachine::new(machine, node.clone(), checks);
+    if is_restart {
+        let found = Found {
+            log: log.read_all(power_loss && !stores.host.files.exist()).await,
+            applied: node.names.last(machine.applied().await.0.as_ref()),
+            snapshot: machine.snapshot_end().await,
+        };
+        stores.check_restart(&found, version::LOADS_SNAPSHOT_AT_START);
+        if found.needs_snapshot() {
+            machine.builder().await.build().await;
+        }
+    }
+    let parts = Parts { id, config, log, machine };
+    let raft = match &network {
+        Some(own) => (own.start)(parts, links).await,
+        None => version::new_raft(parts, Transport::<C, S>::new(port, node.clone())).await,
+    };
+    Ok(Rc::new(Running::<C, S> { raft: raft?, node, serve: network.map(|own| own.serve) }))
+}
+
+/// The raft of a node.
+pub(super) struct Running<C: SimulatedTypes, S: RaftStateMachine<C>> {
+    pub(super) raft: SimulatedRaft<C, S>,
+    pub(super) node: OnNode<C>,
+    serve: Option<Serve<C, S>>,
+}
+
+impl<C: SimulatedTypes, S: RaftStateMachine<C>> Running<C, S> {
+    /// The receiver of a message.
+    pub(super) fn of(replica: Rc<dyn Replica>) -> Rc<Self> {
+        (replica as Rc<dyn Any>).downcast().expect("all nodes of a run have the same types")
+    }
+}
+
+impl<C: SimulatedTypes, S: RaftStateMachine<C>> Replica for Running<C, S> {
+    fn status(&self) -> Status {
+        let names = &self.node.names;
+        version::with_metrics::<C, S, _>(&self.raft, |metrics, since_quorum_ack| {
+            let index = |id: &Option<version::LogIdOf<C>>| id.as_ref().map_or(0, |id| id.index);
+            let progress = metrics.replication.iter().flatten();
+            Status {
+                role: role(metrics.state),
+                vote: names.vote(&metrics.vote),
+                leader: metrics.current_leader.as_ref().map(|id| names.number(id)),
+                last_index: metrics.last_log_index,
+                applied: names.last(metrics.last_applied.as_ref()),
+                snapshot_index: index(&metrics.snapshot),
+                membership: names.last(metrics.membership_config.log_id().as_ref()),
+                members: names.members(metrics.membership_config.membership()),
+                progress: progress
+                    .map(|(id, matched)| (names.number(id), index(matched)))
+                    .collect(),
+                since_quorum_ack,
+            }
+        })
+    }
+
+    fn watch<'a>(&'a self, changed: &'a mut dyn FnMut()) -> LocalBoxFuture<'a, Option<String>> {
+        Box::pin(async move {
+            #[cfg(feature = "alpha-25")]
+            use openraft::async_runtime::watch::WatchReceiver as _;
+            // Unlike all metrics, these do not change with each entry.
+            let mut metrics = self.raft.server_metrics();
+            changed();
+            while metrics.changed().await.is_ok() {
+                changed();
+            }
+            version::with_metrics::<C, S, _>(&self.raft, |metrics, _| {
+                metrics.running_state.as_ref().err().map(ToString::to_string)
+            })
+        })
+    }
+
+    fn initialize(&self, count: u16) -> LocalBoxFuture<'_, ()> {
+        let members: BTreeMap<_, _> = (1..=count).map(|node| self.node.names.node(node)).collect();
+        // It fails if raft is initialized already.
+        Box::pin(async move { drop(self.raft.initialize(members).await) })
+    }
+
+    fn write(&self, request: &Request) -> LocalBoxFuture<'_, Option<(LogId, Answer)>> {
+        let request = request.get::<C::D>().clone();
+        Box::pin(async move {
+            let response = self.raft.client_write(request).await.ok()?;
+            Some((self.node.names.log_id(&response.log_id), Box::new(response.data) as Answer))
+        })
+    }
+
+    fn change_members(&self, change: MemberChange) -> LocalBoxFuture<'_, bool> {
+        let names = &self.node.names;
+        let ids =
+            |nodes: &[u16]| nodes.iter().map(|node| names.node(*node).0).collect::<BTreeSet<_>>();
+        let change = match change {
+            MemberChange::AddLearner(node) => {
+                let (id, node) = names.node(node);
+                return Box::pin(
+                    async move { self.raft.add_learner(id, node, false).await.is_ok() },
+                );
+            }
+            MemberChange::Promote(node) => ChangeMembers::AddVoterIds(ids(&[node])),
+            MemberChange::Demote(node) => ChangeMembers::RemoveVoters(ids(&[node])),
+            MemberChange::SetVoters(nodes) => ChangeMembers::ReplaceAllVoters(ids(&nodes)),
+        };
+        Box::pin(async move { self.raft.change_membership(change, true).await.is_ok() })
+    }
+
+    fn campaign(&self) -> LocalBoxFuture<'_, ()> {
+        Box::pin(version::campaign::<C, S>(&self.raft))
+    }
+
+    fn transfer_leader(&self, to: u16) -> LocalBoxFuture<'_, ()> {
+        Box::pin(version::transfer_leader::<C, S>(&self.raft, self.node.names.node(to).0))
+    }
+
+    fn serve(&self, path: String, body: Vec<u8>) -> LocalBoxFuture<'static, Vec<u8>> {
+        let serve =
+            self.serve.as_ref().expect("only nodes with their own network layer have addresses");
+        serve(self.raft.clone(), path, body)
+    }
+}
+
+fn role(state: ServerState) -> Option<Role> {
+    match state {
+        ServerState::Leader => Some(Role::Leader),
+        ServerState::Follower => Some(Role::Follower),
+        ServerState::Candidate => Some(Role::Candidate),
+        ServerState::Learner => Some(Role::Learner),
+        ServerState::Shutdown => None,
+    }
+}

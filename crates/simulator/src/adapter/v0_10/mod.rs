@@ -1,0 +1,211 @@
+//! OpenRaft 0.10, from alpha.25 on.
+
+mod network;
+mod own_network;
+mod stores;
+
+use std::any::{Any, TypeId};
+use std::io;
+use std::time::Duration;
+
+use openraft::async_runtime::watch::WatchReceiver;
+use openraft::entry::RaftEntry;
+use openraft::network::RaftNetworkFactory;
+use openraft::storage::{RaftLogStorage, RaftStateMachine};
+use openraft::type_config::alias::{self, DefaultEntryOf};
+use openraft::vote::{RaftLeaderId, RaftTerm, RaftVote};
+use openraft::{Config, Instant, Membership, Raft, RaftLogReader, RaftMetrics, RaftTypeConfig};
+
+use super::machine::SimulatedMachine;
+use super::replica::Parts;
+
+pub(crate) use alias::{
+    CommittedLeaderIdOf as LeaderOf, EntryPayloadOf as PayloadOf, LogIdOf,
+    SnapshotMetaOf as MetaOf, StoredMembershipOf as MembershipOf, VoteOf,
+};
+pub(super) use openraft::raft::{
+    AppendEntriesRequest as AppendRequest, AppendEntriesResponse as AppendResponse, VoteRequest,
+    VoteResponse,
+};
+
+pub(crate) const NAME: &str = std::cfg_select! {
+    feature = "alpha-37" => { "0.10.0-alpha.37" }
+    feature = "alpha-36" => { "0.10.0-alpha.36" }
+    feature = "alpha-35" => { "0.10.0-alpha.35" }
+    feature = "alpha-34" => { "0.10.0-alpha.34" }
+    feature = "alpha-33" => { "0.10.0-alpha.33" }
+    feature = "alpha-32" => { "0.10.0-alpha.32" }
+    feature = "alpha-31" => { "0.10.0-alpha.31" }
+    feature = "alpha-30" => { "0.10.0-alpha.30" }
+    feature = "alpha-29" => { "0.10.0-alpha.29" }
+    feature = "alpha-28" => { "0.10.0-alpha.28" }
+    feature = "alpha-27" => { "0.10.0-alpha.27" }
+    feature = "alpha-26" => { "0.10.0-alpha.26" }
+    _ => { "0.10.0-alpha.25" }
+};
+pub(crate) const CAN_TRANSFER_LEADER: bool = true;
+pub(super) const LOADS_SNAPSHOT_AT_START: bool = true;
+pub(super) const TRUNCATE: &str = "`truncate_after`";
+/// What `apply` does with each entry.
+pub(super) const TAKES: &str = "read only";
+
+/// The types of an application that can be simulated. Every [`RaftTypeConfig`] is one if its requests and entries can be cloned.
+pub trait SimulatedTypes:
+    RaftTypeConfig<Entry: Clone, D: Clone, NodeId: Send + Sync, Node: Send + Sync>
+{
+}
+
+impl<C: RaftTypeConfig<Entry: Clone, D: Clone, NodeId: Send + Sync, Node: Send + Sync>>
+    SimulatedTypes for C
+{
+}
+
+/// The [`SimulatedTypes`] whose runtime is [`RaftRuntime`](crate::RaftRuntime). These can be simulated on every system.
+#[cfg(feature = "alpha-37")]
+pub trait SimulatedConfig:
+    SimulatedTypes<AsyncRuntime = crate::RaftRuntime, Node: Default>
+{
+}
+
+#[cfg(feature = "alpha-37")]
+impl<C: SimulatedTypes<AsyncRuntime = crate::RaftRuntime, Node: Default>> SimulatedConfig for C {}
+
+/// The raft of a simulated node. It is the application's own, except that its state machine is observed.
+pub type SimulatedRaft<C, S> = Raft<C, SimulatedMachine<C, S>>;
+
+// Before alpha.29, the type configuration says what a snapshot contains.
+std::cfg_select! {
+    feature = "alpha-29" => {
+        use openraft::network::NetSnapshot;
+
+        pub(crate) type DataOf<C, S> = <S as RaftStateMachine<C>>::SnapshotData;
+        pub(crate) type SnapshotOf<C, S> = alias::SnapshotOf<C, DataOf<C, S>>;
+
+        /// A network factory that can send the snapshots of the state machine `S`.
+        pub trait NetworkFor<C: RaftTypeConfig, S: RaftStateMachine<C>>:
+            RaftNetworkFactory<C, Network: NetSnapshot<C, SnapshotData = S::SnapshotData>>
+        {
+        }
+
+        impl<C: RaftTypeConfig, S: RaftStateMachine<C>, N> NetworkFor<C, S> for N where
+            N: RaftNetworkFactory<C, Network: NetSnapshot<C, SnapshotData = S::SnapshotData>>
+        {
+        }
+    }
+    _ => {
+        pub(crate) type DataOf<C, S> = super::Ignoring<<C as RaftTypeConfig>::SnapshotData, S>;
+        pub(crate) type SnapshotOf<C, S> = super::Ignoring<alias::SnapshotOf<C>, S>;
+
+        /// A network factory that can send the snapshots of the state machine `S`.
+        pub trait NetworkFor<C: RaftTypeConfig, S>: RaftNetworkFactory<C> {}
+
+        impl<C: RaftTypeConfig, S, N: RaftNetworkFactory<C>> NetworkFor<C, S> for N {}
+    }
+}
+
+/// Whether OpenRaft runs on tokio. The only other runtime that can be simulated is `RaftRuntime`.
+pub(crate) fn uses_tokio<C: SimulatedTypes>() -> bool {
+    TypeId::of::<C::AsyncRuntime>() == TypeId::of::<openraft::impls::TokioRuntime>()
+}
+
+/// Sets what only this version has, where it has OpenRaft's default.
+pub(crate) fn avoid_defects(config: &mut Config) {
+    // A leader that has lost entries in a crash would lead in the same term again, and give their log ids to others.
+    config.enable_leader_restore.get_or_insert(false);
+}
+
+/// Turns pre-vote on or off, unless `wanted` is `None`. Returns whether it is on.
+pub(crate) fn set_pre_vote(config: &mut Config, wanted: Option<bool>) -> Result<bool, String> {
+    config.enable_pre_vote = wanted.or(config.enable_pre_vote);
+    Ok(config.enable_pre_vote == Some(true))
+}
+
+/// The term, the candidate, and whether a quorum has granted it.
+pub(super) fn parts_of_vote<C: SimulatedTypes>(vote: &VoteOf<C>) -> (u64, Option<C::NodeId>, bool) {
+    let leader = vote.leader_id();
+    (leader.term().as_u64().unwrap_or(0), Some(leader.node_id().clone()), vote.is_committed())
+}
+
+/// How log ids would name this node as the leader in the term of this vote.
+pub(super) fn leader_of<C: SimulatedTypes>(vote: &VoteOf<C>, node: &C::NodeId) -> LeaderOf<C> {
+    C::LeaderId::new(vote.leader_id().term(), node.clone()).to_committed()
+}
+
+pub(super) fn id_of<C: SimulatedTypes>(entry: &C::Entry) -> LogIdOf<C> {
+    entry.log_id()
+}
+
+pub(super) fn membership_of<C: SimulatedTypes>(
+    entry: &C::Entry,
+) -> Option<Membership<C::NodeId, C::Node>> {
+    #[cfg(not(feature = "alpha-35"))]
+    use openraft::entry::RaftPayload as _;
+    entry.get_membership()
+}
+
+/// `None` if entries or their payloads are of a type of the application's own.
+pub(super) fn payload_of<C: SimulatedTypes>(entry: &C::Entry) -> Option<&PayloadOf<C>> {
+    let entry: &DefaultEntryOf<C> = (entry as &dyn Any).downcast_ref()?;
+    (&entry.payload as &dyn Any).downcast_ref()
+}
+
+/// Whether [`payload_of`] can read entries.
+pub(crate) fn has_usual_entries<C: SimulatedTypes>() -> bool {
+    #[cfg(feature = "alpha-35")]
+    if TypeId::of::<C::Payload>() != TypeId::of::<PayloadOf<C>>() {
+        return false;
+    }
+    TypeId::of::<C::Entry>() == TypeId::of::<DefaultEntryOf<C>>()
+}
+
+pub(super) fn request_text<C: SimulatedTypes>(request: &C::D) -> String {
+    request.to_string()
+}
+
+/// Removes the entries after `kept`, which begin with `_first`.
+pub(super) async fn truncate<C: SimulatedTypes, L: RaftLogStorage<C>>(
+    store: &mut L,
+    kept: Option<LogIdOf<C>>,
+    _first: LogIdOf<C>,
+) -> io::Result<()> {
+    store.truncate_after(kept).await
+}
+
+pub(super) async fn read_vote<C: SimulatedTypes, L: RaftLogStorage<C>>(
+    _store: &mut L,
+    reader: &mut L::LogReader,
+) -> io::Result<Option<VoteOf<C>>> {
+    reader.read_vote().await
+}
+
+pub(super) async fn new_raft<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C>>(
+    Parts { id, config, log, machine }: Parts<C, L, S>,
+    network: impl NetworkFor<C, SimulatedMachine<C, S>>,
+) -> Result<SimulatedRaft<C, S>, String> {
+    Raft::new(id, config, network, log, machine).await.map_err(|fatal| fatal.to_string())
+}
+
+/// `read` also gets how long ago a quorum has last answered a leader.
+pub(super) fn with_metrics<C: SimulatedTypes, S: RaftStateMachine<C>, T>(
+    raft: &SimulatedRaft<C, S>,
+    read: impl FnOnce(&RaftMetrics<C>, Option<Duration>) -> T,
+) -> T {
+    let metrics = raft.metrics();
+    let metrics = metrics.borrow_watched();
+    read(&metrics, metrics.last_quorum_acked.as_ref().map(|at| at.elapsed()))
+}
+
+pub(super) async fn campaign<C: SimulatedTypes, S: RaftStateMachine<C>>(
+    raft: &SimulatedRaft<C, S>,
+) {
+    // It fails only if raft stops.
+    drop(raft.trigger().elect(false).await);
+}
+
+pub(super) async fn transfer_leader<C: SimulatedTypes, S: RaftStateMachine<C>>(
+    raft: &SimulatedRaft<C, S>,
+    to: C::NodeId,
+) {
+    // It fails only if raft stops.
+    drop(raft.trigger().transfer_leader(to).await);
+}

@@ -1,0 +1,194 @@
+//! OpenRaft's traits for stores, on the wrappers.
+
+use std::fmt::Debug;
+use std::io::Result;
+use std::ops::{RangeBounds, RangeInclusive};
+use std::rc::Rc;
+
+use futures::stream::{self, Stream, StreamExt, TryStreamExt};
+use openraft::storage::{EntryResponder, IOFlushed, LogState, RaftLogStorage, RaftStateMachine};
+use openraft::type_config::TypeConfigExt;
+use openraft::{OptionalSend, RaftLogReader, RaftSnapshotBuilder};
+use shardscope_runtime::runtime::on_thread;
+
+use super::{DataOf, LogIdOf, MembershipOf, MetaOf, SimulatedTypes, SnapshotOf, VoteOf};
+use crate::adapter::log::{SimulatedLog, SimulatedReader, checked_read};
+use crate::adapter::machine::{SimulatedBuilder, SimulatedMachine};
+
+impl<C: SimulatedTypes, L: RaftLogStorage<C>> RaftLogStorage<C> for SimulatedLog<C, L> {
+    type LogReader = SimulatedReader<C, L::LogReader>;
+
+    async fn get_log_state(&mut self) -> Result<LogState<C>> {
+        Ok(on_thread(self.state()).await)
+    }
+
+    async fn get_log_reader(&mut self) -> Self::LogReader {
+        on_thread(self.reader()).await
+    }
+
+    async fn save_vote(&mut self, vote: &VoteOf<C>) -> Result<()> {
+        on_thread(self.store_vote(vote)).await;
+        Ok(())
+    }
+
+    async fn save_committed(&mut self, committed: Option<LogIdOf<C>>) -> Result<()> {
+        on_thread(self.store_committed(committed)).await;
+        Ok(())
+    }
+
+    async fn read_committed(&mut self) -> Result<Option<LogIdOf<C>>> {
+        Ok(on_thread(self.committed()).await)
+    }
+
+    async fn append<I>(&mut self, entries: I, callback: IOFlushed<C>) -> Result<()>
+    where
+        I: IntoIterator<Item = C::Entry> + OptionalSend,
+        I::IntoIter: OptionalSend,
+    {
+        let entries = entries.into_iter().collect();
+        on_thread(async move {
+            let ((entries, append), stores) =
+                (self.begin_append(entries), Rc::clone(&self.node.stores));
+            let (reported, report) = C::oneshot();
+            stores
+                .call("`append`", async {
+                    self.store.append(entries, IOFlushed::signal(reported)).await
+                })
+                .await;
+            stores.appended(&append);
+            stores.observer.runtime.clone().spawn(stores.owner(), async move {
+                let dropped =
+                    |_| Err(std::io::Error::other("the store dropped it without calling it"));
+                stores
+                    .call("the callback of `append`", async {
+                        report.await.unwrap_or_else(dropped)
+                    })
+                    .await;
+                stores.acknowledged(append).await;
+                callback.io_completed(Ok(()));
+            });
+            Ok(())
+        })
+        .await
+    }
+
+    async fn truncate_after(&mut self, last: Option<LogIdOf<C>>) -> Result<()> {
+        let from = last.as_ref().map_or(0, |last| last.index + 1);
+        on_thread(self.remove_from(from, async |store| store.truncate_after(last).await)).await;
+        Ok(())
+    }
+
+    async fn purge(&mut self, last: LogIdOf<C>) -> Result<()> {
+        on_thread(self.remove_until(last)).await;
+        Ok(())
+    }
+}
+
+impl<C: SimulatedTypes, R: RaftLogReader<C>> RaftLogReader<C> for SimulatedReader<C, R> {
+    async fn entries_stream<B>(
+        &mut self,
+        range: B,
+    ) -> impl Stream<Item = Result<C::Entry>> + OptionalSend
+    where
+        B: RangeBounds<u64> + Clone + Debug + OptionalSend,
+    {
+        let needed = range.clone();
+        let read = async { self.reader.entries_stream(range).await.try_collect().await };
+        let entries = on_thread(checked_read(&self.node, "`entries_stream`", needed, read)).await;
+        stream::iter(entries).map(Ok)
+    }
+
+    async fn try_get_log_entries<B>(&mut self, range: B) -> Result<Vec<C::Entry>>
+    where
+        B: RangeBounds<u64> + Clone + Debug + OptionalSend,
+    {
+        let (needed, read) =
+            (range.clone(), async { self.reader.try_get_log_entries(range).await });
+        Ok(on_thread(checked_read(&self.node, "`try_get_log_entries`", needed, read)).await)
+    }
+
+    async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> Result<Vec<C::Entry>> {
+        // It may return fewer, but at least one.
+        let needed = start..end.min(start + 1);
+        let read = async { self.reader.limited_get_log_entries(start, end).await };
+        Ok(on_thread(checked_read(&self.node, "`limited_get_log_entries`", needed, read)).await)
+    }
+
+    async fn read_vote(&mut self) -> Result<Option<VoteOf<C>>> {
+        let read = async { self.reader.read_vote().await };
+        Ok(on_thread(async { self.node.stores.call("`read_vote`", read).await }).await)
+    }
+
+    async fn get_key_log_ids(
+        &mut self,
+        range: RangeInclusive<LogIdOf<C>>,
+    ) -> Result<Vec<LogIdOf<C>>> {
+        let read = async { self.reader.get_key_log_ids(range).await };
+        Ok(on_thread(async { self.node.stores.call("`get_key_log_ids`", read).await }).await)
+    }
+}
+
+impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftStateMachine<C> for SimulatedMachine<C, S> {
+    #[cfg(feature = "alpha-29")]
+    type SnapshotData = S::SnapshotData;
+    type SnapshotBuilder = SimulatedBuilder<C, S>;
+
+    async fn applied_state(&mut self) -> Result<(Option<LogIdOf<C>>, MembershipOf<C>)> {
+        Ok(on_thread(self.applied()).await)
+    }
+
+    async fn apply<E>(&mut self, entries: E) -> Result<()>
+    where
+        E: Stream<Item = Result<EntryResponder<C>>> + Unpin + OptionalSend,
+    {
+        on_thread(async move {
+            let entries: Vec<EntryResponder<C>> = entries.try_collect().await?;
+            for (batch, known) in self.batches(entries, |(entry, _)| entry).await {
+                let apply = async |machine: &mut S| {
+                    let mut taken = 0;
+                    let entries = stream::iter(batch).inspect(|_| taken += 1).map(Ok);
+                    machine.apply(entries).await.map(|()| taken)
+                };
+                self.apply_batch(&known, apply).await;
+            }
+            Ok(())
+        })
+        .await
+    }
+
+    async fn try_create_snapshot_builder(&mut self, force: bool) -> Option<Self::SnapshotBuilder> {
+        on_thread(async move {
+            let create = async |machine: &mut S| machine.try_create_snapshot_builder(force).await;
+            Some(self.wrap_builder(self.run("`try_create_snapshot_builder`", create).await?))
+        })
+        .await
+    }
+
+    async fn get_snapshot_builder(&mut self) -> Self::SnapshotBuilder {
+        on_thread(self.builder()).await
+    }
+
+    #[cfg(not(feature = "alpha-32"))]
+    async fn begin_receiving_snapshot(&mut self) -> Result<DataOf<C, S>> {
+        let begin = async |machine: &mut S| machine.begin_receiving_snapshot().await;
+        Ok(on_thread(self.call("`begin_receiving_snapshot`", begin)).await)
+    }
+
+    async fn install_snapshot(&mut self, meta: &MetaOf<C>, data: DataOf<C, S>) -> Result<()> {
+        on_thread(self.install(meta, data)).await;
+        Ok(())
+    }
+
+    async fn get_current_snapshot(&mut self) -> Result<Option<SnapshotOf<C, S>>> {
+        Ok(on_thread(self.current_snapshot()).await)
+    }
+}
+
+impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftSnapshotBuilder<C> for SimulatedBuilder<C, S> {
+    #[cfg(feature = "alpha-29")]
+    type SnapshotData = S::SnapshotData;
+
+    async fn build_snapshot(&mut self) -> Result<SnapshotOf<C, S>> {
+        Ok(on_thread(self.build()).await)
+    }
+}

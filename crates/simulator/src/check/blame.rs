@@ -1,0 +1,96 @@
+//! Whose fault a problem is.
+
+use std::sync::Arc;
+
+use super::defects::known_defect;
+use super::trial::{Detail, Faults, Trial};
+use crate::application::Application;
+use crate::problem::{Kind, Problem};
+
+/// The reference stores get the same faults with so many seeds. Their timing may differ from the application's.
+const REFERENCE_SEEDS: u64 = 10;
+
+pub(super) enum Blame {
+    /// The problem says what the application has done.
+    Application,
+    /// A known defect of OpenRaft, with its description.
+    KnownDefect(&'static str),
+    /// The reference stores fail in the same way.
+    NewDefect,
+    /// The reference stores fail even without faults.
+    Setup,
+    /// Whether the reference stores were tried.
+    Unknown { has_reference: bool },
+}
+
+impl Blame {
+    pub(super) fn without_reference(version: &str, problem: &Problem) -> Self {
+        match (&problem.kind, known_defect(version, problem)) {
+            (Kind::Application | Kind::Timeout | Kind::Aborted(_), _) => Self::Application,
+            (_, Some(defect)) => Self::KnownDefect(defect),
+            _ => Self::Unknown { has_reference: false },
+        }
+    }
+
+    pub(super) fn of(application: &Arc<dyn Application>, trial: &Trial, problem: &Problem) -> Self {
+        let blame = Self::without_reference(application.setup().version, problem);
+        let (Self::Unknown { .. }, Some(reference)) = (&blame, application.with_reference_stores())
+        else {
+            return blame;
+        };
+        let fails = |offset| {
+            let trial = Trial { seed: trial.seed.wrapping_add(offset), ..trial.clone() };
+            trial
+                .run(&reference, Detail::None)
+                .problem
+                .is_some_and(|found| found.kind == problem.kind)
+        };
+        // Many different defects keep a cluster from recovering. So only the very same run is evidence for one of them.
+        let seeds = if matches!(problem.kind, Kind::RaftPanic(_)) { REFERENCE_SEEDS } else { 1 };
+        if !(0..seeds).any(fails) {
+            return Self::Unknown { has_reference: true };
+        }
+        let calm = Trial { seed: trial.seed, faults: Faults::Plan(Vec::new()) };
+        match calm.run(&reference, Detail::None).problem {
+            Some(_) => Self::Setup,
+            None => Self::NewDefect,
+        }
+    }
+
+    pub(super) fn is_openraft(&self) -> bool {
+        matches!(self, Self::KnownDefect(_) | Self::NewDefect)
+    }
+
+    /// The problem's text, and what follows for the user.
+    pub(super) fn explain(&self, version: &str, problem: &Problem) -> String {
+        let text = problem.text.trim_end_matches('.');
+        match self {
+            Self::Application => problem.text.clone(),
+            Self::KnownDefect(defect) => {
+                format!(
+                    "{text}.\n\nThis is a known defect of OpenRaft {version}, and not one of your stores: {defect}"
+                )
+            }
+            Self::NewDefect => format!(
+                "{text}.\n\nThis is not a defect of your stores: with the same faults, the simulator's reference stores on OpenRaft \
+                 {version} fail in the same way"
+            ),
+            Self::Setup => format!(
+                "{text}.\n\nThe simulator's reference stores fail too, even without faults. So the cause is in the configuration, in \
+                 OpenRaft {version} or in the simulator"
+            ),
+            Self::Unknown { has_reference } => {
+                let reference = match has_reference {
+                    true => {
+                        " The simulator's reference stores do not fail in this way with the same faults, but their timing may differ."
+                    }
+                    false => "",
+                };
+                format!(
+                    "{text}.\n\nUntil then, your stores had broken no rule that the simulator checks.{reference} So the cause may be in \
+                     your application or in OpenRaft {version}"
+                )
+            }
+        }
+    }
+}

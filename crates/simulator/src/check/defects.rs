@@ -1,0 +1,28 @@
+//! The defects of OpenRaft that runs with right stores have shown. `docs/findings` describes them.
+
+use crate::problem::{Kind, Problem};
+
+/// A defect that ends in a panic of OpenRaft.
+struct Defect {
+    /// How the versions begin that have it.
+    versions: &'static str,
+    /// The panic's text or place contains all of these.
+    signs: &'static [&'static str],
+    description: &'static str,
+}
+
+const DEFECTS: [Defect; 1] = [Defect {
+    versions: "0.10.0-alpha.",
+    signs: &["can not be owned by the installing leader"],
+    description: "a deposed leader can send a newer leader's snapshot with its old vote",
+}];
+
+/// Describes the defect that this problem is, if it is a known one.
+pub(super) fn known_defect(version: &str, problem: &Problem) -> Option<&'static str> {
+    let is_it = |defect: &&Defect| {
+        version.starts_with(defect.versions)
+            && defect.signs.iter().all(|sign| problem.text.contains(sign))
+    };
+    let is_panic = matches!(problem.kind, Kind::RaftPanic(_));
+    DEFECTS.iter().filter(|_| is_panic).find(is_it).map(|defect| defect.description)
+}

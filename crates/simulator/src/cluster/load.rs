@@ -1,0 +1,149 @@
+//! What happens to the cluster of a random run: clients write, faults come and end, and all nodes have to recover.
+
+use std::cell::Cell;
+use std::rc::Rc;
+use std::time::Duration;
+
+use shardscope_runtime::id::ClientId;
+use shardscope_runtime::runtime::{Owner, Time};
+use shardscope_runtime::traffic::Endpoint;
+
+use super::Group;
+use crate::fault::{FAULTS_END, TimedFault};
+use crate::problem::Kind;
+
+const CLIENTS: u64 = 3;
+/// Longest virtual time that a cluster may need to recover from all faults, unless its election timeouts are long.
+const RECOVERY_MAX: Duration = Duration::from_secs(30);
+/// How often a run looks again for a leader, or whether all nodes have recovered.
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(10);
+
+/// The clients of a run, and its nodes.
+#[derive(Clone)]
+pub(crate) struct Load {
+    group: Group,
+    /// How many clients have got an answer after the last fault, and have stopped.
+    stopped: Rc<Cell<u64>>,
+    /// Whether all nodes have recovered from all faults.
+    is_over: Rc<Cell<bool>>,
+    /// When the last fault ends.
+    faults_end: Rc<Cell<Time>>,
+}
+
+impl Load {
+    /// Lets clients write until the end of all faults. If it `goes_on`, they write again when all nodes have recovered.
+    pub(crate) fn start(group: &Group, goes_on: bool) -> Self {
+        let faults_end = Rc::new(Cell::new(Time::MAX));
+        let load = Self {
+            group: group.clone(),
+            stopped: Rc::default(),
+            is_over: Rc::default(),
+            faults_end,
+        };
+        for client in 1..=CLIENTS {
+            group.runtime().spawn(Owner::WORLD, load.clone().run_client(client, goes_on));
+        }
+        load
+    }
+
+    /// Lets faults happen, ends all of them, and then looks whether the cluster recovers.
+    pub(crate) fn plan_faults(&self, faults: Vec<TimedFault>) {
+        for TimedFault { at_ms, fault } in faults {
+            let time = Time::from_nanos(at_ms.saturating_mul(1_000_000));
+            self.at(time, move |load| load.group.apply(fault));
+        }
+        self.end_faults_at(Time::ZERO + FAULTS_END);
+    }
+
+    /// Ends all faults at this time, and then looks whether the cluster recovers.
+    pub(crate) fn end_faults_at(&self, end: Time) {
+        self.faults_end.set(end);
+        self.at(end, |load| load.group.recover_all());
+        // A disk that was slow first has to work off its flushes.
+        let backlog = self.group.nodes().map(|(_, node)| node.stores.disk.backlog()).max();
+        let elections = Duration::from_millis(self.group.0.elections.election_timeout_ms.1) * 10;
+        let recovery_max = RECOVERY_MAX.max(elections) + backlog.unwrap_or_default();
+        self.at(end + recovery_max, move |load| load.check_recovery(recovery_max));
+    }
+
+    fn at(&self, time: Time, act: impl FnOnce(&Self) + 'static) {
+        let load = self.clone();
+        self.group.runtime().at(time, Owner::WORLD, move || act(&load));
+    }
+
+    async fn run_client(self, client: u64, goes_on: bool) {
+        let group = &self.group;
+        let own_client = group.instance().client(group.links(Endpoint::Client(ClientId(client))));
+        let has_faults = || group.runtime().now() < self.faults_end.get();
+        group.run_client(&[client], own_client.as_ref(), has_faults).await;
+        self.stopped.update(|stopped| stopped + 1);
+        // Looking at all nodes after each step would take most of the time.
+        while !self.is_over() {
+            group.sleep(POLL_INTERVAL).await;
+            self.is_over
+                .update(|is_over| is_over || self.stopped.get() == CLIENTS && self.is_settled());
+        }
+        if goes_on {
+            group.run_client(&[client, 1], own_client.as_ref(), || true).await;
+        }
+    }
+
+    /// Whether the clients have stopped, and all nodes have recovered.
+    pub(crate) fn is_over(&self) -> bool {
+        self.is_over.get()
+    }
+
+    /// Whether all nodes that have joined run and have applied the same entries.
+    fn is_settled(&self) -> bool {
+        let joined = self.group.nodes().filter(|(_, state)| state.has_started());
+        let reached = |node| {
+            self.group.status(node).and_then(|status| Some((status.applied?, status.last_index)))
+        };
+        let reached: Vec<_> = joined.map(|(node, _)| reached(node)).collect();
+        self.group.0.changes.get() == 0
+            && reached.iter().all(|one| one.is_some() && *one == reached[0])
+    }
+
+    /// Reports a cluster that has not recovered in time.
+    fn check_recovery(&self, waited: Duration) {
+        if self.is_over() {
+            return;
+        }
+        let group = &self.group;
+        let problem = match CLIENTS - self.stopped.get() {
+            0 if group.0.changes.get() > 0 => "a membership change is not complete".to_owned(),
+            0 => "the nodes have not applied the same entries".to_owned(),
+            waiting => format!("{waiting} of {CLIENTS} clients have got no answer since"),
+        };
+        let joined = group.nodes().filter(|(_, state)| state.has_started());
+        let nodes: Vec<_> = joined.map(|(node, _)| self.describe(node)).collect();
+        let text = format!(
+            "{} s after the end of all faults, {problem}: {}",
+            waited.as_secs(),
+            nodes.join("; ")
+        );
+        // Then OpenRaft waits for the application, and not the other way round.
+        let hangs = group.nodes().any(|(_, state)| state.stores.hanging_call().is_some());
+        group.observer().report(if hangs { Kind::Application } else { Kind::NoRecovery }, text);
+    }
+
+    /// How far a node is, in a few words.
+    fn describe(&self, node: u16) -> String {
+        let state = self.group.node(node);
+        match (state.stores.hanging_call(), self.group.status(node)) {
+            (Some(call), _) => format!("n{node} waits for {call}"),
+            (None, None) if state.is_up.get() => format!("n{node} is starting"),
+            (None, None) => format!("n{node} is down"),
+            (None, Some(status)) => {
+                let role = status.role.map_or("has stopped".to_owned(), |role| {
+                    format!("is a {role:?}").to_lowercase()
+                });
+                let applied = status.applied.map_or(0, |applied| applied.index);
+                format!(
+                    "n{node} {role} and has applied {applied} of {}",
+                    status.last_index.unwrap_or_default()
+                )
+            }
+        }
+    }
+}

@@ -1,0 +1,188 @@
+//! What happens in a run, as events and facts for the checkers.
+
+mod model;
+mod states;
+mod terms;
+
+use std::any::Any;
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, btree_map};
+use std::rc::Rc;
+
+use shardscope_runtime::checker::{Checkers, Property, raft_properties};
+use shardscope_runtime::event::Event;
+use shardscope_runtime::probe::{Probe, Timed};
+use shardscope_runtime::runtime::Runtime;
+use shardscope_runtime::trace::Trace;
+
+use crate::problem::{Kind, Problem};
+use crate::raft::{Entry, LogId, Request, entry_text};
+use crate::record::Record;
+
+pub(crate) use model::{Model, Replay};
+pub(crate) use states::{State, States};
+pub(crate) use terms::Terms;
+
+/// Number of events after which the checkers run.
+const BATCH: u64 = 500;
+
+/// Raft's properties, except three. An application's state machine may forget what it has applied, which would violate
+/// R8 and R9. This crate compares states (R5) itself, because its reports show them.
+fn properties() -> Vec<Box<dyn Property>> {
+    let mut properties = raft_properties();
+    properties.retain(|property| !["R5", "R8", "R9"].contains(&property.info().id));
+    properties
+}
+
+/// Collects what happens in one run, and checks it.
+pub(crate) struct Observer {
+    pub(crate) runtime: Runtime,
+    pub(crate) trace: Trace,
+    pub(crate) probe: Probe,
+    terms: Rc<Terms>,
+    checked_until: Cell<u64>,
+    /// The entries that some node has begun to apply, by index.
+    applied: RefCell<BTreeMap<u64, LogId>>,
+    /// Those of them with a membership.
+    memberships: RefCell<Vec<LogId>>,
+    model: RefCell<Option<Box<dyn Model>>>,
+    /// The last entry that a client has got an answer to.
+    answered: Cell<u64>,
+    checkers: RefCell<(Checkers, Vec<Timed>)>,
+    pub(crate) states: States,
+    pub(crate) record: Rc<Record>,
+}
+
+impl Observer {
+    pub(crate) fn new(
+        runtime: Runtime,
+        terms: Rc<Terms>,
+        model: Option<Box<dyn Model>>,
+        record: Rc<Record>,
+    ) -> Self {
+        let trace = if record.has_reader { Trace::observed() } else { Trace::only_observed() };
+        record.trace.replace(trace.clone());
+        Self {
+            probe: Probe::attached_to(&trace),
+            trace,
+            runtime,
+            terms,
+            checked_until: Cell::default(),
+            applied: RefCell::default(),
+            memberships: RefCell::default(),
+            model: RefCell::new(model),
+            answered: Cell::default(),
+            checkers: RefCell::new((Checkers::new(properties()), Vec::new())),
+            states: States::default(),
+            record,
+        }
+    }
+
+    /// Reports what must not happen. Only the first problem counts: others may follow from it.
+    pub(crate) fn report(&self, kind: Kind, text: impl Into<String>) {
+        // The checkers run in batches, so they may not have seen an earlier one yet.
+        self.check();
+        self.record.report(Problem { time: self.runtime.now(), kind, text: text.into() });
+    }
+
+    /// Runs the checkers on what is new. Returns the first problem.
+    pub(crate) fn check(&self) -> Option<Problem> {
+        let (checkers, facts) = &mut *self.checkers.borrow_mut();
+        let mut events = self.record.events.borrow_mut();
+        let keep = |event: &Event| events.iter_mut().for_each(|events| events.push(event.clone()));
+        checkers.run(&self.trace, &self.probe, facts, keep);
+        if let Some(found) = checkers.violations().first() {
+            let text = self.terms.in_words(&format!("{} is false: {}", found.name, found.text));
+            let kind = Kind::Violation(found.name.to_owned());
+            self.record.report(Problem { time: found.event.time, kind, text });
+        }
+        self.record.problem.borrow().clone()
+    }
+
+    /// The number of properties, and of their comparisons so far.
+    pub(crate) fn check_counts(&self) -> (u32, u64) {
+        let checkers = self.checkers.borrow();
+        checkers.0.counts().fold((0, 0), |(count, sum), (_, _, more)| (count + 1, sum + more))
+    }
+
+    /// An answer as text, if the test has a model of the application.
+    pub(crate) fn describe(&self, answer: &dyn Any) -> Option<String> {
+        let is_read = self.record.has_reader;
+        self.model.borrow().as_ref().filter(|_| is_read).map(|model| model.describe(answer))
+    }
+
+    /// Runs the checkers if much has happened since they last did.
+    pub(crate) fn check_sometimes(&self) {
+        if self.trace.seq() > self.checked_until.get() + BATCH {
+            self.checked_until.set(self.trace.seq());
+            self.check();
+        }
+    }
+
+    /// A node begins to apply an entry. `request` reads its request, if it has one.
+    pub(crate) fn begin_apply(&self, entry: &Entry, request: impl FnOnce() -> Option<Request>) {
+        if let btree_map::Entry::Vacant(first) = self.applied.borrow_mut().entry(entry.id.index) {
+            first.insert(entry.id);
+            self.memberships.borrow_mut().extend(entry.members.as_ref().map(|_| entry.id));
+            if let Some(model) = &mut *self.model.borrow_mut()
+                && let Some(request) = request()
+            {
+                model.apply(entry.id.index, &request);
+            }
+        }
+    }
+
+    /// The last entry with a membership, up to this one.
+    pub(crate) fn membership_at(&self, last: Option<LogId>) -> Option<LogId> {
+        let last = last?.index;
+        self.memberships.borrow().iter().rfind(|entry| entry.index <= last).copied()
+    }
+
+    /// The last entry that a client has got an answer to.
+    pub(crate) fn last_answered(&self) -> u64 {
+        self.answered.get()
+    }
+
+    /// One of the application's own clients is asked to send a request.
+    pub(crate) fn sent(&self, request: &Request) {
+        if let Some(model) = &mut *self.model.borrow_mut() {
+            model.sent(request);
+        }
+    }
+
+    /// One of the application's own clients got an answer. When it was asked to send the request, `last_answered` had
+    /// been answered.
+    pub(crate) fn client_answered(&self, last_answered: u64, request: &Request, answer: &dyn Any) {
+        let Some(model) = &mut *self.model.borrow_mut() else { return };
+        match model.check_request(last_answered, request, answer) {
+            Ok(Some(index)) => self.answered.set(self.answered.get().max(index)),
+            Ok(None) => {}
+            Err(wrong) => self.report(Kind::Application, wrong),
+        }
+    }
+
+    /// A client got the answer to this entry. When it sent the request, `last_answered` had been answered.
+    pub(crate) fn answered(&self, last_answered: u64, id: LogId, answer: &dyn Any) {
+        let index = id.index;
+        self.answered.set(self.answered.get().max(index));
+        let applied = self.applied.borrow().get(&index).copied();
+        if applied != Some(id) {
+            let text = format!(
+                "a client got the answer to entry {id}, but the nodes applied {} there",
+                entry_text(applied)
+            );
+            self.report(Kind::Violation("answered entries are applied".into()), text);
+        }
+        if index <= last_answered {
+            let text = format!(
+                "a client's request became entry {index}, but entry {last_answered} had been answered before it was sent"
+            );
+            self.report(Kind::Violation("requests keep their order".into()), text);
+        }
+        if let Some(model) = &mut *self.model.borrow_mut()
+            && let Err(wrong) = model.check(index, answer)
+        {
+            self.report(Kind::Application, wrong);
+        }
+    }
+}

@@ -1,0 +1,170 @@
+//! Compares the states of all nodes.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::fmt::{self, Write as _};
+use std::hash::{Hash, Hasher};
+
+use shardscope_runtime::id::NodeId;
+
+/// Number of equal values that a report shows before and after a difference.
+const EQUAL_SHOWN: usize = 2;
+
+/// What a test compares of a node's state.
+#[derive(Clone)]
+pub(crate) struct State {
+    pub(crate) digest: u64,
+    /// The values in it. Empty if nobody will read them.
+    values: Vec<String>,
+}
+
+impl State {
+    /// Reads the state from what it hashes. `has_reader` is whether a report will show it.
+    pub(crate) fn new(value: &impl Hash, has_reader: bool) -> Self {
+        let digest = shardscope_runtime::trace::digest_of(value);
+        let mut values = Values::default();
+        if has_reader {
+            value.hash(&mut values);
+            values.end_text();
+        }
+        Self { digest, values: values.list }
+    }
+}
+
+/// Lists the values that are hashed.
+#[derive(Default)]
+struct Values {
+    list: Vec<String>,
+    text: Vec<u8>,
+}
+
+impl Values {
+    fn end_text(&mut self) {
+        if !self.text.is_empty() {
+            let text = std::mem::take(&mut self.text);
+            self.list.push(match String::from_utf8(text) {
+                Ok(text) => format!("{text:?}"),
+                Err(bytes) => format!("{:?}", bytes.as_bytes()),
+            });
+        }
+    }
+
+    fn add(&mut self, number: impl fmt::Display + Copy) {
+        self.end_text();
+        self.list.push(number.to_string());
+    }
+}
+
+impl Hasher for Values {
+    fn write(&mut self, bytes: &[u8]) {
+        self.text.extend(bytes);
+    }
+
+    fn write_u8(&mut self, byte: u8) {
+        // A text ends with this byte.
+        if byte == 0xff && !self.text.is_empty() { self.end_text() } else { self.add(byte) }
+    }
+
+    fn write_u16(&mut self, number: u16) {
+        self.add(number);
+    }
+
+    fn write_u32(&mut self, number: u32) {
+        self.add(number);
+    }
+
+    fn write_u64(&mut self, number: u64) {
+        self.add(number);
+    }
+
+    fn write_u128(&mut self, number: u128) {
+        self.add(number);
+    }
+
+    fn write_i8(&mut self, number: i8) {
+        self.add(number);
+    }
+
+    fn write_i16(&mut self, number: i16) {
+        self.add(number);
+    }
+
+    fn write_i32(&mut self, number: i32) {
+        self.add(number);
+    }
+
+    fn write_i64(&mut self, number: i64) {
+        self.add(number);
+    }
+
+    fn write_i128(&mut self, number: i128) {
+        self.add(number);
+    }
+
+    /// The length of a list, or which variant of an enum a value is.
+    fn write_usize(&mut self, _: usize) {
+        self.end_text();
+    }
+
+    fn write_isize(&mut self, _: isize) {
+        self.end_text();
+    }
+
+    fn finish(&self) -> u64 {
+        0
+    }
+}
+
+/// The first state that a node reached after each entry.
+#[derive(Default)]
+pub(crate) struct States(RefCell<BTreeMap<u64, (NodeId, State)>>);
+
+impl States {
+    /// Compares the state of `node` after the entry at `index` with the first one there. Returns the difference.
+    pub(crate) fn compare(&self, index: u64, node: NodeId, state: &State) -> Option<String> {
+        let mut states = self.0.borrow_mut();
+        let (first_node, first) = states.entry(index).or_insert_with(|| (node, state.clone()));
+        (first.digest != state.digest).then(|| difference((*first_node, first), (node, state)))
+    }
+}
+
+/// Shows both states, without most of what is equal. It is empty if nobody will read it.
+fn difference(one: (NodeId, &State), other: (NodeId, &State)) -> String {
+    let (a, b) = (&one.1.values, &other.1.values);
+    if a.is_empty() && b.is_empty() {
+        return String::new();
+    }
+    let same = |(a, b): &(&String, &String)| a == b;
+    let before = a.iter().zip(b).take_while(same).count();
+    let rest = a.len().min(b.len()) - before;
+    let after = a.iter().rev().zip(b.iter().rev()).take(rest).take_while(same).count();
+    let mut text = String::new();
+    for (node, State { values, .. }) in [one, other] {
+        let from = before.saturating_sub(EQUAL_SHOWN);
+        let to = (values.len() - after + EQUAL_SHOWN).min(values.len());
+        let (start, end) =
+            (if from > 0 { "… " } else { "" }, if to < values.len() { " …" } else { "" });
+        write!(text, "\n  {node}: {start}{}{end}", values[from..to].join(" "))
+            .expect("writing to a String cannot fail");
+    }
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_difference_shows_both_states() {
+        let states = States::default();
+        let state = |changed: u64| {
+            let values = (1_u64..20).map(|n| (format!("c{n}"), if n == 7 { changed } else { n }));
+            State::new(&values.collect::<Vec<_>>(), true)
+        };
+        assert_eq!(states.compare(5, NodeId(1), &state(7)), None);
+        assert_eq!(states.compare(5, NodeId(2), &state(7)), None);
+        let difference = states.compare(5, NodeId(3), &state(70)).expect("they differ");
+        let expected = "\n  n1: … 6 \"c7\" 7 \"c8\" 8 …\n  n3: … 6 \"c7\" 70 \"c8\" 8 …";
+        assert_eq!(difference, expected);
+    }
+}

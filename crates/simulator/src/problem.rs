@@ -1,0 +1,69 @@
+//! What a run has found.
+
+use std::path::Path;
+
+use serde::{Deserialize, Serialize};
+use shardscope_runtime::runtime::Time;
+
+use crate::system::{AbortReason, Panic};
+
+/// Something that must not happen.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Problem {
+    pub(crate) time: Time,
+    pub(crate) kind: Kind,
+    /// A sentence without a full stop.
+    pub(crate) text: String,
+}
+
+/// What was observed. Only the first kind says whose fault it is.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Kind {
+    /// The application has broken a rule of OpenRaft's traits, returned an error, panicked, or failed a check of the test.
+    Application,
+    /// OpenRaft has panicked at this place.
+    RaftPanic(String),
+    /// OpenRaft has stopped or not started, although no store returned an error.
+    RaftError,
+    /// The guarantee of Raft with this name does not hold.
+    Violation(String),
+    /// The cluster has not recovered from its faults.
+    NoRecovery,
+    /// The test's own steps have not ended.
+    Timeout,
+    Aborted(AbortReason),
+}
+
+impl From<&Panic> for Kind {
+    fn from(panic: &Panic) -> Self {
+        let folders: Vec<_> =
+            Path::new(&panic.location).iter().map(|part| part.to_string_lossy()).collect();
+        let is_openraft = |name: &str| {
+            name == "openraft"
+                || ["openraft-0.", "openraft-rt-", "validit-"]
+                    .iter()
+                    .any(|start| name.starts_with(start))
+        };
+        match folders.windows(2).any(|pair| is_openraft(&pair[0]) && pair[1] == "src") {
+            true => Self::RaftPanic(panic.location.clone()),
+            false => Self::Application,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_panic_belongs_to_openraft_only_if_it_is_in_its_source() {
+        let is_openraft = |location: &str| {
+            Kind::from(&Panic { location: location.into(), ..Panic::default() })
+                != Kind::Application
+        };
+        assert!(is_openraft("/registry/openraft-0.9.26/src/engine/mod.rs:1:2"));
+        assert!(is_openraft("/checkouts/openraft-1f2e/9a94c08/openraft/src/lib.rs:1:2"));
+        assert!(!is_openraft("src/openraft/store.rs:1:2"));
+        assert!(!is_openraft("/registry/openraft-memstore-0.9.26/src/lib.rs:1:2"));
+    }
+}

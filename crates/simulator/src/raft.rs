@@ -1,0 +1,189 @@
+//! Raft's data, without the types of any version of OpenRaft. A node is its position, from 1.
+
+use std::any::Any;
+use std::fmt;
+use std::rc::Rc;
+use std::time::Duration;
+
+use shardscope_engine::view::LogEntryKind;
+use shardscope_runtime::event::Role;
+use shardscope_runtime::id::{NodeId, ReplicaId, term_of};
+use shardscope_runtime::probe::{Config, LogPoint, VoteFact};
+
+/// A report shows this much of a request.
+const QUOTED_CHARS_MAX: usize = 160;
+
+/// The leader of a term.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Leader {
+    /// The checkers compare these. With OpenRaft's default leader ids, it contains the node, because a term can have several leaders.
+    pub(crate) number: u64,
+    /// As OpenRaft prints it.
+    pub(crate) name: &'static str,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct LogId {
+    pub(crate) leader: Leader,
+    pub(crate) index: u64,
+}
+
+impl LogId {
+    pub(crate) fn point(self) -> LogPoint {
+        LogPoint { term: self.leader.number, index: self.index }
+    }
+}
+
+impl fmt::Display for LogId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}.{}", self.leader.name, self.index)
+    }
+}
+
+/// The index after this entry.
+pub(crate) fn next_index(id: Option<LogId>) -> u64 {
+    id.map_or(0, |id| id.index + 1)
+}
+
+/// Such as "entry T1-N1.5" or "no entry".
+pub(crate) fn entry_text(id: Option<LogId>) -> String {
+    id.map_or("no entry".to_owned(), |id| format!("entry {id}"))
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Vote {
+    /// See [`Leader::number`].
+    pub(crate) number: u64,
+    pub(crate) candidate: u16,
+    /// Whether a quorum has granted it.
+    pub(crate) is_committed: bool,
+}
+
+impl Vote {
+    pub(crate) fn fact(self) -> VoteFact {
+        let candidate = ReplicaId(self.candidate.into());
+        VoteFact { term: self.number, candidate, won: self.is_committed }
+    }
+}
+
+impl fmt::Display for Vote {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let committed = if self.is_committed { "committed " } else { "" };
+        write!(f, "a {committed}vote for n{} in term {}", self.candidate, term_of(self.number))
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Members {
+    /// The voters of each configuration. There are two while they change.
+    pub(crate) voters: Vec<Vec<u16>>,
+    /// Voters and learners.
+    pub(crate) nodes: Vec<u16>,
+}
+
+impl Members {
+    pub(crate) fn learners(&self) -> Vec<u16> {
+        let is_voter = |node: &&u16| self.voters.iter().any(|voters| voters.contains(node));
+        self.nodes.iter().filter(|node| !is_voter(node)).copied().collect()
+    }
+
+    /// Whether the voters that `has` accepts are a majority of each configuration.
+    pub(crate) fn has_quorum(&self, has: impl Fn(u16) -> bool) -> bool {
+        let majority =
+            |all: &Vec<u16>| all.iter().filter(|node| has(**node)).count() * 2 > all.len();
+        self.voters.iter().all(majority)
+    }
+
+    pub(crate) fn fact(&self) -> Rc<Config> {
+        let replica = |node: &u16| ReplicaId((*node).into());
+        Rc::new(Config {
+            voters: self.voters.iter().map(|voters| voters.iter().map(replica).collect()).collect(),
+            nodes: self.nodes.iter().map(|node| (replica(node), NodeId(*node))).collect(),
+        })
+    }
+}
+
+impl fmt::Display for Members {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let list = |nodes: &Vec<u16>| {
+            nodes.iter().map(|node| format!("n{node}")).collect::<Vec<_>>().join(" ")
+        };
+        write!(f, "voters {}", self.voters.iter().map(list).collect::<Vec<_>>().join(" → "))?;
+        match self.learners() {
+            learners if learners.is_empty() => Ok(()),
+            learners => write!(f, ", learners {}", list(&learners)),
+        }
+    }
+}
+
+/// How far a state machine or a snapshot is.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Applied {
+    pub(crate) last: Option<LogId>,
+    /// The entry with the last membership.
+    pub(crate) membership: Option<LogId>,
+    pub(crate) members: Members,
+    /// Of that membership, with the addresses of its nodes.
+    pub(crate) digest: u64,
+}
+
+/// An entry of the log.
+#[derive(Clone)]
+pub(crate) struct Entry {
+    pub(crate) id: LogId,
+    pub(crate) digest: u64,
+    pub(crate) kind: LogEntryKind,
+    pub(crate) members: Option<Members>,
+    /// Its request or membership in the application's words. Empty if nobody will read it.
+    pub(crate) text: String,
+}
+
+impl fmt::Display for Entry {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "entry {}", self.id)?;
+        match self.text.char_indices().nth(QUOTED_CHARS_MAX) {
+            _ if self.text.is_empty() => Ok(()),
+            Some((end, _)) => write!(f, " ({}…)", &self.text[..end]),
+            None => write!(f, " ({})", self.text),
+        }
+    }
+}
+
+/// What a running raft says of itself.
+pub(crate) struct Status {
+    /// `None` once it has stopped.
+    pub(crate) role: Option<Role>,
+    pub(crate) vote: Vote,
+    pub(crate) leader: Option<u16>,
+    pub(crate) last_index: Option<u64>,
+    pub(crate) applied: Option<LogId>,
+    pub(crate) snapshot_index: u64,
+    /// The entry with its membership.
+    pub(crate) membership: Option<LogId>,
+    pub(crate) members: Members,
+    /// For a leader: the last index that each node has.
+    pub(crate) progress: Vec<(u16, u64)>,
+    pub(crate) since_quorum_ack: Option<Duration>,
+}
+
+/// A request of the application.
+#[derive(Clone)]
+pub(crate) struct Request {
+    pub(crate) value: Rc<dyn Any>,
+    pub(crate) text: fn(&dyn Any) -> String,
+}
+
+impl Request {
+    pub(crate) fn get<D: 'static>(&self) -> &D {
+        self.value.downcast_ref().expect("a run has one type of request")
+    }
+}
+
+impl fmt::Display for Request {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&(self.text)(&*self.value))
+    }
+}
+
+/// The application's answer to a request.
+pub(crate) type Answer = Box<dyn Any>;

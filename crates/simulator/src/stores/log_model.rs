@@ -1,0 +1,300 @@
+//! What a log store must have, by the calls that it got.
+//!
+//! A call that had not returned at a crash may have happened or not. OpenRaft requires that writes take effect in
+//! their order. So when the store acknowledges an append, everything before it is durable too. A truncation without a
+//! later acknowledgement may be lost: the entries that it removed may be there again.
+
+use std::collections::BTreeMap;
+use std::ops::{Bound, Range, RangeBounds};
+
+use crate::raft::{Entry, LogId, Vote, entry_text, next_index};
+
+/// What one log store has, and what it may have after a crash.
+#[derive(Default)]
+pub(crate) struct LogModel {
+    /// The last call that writes entries. Calls are numbered from 1.
+    last_call: u64,
+    /// The last call that the store has acknowledged.
+    acknowledged_call: u64,
+    /// The last call that OpenRaft knows to be durable. The simulated disk passes an acknowledgement on when its flush ends.
+    durable_call: u64,
+    entries: BTreeMap<u64, KnownEntry>,
+    /// Entries that a truncation has removed, and that may still be on the disk.
+    removed: Vec<KnownEntry>,
+    /// The last entry that a call of `purge` has named.
+    pub(crate) purged: Option<LogId>,
+    vote: Option<Vote>,
+    /// The vote of a call that has not returned.
+    new_vote: Option<Vote>,
+    /// How often entries were removed.
+    removals: u64,
+    /// The index after the last one that the store must be able to read.
+    readable_end: u64,
+}
+
+struct KnownEntry {
+    entry: Entry,
+    /// The call that wrote or removed it.
+    call: u64,
+}
+
+/// A read that has begun.
+pub(crate) struct Read {
+    removals: u64,
+    /// The indices that it must return.
+    expected: Range<u64>,
+}
+
+/// What a log store has after a restart.
+pub(crate) struct FoundLog {
+    pub(crate) vote: Option<Vote>,
+    pub(crate) purged: Option<LogId>,
+    pub(crate) last: Option<LogId>,
+    pub(crate) entries: Vec<Entry>,
+}
+
+impl LogModel {
+    /// The store is asked to append these entries. Returns the number of the call.
+    pub(super) fn append(&mut self, entries: Vec<Entry>) -> u64 {
+        self.last_call += 1;
+        let call = self.last_call;
+        self.entries
+            .extend(entries.into_iter().map(|entry| (entry.id.index, KnownEntry { entry, call })));
+        call
+    }
+
+    /// The call that appends the entries before this index has returned.
+    pub(super) fn appended(&mut self, end: u64) {
+        self.readable_end = self.readable_end.max(end);
+    }
+
+    /// The store has acknowledged this call.
+    pub(super) fn acknowledged(&mut self, call: u64) {
+        self.acknowledged_call = self.acknowledged_call.max(call);
+    }
+
+    /// OpenRaft learns that this call is durable, and so are all before it.
+    pub(super) fn flushed(&mut self, call: u64) {
+        self.durable_call = self.durable_call.max(call);
+        let durable = self.durable_call;
+        self.removed.retain(|known| known.call > durable);
+    }
+
+    /// The simulated disk loses what it has not flushed. Returns the last entry that is left.
+    pub(crate) fn lose_power(&mut self) -> Option<LogId> {
+        self.acknowledged_call = self.durable_call;
+        let mut durable =
+            self.entries.values().rev().filter(|known| known.call <= self.durable_call);
+        durable.next().map(|known| known.entry.id).max(self.purged)
+    }
+
+    /// The index of the last entry.
+    pub(super) fn last_index(&self) -> u64 {
+        self.entries.keys().next_back().copied().unwrap_or_default()
+    }
+
+    /// The index of the last entry, also if that was purged.
+    pub(crate) fn last(&self) -> u64 {
+        self.last_index().max(self.purged.map_or(0, |purged| purged.index))
+    }
+
+    /// The index after all entries that the store can have.
+    pub(crate) fn end(&self) -> u64 {
+        self.removed.iter().map(|known| known.entry.id.index).fold(self.last(), u64::max) + 1
+    }
+
+    /// The last entries, at most `count`.
+    pub(crate) fn tail(&self, count: usize) -> impl Iterator<Item = &Entry> {
+        self.entries
+            .values()
+            .skip(self.entries.len().saturating_sub(count))
+            .map(|known| &known.entry)
+    }
+
+    /// Whether everything up to this entry is durable.
+    pub(super) fn is_durable(&self, index: u64) -> bool {
+        self.entries.get(&index).is_none_or(|known| known.call <= self.durable_call)
+    }
+
+    /// The store is asked to remove all entries from this index on. Returns the number of the call.
+    pub(super) fn truncate(&mut self, from: u64) -> u64 {
+        self.last_call += 1;
+        self.removals += 1;
+        let (removed, call) = (self.entries.split_off(&from).into_values(), self.last_call);
+        self.removed.extend(removed.map(|known| KnownEntry { call, ..known }));
+        self.readable_end = self.readable_end.min(from);
+        call
+    }
+
+    /// The store is asked to remove all entries up to this one.
+    pub(super) fn purge(&mut self, until: LogId) {
+        self.removals += 1;
+        self.purged = self.purged.max(Some(until));
+        self.entries = self.entries.split_off(&(until.index + 1));
+    }
+
+    pub(super) fn save_vote(&mut self, vote: Vote) {
+        self.new_vote = Some(vote);
+    }
+
+    pub(super) fn vote_saved(&mut self) {
+        self.vote = self.new_vote.take().or(self.vote);
+    }
+
+    /// The last vote that the store has saved.
+    pub(crate) fn vote(&self) -> Option<Vote> {
+        self.vote
+    }
+
+    /// A read of this range begins.
+    pub(crate) fn begin_read(&self, range: &impl RangeBounds<u64>) -> Read {
+        let from = match range.start_bound() {
+            Bound::Included(from) => *from,
+            Bound::Excluded(before) => before + 1,
+            Bound::Unbounded => 0,
+        };
+        let to = match range.end_bound() {
+            Bound::Included(last) => last.saturating_add(1),
+            Bound::Excluded(to) => *to,
+            Bound::Unbounded => u64::MAX,
+        };
+        let first = self.entries.keys().next().copied().unwrap_or(u64::MAX);
+        let expected = from.max(first).max(next_index(self.purged))..to.min(self.readable_end);
+        Read { removals: self.removals, expected }
+    }
+
+    /// The first entry that a read has not returned in its place.
+    pub(crate) fn missed_by(
+        &self,
+        read: Read,
+        found: impl Iterator<Item = LogId>,
+    ) -> Option<&Entry> {
+        // The log may have changed meanwhile.
+        let expected = Some(read.expected).filter(|_| read.removals == self.removals)?;
+        let mut found = found.skip_while(|id| id.index < expected.start);
+        let known =
+            expected.clone().map(|index| self.entries.get(&index).map(|known| &known.entry));
+        known
+            .map(|known| (known, found.next()))
+            .find_map(|(known, id)| known.filter(|known| Some(known.id) != id))
+    }
+
+    /// From now on, the store has what was found after a restart. Returns the first index at which that can differ from what was
+    /// durable before.
+    pub(super) fn restart(&mut self, found: &FoundLog) -> u64 {
+        let unsure = self.entries.values().filter(|known| known.call > self.durable_call);
+        let end = self.entries.keys().next_back().map_or(0, |last| last + 1);
+        let changed =
+            unsure.chain(&self.removed).map(|known| known.entry.id.index).fold(end, u64::min);
+        let call = self.last_call + 1;
+        let known = |entry: &Entry| (entry.id.index, KnownEntry { entry: entry.clone(), call });
+        *self = Self {
+            last_call: call,
+            acknowledged_call: call,
+            durable_call: call,
+            entries: found.entries.iter().map(known).collect(),
+            purged: found.purged,
+            vote: found.vote,
+            removals: self.removals + 1,
+            readable_end: next_index(found.last),
+            ..Self::default()
+        };
+        changed
+    }
+
+    /// Compares what the store has after a restart with what it must have. It may have purged by itself up to `covered`, the end
+    /// of its snapshot or of its state machine. The error says what is wrong.
+    pub(super) fn check_restart(
+        &self,
+        found: &FoundLog,
+        covered: Option<LogId>,
+    ) -> Result<(), String> {
+        self.check_vote(found.vote)?;
+        let FoundLog { purged, last, entries, .. } = found;
+        let first = next_index(*purged);
+        if first > next_index(self.purged).max(next_index(covered)) {
+            return Err(format!(
+                "has purged its log up to {} after a restart, but `purge` was called only up to {}",
+                entry_text(*purged),
+                entry_text(self.purged),
+            ));
+        }
+        let found: BTreeMap<u64, &Entry> =
+            entries.iter().map(|entry| (entry.id.index, entry)).collect();
+        self.check_entries(first, &found)?;
+        let last_found = found.keys().next_back().copied();
+        if let Some(hole) =
+            last_found.and_then(|last| (first..last).find(|at| !found.contains_key(at)))
+        {
+            return Err(format!(
+                "has no entry {hole} after a restart, but later ones, and `get_log_state` says that it has purged its log up \
+                 to {}: its log has a hole",
+                entry_text(*purged)
+            ));
+        }
+        let end = found
+            .values()
+            .next_back()
+            .map(|entry| entry.id)
+            .filter(|id| id.index >= first)
+            .or(*purged);
+        if next_index(*last) != next_index(end) {
+            return Err(format!(
+                "has a log that ends with {} after a restart, but `get_log_state` returns {} as the last one",
+                entry_text(end),
+                entry_text(*last)
+            ));
+        }
+        Ok(())
+    }
+
+    fn check_vote(&self, found: Option<Vote>) -> Result<(), String> {
+        // Nobody campaigns in term 0, so such a vote is as good as none.
+        let real = |vote: Option<Vote>| vote.filter(|vote| vote.number > 0);
+        let (found, saved) = (real(found), real(self.vote));
+        if found == saved || found.is_some() && found == self.new_vote {
+            return Ok(());
+        }
+        let text = |vote: Option<Vote>| vote.map_or("none".to_owned(), |vote| vote.to_string());
+        Err(format!(
+            "forgot its vote in a restart: `save_vote` had saved {}, and `read_vote` returns {}. So it may vote for two nodes \
+             in one term",
+            text(saved),
+            text(found)
+        ))
+    }
+
+    /// Checks the entries from the index `first` on.
+    fn check_entries(&self, first: u64, found: &BTreeMap<u64, &Entry>) -> Result<(), String> {
+        let acknowledged =
+            self.entries.range(first..).filter(|(_, known)| known.call <= self.acknowledged_call);
+        for (index, KnownEntry { entry, .. }) in acknowledged {
+            if found.get(index).is_none_or(|found| found.id != entry.id) {
+                let instead =
+                    found.get(index).map(|found| format!(". It has {found} in its place"));
+                return Err(format!(
+                    "lost {entry} in a restart, which its log store had acknowledged{}",
+                    instead.unwrap_or_default()
+                ));
+            }
+        }
+        // A purge need not be durable, so entries that it has removed may be there again.
+        for (index, entry) in found.range(first.max(next_index(self.purged))..) {
+            let removed = self.removed.iter().filter(|known| known.call > self.acknowledged_call);
+            let mut candidates = self.entries.get(index).into_iter().chain(removed);
+            match candidates.find(|known| known.entry.id == entry.id).map(|known| &known.entry) {
+                Some(known) if known.digest == entry.digest => {}
+                Some(known) => {
+                    return Err(format!("has {entry} after a restart, but had appended {known}"));
+                }
+                None => {
+                    return Err(format!(
+                        "has {entry} after a restart, which its log store should have removed: it had truncated its log, and \
+                         has acknowledged later entries"
+                    ));
+                }
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,172 @@
+//! What the state machine of a node applies, builds and installs.
+
+use shardscope_runtime::event::{EntryKind, EventKind};
+use shardscope_runtime::id::ReplicaAddress;
+use shardscope_runtime::key::Epoch;
+use shardscope_runtime::probe::{Fact, LogPoint, RowFact, SnapshotFact};
+
+use super::{NodeStores, RANGE};
+use crate::observer::State;
+use crate::raft::{Applied, Entry, LogId, entry_text, next_index};
+
+impl NodeStores {
+    /// Whether the state machine gets the next entries one at a time, so that the states after all of them can be compared.
+    /// Otherwise it gets them in one batch, as from OpenRaft.
+    pub(crate) fn splits_batch(&self) -> bool {
+        self.batches.borrow_mut().chance(1, 2)
+    }
+
+    /// The state machine gets entries or a snapshot up to this one.
+    pub(crate) fn give(&self, last: Option<LogId>) {
+        self.given.set(self.given.get().max(last.map_or(0, |last| last.index)));
+    }
+
+    /// Whether the node's state after this entry is known. After a crash, parts of later entries may be in it already.
+    pub(crate) fn knows_state(&self, index: u64) -> bool {
+        index >= self.unsure_until.get()
+    }
+
+    /// The state machine has applied these entries. Then it says that it is at `found`, and has this state.
+    pub(crate) fn applied(&self, entries: &[Entry], found: Option<LogId>, state: Option<&State>) {
+        let Some((last, before)) = entries.split_last() else { return };
+        if before.iter().any(|entry| Some(entry.id) == found) {
+            let found = entry_text(found);
+            self.report(format_args!(
+                "has applied the entries up to {}, but `applied_state` returns {found}",
+                last.id
+            ));
+        }
+        before.iter().for_each(|entry| self.record_applied(entry, None));
+        self.record_applied(last, state);
+        let state = state.filter(|_| last.id.index > 0 && self.knows_state(last.id.index));
+        if let Some(difference) = self.difference(last.id.index, state) {
+            self.report(format_args!(
+                "'s state machine has a different state from the others after it has applied {last}{difference}"
+            ));
+        }
+    }
+
+    fn record_applied(&self, entry: &Entry, state: Option<&State>) {
+        let at @ LogPoint { term, index: index @ 1.. } = entry.id.point() else { return };
+        let address @ ReplicaAddress { node, shard, replica } = self.address();
+        self.observer.probe.record(|| Fact::Applied { address, at, digest: entry.digest });
+        let kind = if entry.members.is_some() { EntryKind::Membership } else { EntryKind::Data };
+        let digest = state.map_or(0, |state| state.digest);
+        self.observer.trace.record(EventKind::Applied {
+            node,
+            shard,
+            replica,
+            index,
+            term,
+            kind,
+            digest,
+        });
+    }
+
+    fn difference(&self, index: u64, state: Option<&State>) -> Option<String> {
+        self.observer.states.compare(index, self.node, state?)
+    }
+
+    /// `build_snapshot` has returned `built`, and `get_current_snapshot` then `current`. That may be a newer one.
+    pub(crate) fn snapshot_built(&self, built: &Applied, current: Option<&Applied>) {
+        let expected = self.observer.membership_at(built.last);
+        if next_index(built.membership) < next_index(expected) {
+            self.report(format_args!(
+                "built a snapshot with the membership of {}, but the last membership up to its end is in {}",
+                entry_text(built.membership),
+                entry_text(expected)
+            ));
+        }
+        self.has_current_snapshot("build_snapshot", built, current);
+        let ReplicaAddress { node, shard, replica } = self.address();
+        let index = built.last.map_or(0, |last| last.index);
+        self.observer.trace.record(EventKind::SnapshotTaken { node, shard, replica, index });
+    }
+
+    /// The state machine has installed `snapshot`. Then it says that it is at `found`, and has this state and this snapshot.
+    pub(crate) fn snapshot_installed(
+        &self,
+        snapshot: &Applied,
+        found: &Applied,
+        state: Option<&State>,
+        current: Option<&Applied>,
+    ) {
+        let last = entry_text(snapshot.last);
+        if found.last != snapshot.last {
+            let found = entry_text(found.last);
+            self.report(format_args!(
+                "has installed a snapshot up to {last}, but `applied_state` returns {found}"
+            ));
+        } else if found != snapshot {
+            self.report(format_args!(
+                "has installed a snapshot up to {last}, but `applied_state` returns another membership than the snapshot has"
+            ));
+        }
+        self.has_current_snapshot("install_snapshot", snapshot, current);
+        let LogPoint { term, index } = snapshot.last.map(LogId::point).unwrap_or_default();
+        let ReplicaAddress { node, shard, replica } = self.address();
+        let (range, epoch, keys, digest) =
+            (RANGE, Epoch::default(), 0, state.map_or(0, |state| state.digest));
+        let installed = EventKind::SnapshotInstalled {
+            node,
+            shard,
+            replica,
+            index,
+            term,
+            range,
+            epoch,
+            keys,
+            digest,
+        };
+        self.observer.trace.record(installed);
+        if let Some(difference) = self.difference(index, state) {
+            self.report(format_args!(
+                "has a different state from the others after `install_snapshot` with a snapshot up to entry {index}{difference}"
+            ));
+        }
+    }
+
+    /// The call with this name has stored a snapshot.
+    fn has_current_snapshot(&self, call: &str, stored: &Applied, current: Option<&Applied>) {
+        self.has_snapshot(Some(stored));
+        self.has_snapshot(current);
+        if next_index(self.snapshot.get()) < next_index(stored.last) {
+            self.report(format_args!(
+                "'s `get_current_snapshot` returns {} right after `{call}` with a snapshot up to {}",
+                snapshot_text(self.snapshot.get()),
+                entry_text(stored.last)
+            ));
+        }
+        self.check_snapshot_covers_purged();
+    }
+
+    /// The state machine has this snapshot now.
+    pub(crate) fn has_snapshot(&self, snapshot: Option<&Applied>) {
+        self.snapshot.set(snapshot.and_then(|snapshot| snapshot.last));
+        if let Some(Applied { last: Some(last), members, .. }) = snapshot
+            && last.index >= next_index(self.newest_snapshot.get())
+        {
+            self.newest_snapshot.set(Some(*last));
+            let snapshot = SnapshotFact { at: last.point(), range: RANGE, config: members.fact() };
+            self.write_durably(vec![RowFact::Snapshot { replica: self.replica(), snapshot }]);
+            self.wake_waiting();
+        }
+    }
+
+    pub(super) fn check_snapshot_covers_purged(&self) {
+        let (purged, current) = (self.log.borrow().purged, self.snapshot.get());
+        if next_index(current) < next_index(purged) {
+            self.report(format_args!(
+                "had a snapshot up to {}, and has purged its log up to {}. But now `get_current_snapshot` returns {}",
+                entry_text(self.newest_snapshot.get()),
+                entry_text(purged),
+                snapshot_text(current)
+            ));
+        }
+    }
+}
+
+/// Such as "a snapshot up to entry T1-N1.5" or "no snapshot".
+pub(super) fn snapshot_text(last: Option<LogId>) -> String {
+    last.map_or("no snapshot".to_owned(), |last| format!("a snapshot up to entry {last}"))
+}

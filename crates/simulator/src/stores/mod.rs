@@ -1,0 +1,173 @@
+//! The stores of one node, as the simulator sees them. It makes their calls take time, crashes the node in them, checks their
+//! results, and tells the checkers what is durable.
+
+mod calls;
+mod disk;
+mod log;
+mod log_model;
+mod machine;
+mod restart;
+mod undropped;
+
+use std::cell::{Cell, RefCell};
+use std::collections::VecDeque;
+use std::fmt::Display;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use futures::channel::oneshot;
+use shardscope_runtime::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
+use shardscope_runtime::key::{Key, KeyRange};
+use shardscope_runtime::probe::{Fact, Promise, RowFact};
+use shardscope_runtime::runtime::{Owner, Rng, Time};
+
+use crate::observer::Observer;
+use crate::problem::Kind;
+use crate::raft::LogId;
+use crate::system::Host;
+
+pub(crate) use calls::CallFaults;
+pub(crate) use disk::{Disk, FLUSH};
+pub(crate) use log::Append;
+pub(crate) use log_model::{FoundLog, LogModel};
+pub(crate) use restart::Found;
+pub(crate) use undropped::{Crashed, Undropped};
+
+/// The checkers know ranges of keys. An application has one.
+const RANGE: KeyRange = KeyRange { start: Key(1), end: Key(2) };
+
+/// What one node's stores have done. Outlives its crashes.
+pub(crate) struct NodeStores {
+    pub(crate) observer: Rc<Observer>,
+    pub(crate) node: NodeId,
+    pub(crate) host: Arc<Host>,
+    pub(crate) crashed: Rc<Crashed>,
+    pub(crate) disk: Disk,
+    pub(crate) log: RefCell<LogModel>,
+    /// The last entry that OpenRaft has called committed.
+    pub(crate) committed: Cell<u64>,
+    faults: Rc<CallFaults>,
+    /// The calls that have not returned, with their starts, oldest first.
+    open_calls: RefCell<Vec<(&'static str, Time)>>,
+    /// Whether the node crashes when its log store next acknowledges an entry.
+    crashes_after_append: Cell<bool>,
+    /// What waits until entries or snapshots are durable. Each goes on when its sender is dropped.
+    waiting: RefCell<Vec<oneshot::Sender<()>>>,
+    /// Rows that are not durable yet, each with the number of its call.
+    unflushed: RefCell<VecDeque<(u64, Rc<Vec<RowFact>>)>>,
+    /// The last entry that the state machine was given.
+    given: Cell<u64>,
+    /// After a crash, the state machine may have applied parts of the entries up to this one.
+    unsure_until: Cell<u64>,
+    /// The last entry in the snapshot that the state machine has now.
+    snapshot: Cell<Option<LogId>>,
+    /// The last entry in the newest snapshot that it has had since the node started.
+    newest_snapshot: Cell<Option<LogId>>,
+    /// Decides how the state machine gets its entries.
+    batches: RefCell<Rng>,
+}
+
+impl NodeStores {
+    pub(crate) fn new(
+        observer: Rc<Observer>,
+        faults: Rc<CallFaults>,
+        node: NodeId,
+        host: Arc<Host>,
+    ) -> Self {
+        let runtime = &observer.runtime;
+        let stores = Self {
+            batches: RefCell::new(runtime.rng("batches", &[node.0.into()])),
+            disk: Disk::new(runtime.clone(), Owner { node: node.0, scope: 0 }),
+            observer,
+            node,
+            host,
+            faults,
+            crashed: Rc::default(),
+            open_calls: RefCell::default(),
+            log: RefCell::default(),
+            committed: Cell::default(),
+            crashes_after_append: Cell::default(),
+            waiting: RefCell::default(),
+            unflushed: RefCell::default(),
+            given: Cell::default(),
+            unsure_until: Cell::default(),
+            snapshot: Cell::default(),
+            newest_snapshot: Cell::default(),
+        };
+        let ReplicaAddress { shard, replica, .. } = stores.address();
+        stores.write_durably(vec![RowFact::Record { replica, shard, destroyed: false }]);
+        stores
+    }
+
+    pub(crate) fn replica(&self) -> ReplicaId {
+        ReplicaId(self.node.0.into())
+    }
+
+    pub(crate) fn address(&self) -> ReplicaAddress {
+        ReplicaAddress { node: self.node, shard: ShardId::GROUP, replica: self.replica() }
+    }
+
+    pub(crate) fn owner(&self) -> Owner {
+        Owner { node: self.node.0, scope: 0 }
+    }
+
+    /// Whether a report or a page will show entries and states.
+    pub(crate) fn has_reader(&self) -> bool {
+        self.observer.record.has_reader
+    }
+
+    /// Reports that the application has done something wrong on this node. The text follows the node's name.
+    pub(crate) fn report(&self, problem: impl Display) {
+        let problem = problem.to_string();
+        let space = if problem.starts_with("'s") { "" } else { " " };
+        self.observer.report(Kind::Application, format!("{}{space}{problem}", self.node));
+    }
+
+    /// The node sends a reply that promises this.
+    pub(crate) fn promise(&self, promise: Promise) {
+        self.observer.probe.record(|| Fact::ReplySent { address: self.address(), promise });
+    }
+
+    /// The number of the term of the last saved vote.
+    pub(crate) fn term(&self) -> u64 {
+        self.log.borrow().vote().map_or(0, |vote| vote.number)
+    }
+
+    /// The node crashes.
+    pub(crate) fn crash(&self) {
+        self.disk.crash();
+        self.crashes_after_append.set(false);
+        self.unsure_until.set(self.given.get());
+        self.unflushed.borrow_mut().clear();
+        self.observer.probe.record(|| Fact::Crashed { node: self.node });
+    }
+
+    /// Waits until `holds`, which is about what is durable.
+    async fn until(&self, holds: impl Fn() -> bool) {
+        while !holds() {
+            let (sender, receiver) = oneshot::channel();
+            self.waiting.borrow_mut().push(sender);
+            let _ = receiver.await;
+        }
+    }
+
+    fn wake_waiting(&self) {
+        self.waiting.take();
+    }
+
+    fn record_written(&self, rows: Vec<RowFact>) -> Rc<Vec<RowFact>> {
+        let rows = Rc::new(rows);
+        let (node, by) = (self.node, self.owner());
+        self.observer.probe.record(|| Fact::Written { node, by, rows: Rc::clone(&rows) });
+        rows
+    }
+
+    fn record_durable(&self, rows: Rc<Vec<RowFact>>) {
+        self.observer.probe.record(|| Fact::Durable { node: self.node, rows });
+    }
+
+    /// Writes rows that are durable at once.
+    fn write_durably(&self, rows: Vec<RowFact>) {
+        self.record_durable(self.record_written(rows));
+    }
+}

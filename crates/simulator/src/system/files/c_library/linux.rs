@@ -1,0 +1,92 @@
+//! The functions for files that only Linux has, and those that show which pages change between two flushes.
+
+use std::ffi::{c_char, c_int, c_void};
+
+use libc::{iovec, mode_t, off_t};
+
+use super::{
+    Operation, announce, node_file, path_of, reading, resizing, unless_failing, writing,
+    writing_parts,
+};
+use crate::system::bypass;
+
+replace! {
+    fn pread64(file: c_int, buffer: *mut c_void, size: usize, at: off_t) -> isize, with original {
+        reading(file, || original(file, buffer, size, at))
+    }
+
+    fn pwrite64(file: c_int, buffer: *const c_void, size: usize, at: off_t) -> isize, with original {
+        writing(file, Some(at), size, |size| original(file, buffer, size, at))
+    }
+
+    fn pwritev(file: c_int, parts: *const iovec, count: c_int, at: off_t) -> isize, with original {
+        writing_parts(file, Some(at), (parts, count), |parts, count| original(file, parts, count, at))
+    }
+
+    fn pwritev64(file: c_int, parts: *const iovec, count: c_int, at: off_t) -> isize, with original {
+        writing_parts(file, Some(at), (parts, count), |parts, count| original(file, parts, count, at))
+    }
+
+    fn ftruncate64(file: c_int, length: off_t) -> c_int, with original {
+        resizing(file, length, || original(file, length))
+    }
+
+    fn fallocate(file: c_int, mode: c_int, at: off_t, size: off_t) -> c_int, with original {
+        allocating(file, mode, || original(file, mode, at, size))
+    }
+
+    fn fallocate64(file: c_int, mode: c_int, at: off_t, size: off_t) -> c_int, with original {
+        allocating(file, mode, || original(file, mode, at, size))
+    }
+
+    fn open(path: *const c_char, flags: c_int, mode: mode_t) -> c_int, with original {
+        opening(libc::AT_FDCWD, path, flags);
+        original(path, flags, mode)
+    }
+
+    fn open64(path: *const c_char, flags: c_int, mode: mode_t) -> c_int, with original {
+        opening(libc::AT_FDCWD, path, flags);
+        original(path, flags, mode)
+    }
+
+    fn openat(folder: c_int, path: *const c_char, flags: c_int, mode: mode_t) -> c_int, with original {
+        opening(folder, path, flags);
+        original(folder, path, flags, mode)
+    }
+
+    fn openat64(folder: c_int, path: *const c_char, flags: c_int, mode: mode_t) -> c_int, with original {
+        opening(folder, path, flags);
+        original(folder, path, flags, mode)
+    }
+
+    fn mmap(address: *mut c_void, size: usize, access: c_int, flags: c_int, file: c_int, at: off_t) -> *mut c_void, with original {
+        mapping(file, access, flags);
+        original(address, size, access, flags, file, at)
+    }
+
+    fn mmap64(address: *mut c_void, size: usize, access: c_int, flags: c_int, file: c_int, at: off_t) -> *mut c_void, with original {
+        mapping(file, access, flags);
+        original(address, size, access, flags, file, at)
+    }
+}
+
+fn allocating(file: c_int, mode: c_int, allocate: impl FnOnce() -> c_int) -> c_int {
+    match mode & !libc::FALLOC_FL_KEEP_SIZE {
+        0 => unless_failing(file, &Operation::Allocate, allocate),
+        // The other modes remove or move data.
+        _ => unless_failing(file, &Operation::Resize(0), allocate),
+    }
+}
+
+fn opening(folder: c_int, path: *const c_char, flags: c_int) {
+    if flags & libc::O_TRUNC != 0 {
+        announce(folder, path, &Operation::Empty);
+    }
+}
+
+fn mapping(file: c_int, access: c_int, flags: c_int) {
+    let writes = file >= 0 && access & libc::PROT_WRITE != 0 && flags & libc::MAP_SHARED != 0;
+    if let Some(file) = writes.then(|| node_file(|| path_of(file))).flatten() {
+        bypass(|| file.0.with_flushed(|flushed| flushed.map(&file.1)));
+    }
+}

@@ -1,0 +1,228 @@
+//! The C library's functions that read, change and flush files.
+
+#[cfg(all(target_os = "linux", target_pointer_width = "64"))]
+mod linux;
+#[cfg(target_os = "macos")]
+mod macos;
+
+use std::ffi::{CStr, OsStr, c_char, c_int, c_void};
+use std::os::unix::ffi::OsStrExt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use libc::{iovec, off_t};
+
+use super::{Error, Files, Operation, current, folder_created, is_watching, owner_of};
+use crate::system::replace::fail;
+use crate::system::{IS_BYPASSED, bypass, platform};
+#[cfg(target_os = "macos")]
+use macos::{mapped_file, path_of};
+
+replace! {
+    fn read(file: c_int, buffer: *mut c_void, size: usize) -> isize, with original {
+        reading(file, || original(file, buffer, size))
+    }
+
+    fn pread(file: c_int, buffer: *mut c_void, size: usize, at: off_t) -> isize, with original {
+        reading(file, || original(file, buffer, size, at))
+    }
+
+    fn readv(file: c_int, parts: *const iovec, count: c_int) -> isize, with original {
+        reading(file, || original(file, parts, count))
+    }
+
+    fn write(file: c_int, buffer: *const c_void, size: usize) -> isize, with original {
+        writing(file, None, size, |size| original(file, buffer, size))
+    }
+
+    fn pwrite(file: c_int, buffer: *const c_void, size: usize, at: off_t) -> isize, with original {
+        writing(file, Some(at), size, |size| original(file, buffer, size, at))
+    }
+
+    fn writev(file: c_int, parts: *const iovec, count: c_int) -> isize, with original {
+        writing_parts(file, None, (parts, count), |parts, count| original(file, parts, count))
+    }
+
+    fn ftruncate(file: c_int, length: off_t) -> c_int, with original {
+        resizing(file, length, || original(file, length))
+    }
+
+    fn fsync(file: c_int) -> c_int, with original {
+        flushing(node_file(|| path_of(file)), || original(file))
+    }
+
+    // macOS has this function too, without a declaration.
+    fn fdatasync(file: c_int) -> c_int, with original {
+        flushing(node_file(|| path_of(file)), || original(file))
+    }
+
+    fn msync(address: *mut c_void, length: usize, flags: c_int) -> c_int, with original {
+        let file = node_file(|| mapped_file(address).filter(|_| flags & libc::MS_ASYNC == 0));
+        flushing(file, || original(address, length, flags))
+    }
+
+    fn mkdir(path: *const c_char, mode: libc::mode_t) -> c_int, with original {
+        let result = original(path, mode);
+        if !IS_BYPASSED.get() {
+            let error = std::io::Error::last_os_error().raw_os_error().unwrap_or_default();
+            bypass(|| folder_created(path_at(path), result == 0));
+            return if result == 0 { 0 } else { fail(error) };
+        }
+        result
+    }
+
+    fn rename(from: *const c_char, to: *const c_char) -> c_int, with original {
+        announce(libc::AT_FDCWD, to, &Operation::Replace);
+        original(from, to)
+    }
+
+    fn unlink(path: *const c_char) -> c_int, with original {
+        announce(libc::AT_FDCWD, path, &Operation::Replace);
+        original(path)
+    }
+
+    fn unlinkat(folder: c_int, path: *const c_char, flags: c_int) -> c_int, with original {
+        announce(folder, path, &Operation::Replace);
+        original(folder, path, flags)
+    }
+}
+
+/// A file of a simulated node.
+struct NodeFile(Arc<Files>, PathBuf);
+
+impl NodeFile {
+    /// Returns how many bytes may be written, or the number of an error.
+    fn begin(&self, operation: &Operation) -> Result<u64, c_int> {
+        bypass(|| self.0.begin(&self.1, operation)).map_err(|error| match error {
+            Error::DiskFull => libc::ENOSPC,
+            Error::Device => libc::EIO,
+        })
+    }
+}
+
+/// `None` if the file belongs to no node, or if the simulator itself uses it.
+fn node_file(path: impl FnOnce() -> Option<PathBuf>) -> Option<NodeFile> {
+    if !is_watching() || IS_BYPASSED.get() {
+        return None;
+    }
+    bypass(|| {
+        let path = path()?;
+        Some(NodeFile(owner_of(&path)?, path))
+    })
+}
+
+/// Carries out an operation on an open file, unless it is to fail.
+fn unless_failing<T: From<i8>>(file: c_int, operation: &Operation, run: impl FnOnce() -> T) -> T {
+    match node_file(|| path_of(file)).map(|file| file.begin(operation)) {
+        Some(Err(error)) => fail(error),
+        _ => run(),
+    }
+}
+
+fn reading(file: c_int, read: impl FnOnce() -> isize) -> isize {
+    let may_fail = || current().is_some_and(|files| files.state().failure.is_some());
+    match is_watching() && !IS_BYPASSED.get() && bypass(may_fail) {
+        true => unless_failing(file, &Operation::Read, read),
+        false => read(),
+    }
+}
+
+fn resizing(file: c_int, length: off_t, resize: impl FnOnce() -> c_int) -> c_int {
+    unless_failing(file, &Operation::Resize(length.try_into().unwrap_or(u64::MAX)), resize)
+}
+
+/// `write` gets the number of bytes that fit on the disk.
+fn writing(
+    file: c_int,
+    at: Option<off_t>,
+    size: usize,
+    write: impl FnOnce(usize) -> isize,
+) -> isize {
+    let Some(own) = node_file(|| path_of(file)) else {
+        platform::wake_pollers();
+        return write(size);
+    };
+    // SAFETY: these calls take no pointer.
+    let (flags, at) = unsafe {
+        let at = at.unwrap_or_else(|| libc::lseek(file, 0, libc::SEEK_CUR));
+        (libc::fcntl(file, libc::F_GETFL), u64::try_from(at).unwrap_or_default())
+    };
+    let at = match flags & libc::O_APPEND {
+        0 => at,
+        _ => own.1.metadata().map_or(at, |found| found.len()),
+    };
+    let written = match own.begin(&Operation::Write(at..at + size as u64)) {
+        Ok(fitting) => write(size.min(fitting.try_into().unwrap_or(usize::MAX))),
+        Err(error) => return fail(error),
+    };
+    if written > 0 && flags & (libc::O_DSYNC | libc::O_SYNC) != 0 {
+        bypass(|| own.0.with_flushed(|flushed| flushed.flush(&own.1)));
+    }
+    written
+}
+
+fn writing_parts(
+    file: c_int,
+    at: Option<off_t>,
+    (first, count): (*const iovec, c_int),
+    write: impl FnOnce(*const iovec, c_int) -> isize,
+) -> isize {
+    let Ok(length @ 1..) = usize::try_from(count) else { return write(first, count) };
+    // SAFETY: the caller passes this many parts.
+    let parts = unsafe { std::slice::from_raw_parts(first, length) };
+    let size = parts.iter().map(|part| part.iov_len).sum();
+    writing(file, at, size, |mut fitting| {
+        if fitting == size {
+            return write(first, count);
+        }
+        let shorten = |part: &iovec| {
+            let iov_len = part.iov_len.min(fitting);
+            fitting -= iov_len;
+            iovec { iov_len, ..*part }
+        };
+        write(parts.iter().map(shorten).collect::<Vec<_>>().as_ptr(), count)
+    })
+}
+
+/// The files of nodes are never really flushed.
+fn flushing(file: Option<NodeFile>, flush: impl FnOnce() -> c_int) -> c_int {
+    let Some(file) = file else { return flush() };
+    platform::wait_for_flush();
+    file.begin(&Operation::Flush).map_or_else(fail, |_| 0)
+}
+
+/// Tells the owner of a file about an operation that never fails. `path` is relative to `folder`.
+fn announce(folder: c_int, path: *const c_char, operation: &Operation) {
+    let find = || {
+        let path = match folder {
+            libc::AT_FDCWD => Path::new(".").join(path_at(path)),
+            _ => path_of(folder)?.join(path_at(path)),
+        };
+        Some(path.parent()?.canonicalize().ok()?.join(path.file_name()?))
+    };
+    let _ = node_file(find).map(|file| file.begin(operation));
+}
+
+fn path_at<'a>(path: *const c_char) -> &'a Path {
+    // SAFETY: the callers of the C library pass C strings, which live as long as the call.
+    let path = if path.is_null() { c"" } else { unsafe { CStr::from_ptr(path) } };
+    Path::new(OsStr::from_bytes(path.to_bytes()))
+}
+
+#[cfg(target_os = "linux")]
+fn path_of(file: c_int) -> Option<PathBuf> {
+    std::fs::read_link(format!("/proc/self/fd/{file}")).ok()
+}
+
+/// The file that is mapped at this address.
+#[cfg(target_os = "linux")]
+fn mapped_file(address: *mut c_void) -> Option<PathBuf> {
+    let maps = std::fs::read_to_string("/proc/self/maps").ok()?;
+    let is_there = |line: &&str| {
+        let range = line.split(' ').next().and_then(|range| range.split_once('-'));
+        let number = |text| usize::from_str_radix(text, 16).unwrap_or_default();
+        range.is_some_and(|(from, to)| (number(from)..number(to)).contains(&(address as usize)))
+    };
+    let line = maps.lines().find(is_there)?;
+    Some(PathBuf::from(&line[line.find('/')?..]))
+}

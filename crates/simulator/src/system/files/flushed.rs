@@ -1,0 +1,115 @@
+//! What each file contained when it was last flushed.
+//!
+//! A flush only notes the length of the file. A page is copied before its first change after that, so the cost follows the
+//! bytes that are written. Changes through a mapping cannot be seen: each flush copies the whole of a mapped file.
+
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, File, Metadata};
+use std::io;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+use super::contents::{Contents, pages_of, pages_with_data, read_page};
+
+/// Only on Linux do all functions that change a file tell the simulator.
+const SEES_ALL_CHANGES: bool = cfg!(all(target_os = "linux", target_pointer_width = "64"));
+
+/// Identifies a file, also after it was renamed. A new file may get the number of a deleted one.
+type FileId = (u64, u64, Option<SystemTime>);
+
+/// The durable contents of a node's files.
+#[derive(Default)]
+pub(super) struct Flushed {
+    /// The flushed length of each file, and the flushed contents of the pages that have changed since, or of all if it is copied.
+    files: BTreeMap<FileId, Contents>,
+    mapped: BTreeSet<FileId>,
+}
+
+impl Flushed {
+    fn is_copied(&self, id: &FileId) -> bool {
+        !SEES_ALL_CHANGES || self.mapped.contains(id)
+    }
+
+    /// Everything in these folders is durable.
+    pub(super) fn reset(&mut self, folders: &[PathBuf]) {
+        *self = Self::default();
+        super::remains::list(folders).iter().for_each(|(path, _)| self.flush(path));
+    }
+
+    pub(super) fn flush(&mut self, path: &Path) {
+        let Some((id, found)) = identify(path) else { return };
+        let contents = match self.is_copied(&id) {
+            true => Contents::read(path).unwrap_or_default(),
+            false => Contents { length: found.len(), ..Contents::default() },
+        };
+        self.files.insert(id, contents);
+    }
+
+    /// These bytes of the file are about to change. A range without an end is about to be cut off.
+    pub(super) fn keep(&mut self, path: &Path, bytes: Range<u64>) {
+        let Some((id, _)) = identify(path).filter(|(id, _)| !self.is_copied(id)) else { return };
+        let Some(flushed) = self.files.get_mut(&id) else { return };
+        let durable = bytes.start..bytes.end.min(flushed.length);
+        let Some(file) = (!durable.is_empty()).then(|| File::open(path).ok()).flatten() else {
+            return;
+        };
+        let pages = match bytes.end {
+            u64::MAX => pages_with_data(&file, durable),
+            _ => pages_of(durable).collect(),
+        };
+        for offset in pages {
+            if let Entry::Vacant(page) = flushed.pages.entry(offset) {
+                page.insert(read_page(&file, offset).unwrap_or_default());
+            }
+        }
+    }
+
+    /// The file is about to be mapped for writing.
+    pub(super) fn map(&mut self, path: &Path) {
+        if let (Some((id, _)), Ok(contents)) = (identify(path), self.contents(path)) {
+            self.files.insert(id, contents);
+            self.mapped.insert(id);
+        }
+    }
+
+    /// This name of the file is about to be removed.
+    pub(super) fn forget(&mut self, path: &Path) {
+        if let Some((id, _)) = identify(path).filter(|(_, found)| numbers(found).2 == 1) {
+            self.files.remove(&id);
+            self.mapped.remove(&id);
+        }
+    }
+
+    /// What a power loss leaves of the file.
+    pub(super) fn contents(&self, path: &Path) -> io::Result<Contents> {
+        let (id, _) = identify(path).ok_or(io::ErrorKind::NotFound)?;
+        let Some(flushed) = self.files.get(&id) else { return Ok(Contents::default()) };
+        let mut pages = match self.is_copied(&id) {
+            true => BTreeMap::new(),
+            false => Contents::read(path)?.pages,
+        };
+        pages.extend(flushed.pages.clone());
+        Ok(Contents { length: flushed.length, pages })
+    }
+}
+
+/// `None` if it is no regular file.
+fn identify(path: &Path) -> Option<(FileId, Metadata)> {
+    let found = fs::symlink_metadata(path).ok().filter(Metadata::is_file)?;
+    let (device, inode, _) = numbers(&found);
+    Some(((device, inode, found.created().ok()), found))
+}
+
+/// The device of a file, its inode, and the number of its names.
+#[cfg(unix)]
+fn numbers(file: &Metadata) -> (u64, u64, u64) {
+    use std::os::unix::fs::MetadataExt;
+    (file.dev(), file.ino(), file.nlink())
+}
+
+#[cfg(not(unix))]
+fn numbers(_: &Metadata) -> (u64, u64, u64) {
+    (0, 0, 0)
+}

@@ -1,0 +1,325 @@
+//! The files of a simulated node: which operations on them fail, and what a crash leaves.
+//!
+//! If only the process of a node ends, its files stay as they are at that moment: what destructors write after it is
+//! taken back. A power loss also takes what was not flushed. Names are durable at once, as if the system wrote its journal all
+//! the time.
+#![cfg_attr(
+    not(any(all(target_os = "linux", target_env = "gnu"), target_os = "macos")),
+    expect(dead_code, reason = "nothing tells this module about files here")
+)]
+
+#[cfg(any(all(target_os = "linux", target_env = "gnu"), target_os = "macos"))]
+mod c_library;
+mod contents;
+mod flushed;
+mod remains;
+#[cfg(all(test, any(all(target_os = "linux", target_env = "gnu"), target_os = "macos")))]
+mod tests;
+
+use std::cell::RefCell;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, RwLock};
+use std::{fs, io};
+
+use super::{bypass, platform};
+use flushed::Flushed;
+use remains::Remains;
+
+/// The folders of all nodes of all runs.
+static FOLDERS: RwLock<Vec<(PathBuf, Arc<Files>)>> = RwLock::new(Vec::new());
+static FOLDER_COUNT: AtomicUsize = AtomicUsize::new(0);
+
+thread_local! {
+    /// The folders that this thread has tried to create while it makes a disk, and whether it did.
+    static CREATED: RefCell<Option<Vec<(PathBuf, bool)>>> = const { RefCell::new(None) };
+}
+
+const NO_PANIC: &str = "nothing that holds this lock panics";
+
+/// The files of one node.
+pub(crate) struct Files {
+    /// Whether the moment of a crash has passed, and the files are not restored yet.
+    has_crashed: AtomicBool,
+    exist: AtomicBool,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    folders: Vec<PathBuf>,
+    /// Whether the node opens its stores. The folders that it creates meanwhile are its own.
+    is_opening: bool,
+    /// `None` if crashes are no power losses.
+    flushed: Option<Flushed>,
+    /// How many bytes can still be written; `None` if the disk is not full.
+    room: Option<u64>,
+    failure: Option<PlannedFailure>,
+    /// Whether an operation has failed since the node started.
+    has_failed: bool,
+    /// How many steps the node makes before it crashes.
+    steps_left: Option<u32>,
+    remains: Option<Remains>,
+}
+
+/// An operation that is to fail.
+struct PlannedFailure {
+    /// How many succeed before it.
+    after: u32,
+    /// Whether only reads count.
+    is_read: bool,
+}
+
+/// What the application does with a file.
+enum Operation {
+    Read,
+    /// It writes these bytes.
+    Write(Range<u64>),
+    /// It reserves room for the file.
+    Allocate,
+    /// It sets the length of the file.
+    Resize(u64),
+    /// It opens the file, and empties it.
+    Empty,
+    Flush,
+    /// It deletes the file, or moves another one in its place.
+    Replace,
+}
+
+/// Why an operation fails.
+enum Error {
+    DiskFull,
+    Device,
+}
+
+/// Whether there are simulated nodes with files.
+fn is_watching() -> bool {
+    FOLDER_COUNT.load(Ordering::Relaxed) > 0
+}
+
+/// The files that this path is one of.
+fn owner_of(path: &Path) -> Option<Arc<Files>> {
+    let folders = FOLDERS.read().expect(NO_PANIC);
+    folders.iter().find(|(folder, _)| path.starts_with(folder)).map(|(_, files)| Arc::clone(files))
+}
+
+/// The files of the node whose code runs on this thread.
+fn current() -> Option<Arc<Files>> {
+    Some(Arc::clone(&platform::current_node()??.files))
+}
+
+/// This thread has tried to create a folder.
+fn folder_created(path: &Path, is_created: bool) {
+    // While a thread ends, it has no list any more.
+    let _ = CREATED.try_with(|created| {
+        created.borrow_mut().as_mut().map(|created| created.push((path.to_owned(), is_created)))
+    });
+    if let Some(files) = current().filter(|files| is_created && files.is_opening()) {
+        files.add(path);
+    }
+}
+
+impl Files {
+    pub(super) fn new(loses_power: bool) -> Arc<Self> {
+        let state = State { flushed: loses_power.then(Flushed::default), ..State::default() };
+        let [has_crashed, exist] = Default::default();
+        Arc::new(Self { has_crashed, exist, state: Mutex::new(state) })
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().expect(NO_PANIC)
+    }
+
+    /// Calls `make`. The folders that it creates belong to this node, and what it writes into them is durable.
+    pub(crate) fn make_disk<T>(self: &Arc<Self>, make: impl FnOnce() -> T) -> T {
+        CREATED.set(Some(Vec::new()));
+        let disk = make();
+        let tried = CREATED.take().unwrap_or_default();
+        bypass(|| {
+            for (at, (path, _)) in tried.iter().enumerate().filter(|(_, (_, is_new))| *is_new) {
+                // `create_dir_all` creates the parents after it has failed without them. Other nodes may share these.
+                let is_inside =
+                    |(before, _): &(PathBuf, bool)| before != path && before.starts_with(path);
+                if !tried[..at].iter().any(is_inside) {
+                    self.add(path);
+                }
+            }
+            let State { folders, flushed, .. } = &mut *self.state();
+            flushed.iter_mut().for_each(|flushed| flushed.reset(folders));
+        });
+        disk
+    }
+
+    /// The node begins to open its stores, or has done so.
+    pub(crate) fn set_opening(&self, is_opening: bool) {
+        self.state().is_opening = is_opening;
+    }
+
+    pub(crate) fn is_opening(&self) -> bool {
+        self.state().is_opening
+    }
+
+    fn add(self: &Arc<Self>, path: &Path) {
+        // The library's functions know files by their real paths.
+        let Ok(path) = fs::canonicalize(path) else { return };
+        if owner_of(&path).is_none() {
+            self.state().folders.push(path.clone());
+            self.exist.store(true, Ordering::Relaxed);
+            FOLDERS.write().expect(NO_PANIC).push((path, Arc::clone(self)));
+            FOLDER_COUNT.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+
+    /// The run has ended.
+    pub(crate) fn release(&self) {
+        bypass(|| {
+            let own = std::mem::take(&mut self.state().folders);
+            if !own.is_empty() {
+                FOLDERS.write().expect(NO_PANIC).retain(|(_, of)| !std::ptr::eq(&**of, self));
+                FOLDER_COUNT.fetch_sub(own.len(), Ordering::Relaxed);
+            }
+        });
+    }
+
+    /// Whether the node keeps files.
+    pub(crate) fn exist(&self) -> bool {
+        self.exist.load(Ordering::Relaxed)
+    }
+
+    /// Only this many more bytes fit on the disk; `None` if it has room again.
+    pub(crate) fn set_room(&self, room: Option<u64>) {
+        self.state().room = room;
+    }
+
+    /// After this many others, one operation fails, or one read.
+    pub(crate) fn plan_failure(&self, after: u32, is_read: bool) {
+        self.state().failure = Some(PlannedFailure { after, is_read });
+    }
+
+    pub(crate) fn cancel_failure(&self) {
+        self.state().failure = None;
+    }
+
+    /// Whether an operation has failed since the node started.
+    pub(crate) fn has_failed(&self) -> bool {
+        self.state().has_failed
+    }
+
+    /// The node crashes after this many steps. Each change of a file and each flush is one.
+    pub(crate) fn plan_crash(&self, steps: u32) {
+        self.state().steps_left = Some(steps);
+    }
+
+    /// Counts a step of a store without files.
+    pub(crate) fn count_step(&self) {
+        self.step(&mut self.state());
+    }
+
+    fn step(&self, state: &mut State) {
+        match &mut state.steps_left {
+            Some(0) => self.crash_with(state),
+            Some(left) => *left -= 1,
+            None => {}
+        }
+    }
+
+    /// The node crashes now, unless it has already.
+    pub(crate) fn crash(&self) {
+        bypass(|| self.crash_with(&mut self.state()));
+    }
+
+    fn crash_with(&self, state: &mut State) {
+        if !self.has_crashed.swap(true, Ordering::Relaxed) {
+            state.remains = Some(Remains::read(&state.folders, state.flushed.as_ref()));
+        }
+    }
+
+    pub(crate) fn has_crashed(&self) -> bool {
+        self.has_crashed.load(Ordering::Relaxed)
+    }
+
+    /// Puts back what the crash has left.
+    pub(crate) fn restore(&self) {
+        bypass(|| {
+            let mut state = self.state();
+            let State { folders, flushed, remains, .. } = &mut *state;
+            let restored = remains.take().map_or(Ok(()), |remains| remains.write(folders));
+            flushed.iter_mut().for_each(|flushed| flushed.reset(folders));
+            (state.has_failed, state.is_opening, state.steps_left) = (false, false, None);
+            self.has_crashed.store(false, Ordering::Relaxed);
+            drop(state);
+            match restored {
+                // The test has deleted the folder.
+                Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+                other => {
+                    other.unwrap_or_else(|e| panic!("cannot restore the files of a node: {e}"));
+                }
+            }
+        });
+    }
+
+    /// The application begins an operation on one of these files. Returns how many bytes of a write fit on the disk.
+    fn begin(self: &Arc<Self>, path: &Path, operation: &Operation) -> Result<u64, Error> {
+        // Operations of other nodes and of the test never fail by plan.
+        let is_own = current().is_some_and(|own| Arc::ptr_eq(&own, self));
+        let state = &mut *self.state();
+        if is_own && !matches!(operation, Operation::Read) {
+            self.step(state);
+        }
+        if self.has_crashed() {
+            return Ok(u64::MAX);
+        }
+        if is_own && state.fails(operation) {
+            state.has_failed = true;
+            let is_write = matches!(operation, Operation::Write(_) | Operation::Allocate);
+            return Err(if is_write { Error::DiskFull } else { Error::Device });
+        }
+        let fitting = state.take_room(operation)?;
+        match (&mut state.flushed, operation) {
+            (Some(flushed), Operation::Write(bytes)) => flushed.keep(path, bytes.clone()),
+            (Some(flushed), Operation::Resize(length)) => flushed.keep(path, *length..u64::MAX),
+            (Some(flushed), Operation::Empty) => flushed.keep(path, 0..u64::MAX),
+            (Some(flushed), Operation::Flush) => flushed.flush(path),
+            (Some(flushed), Operation::Replace) => flushed.forget(path),
+            _ => {}
+        }
+        Ok(fitting)
+    }
+
+    /// Changes the record of what is durable, if there is one.
+    fn with_flushed(&self, change: impl FnOnce(&mut Flushed)) {
+        self.state().flushed.as_mut().filter(|_| !self.has_crashed()).map(change);
+    }
+}
+
+impl State {
+    /// Counts an operation. Returns whether it is the one that fails.
+    fn fails(&mut self, operation: &Operation) -> bool {
+        let Some(failure) = &mut self.failure else { return false };
+        let counts = match operation {
+            Operation::Read => true,
+            Operation::Empty | Operation::Replace => false,
+            _ => !failure.is_read,
+        };
+        if counts && failure.after == 0 {
+            self.failure = None;
+            return true;
+        }
+        failure.after -= u32::from(counts);
+        false
+    }
+
+    /// Takes the room for an operation. Returns how many of its bytes fit.
+    fn take_room(&mut self, operation: &Operation) -> Result<u64, Error> {
+        let Some(room) = &mut self.room else { return Ok(u64::MAX) };
+        let (wanted, fitting) = match operation {
+            Operation::Write(Range { start, end }) => (end - start, (end - start).min(*room)),
+            Operation::Allocate => (1, 0),
+            _ => (0, 0),
+        };
+        *room -= fitting;
+        self.has_failed |= fitting < wanted;
+        if fitting == 0 && wanted > 0 { Err(Error::DiskFull) } else { Ok(fitting) }
+    }
+}

@@ -1,0 +1,45 @@
+//! The machine of a node. It outlives the node's processes.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+
+use super::files::Files;
+use super::panics::Panic;
+
+/// The files of a node, and whether its process is about to end.
+pub(crate) struct Host {
+    pub(crate) files: Arc<Files>,
+    /// The first panic in any task or thread of its process.
+    panic: Mutex<Option<Panic>>,
+    has_panicked: AtomicBool,
+}
+
+impl Host {
+    pub(crate) fn new(loses_power: bool) -> Arc<Self> {
+        let files = Files::new(loses_power);
+        Arc::new(Self { files, panic: Mutex::default(), has_panicked: AtomicBool::default() })
+    }
+
+    /// Whether its process has crashed or panicked in this step. Nothing that the process still does counts.
+    pub(crate) fn is_stopping(&self) -> bool {
+        self.files.has_crashed() || self.has_panicked.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn panicked(&self, panic: Panic) {
+        if !self.is_stopping() {
+            *self.panic.lock().expect("nothing panics with this lock") = Some(panic);
+            self.has_panicked.store(true, Ordering::Relaxed);
+        }
+    }
+
+    pub(crate) fn take_panic(&self) -> Option<Panic> {
+        self.has_panicked.store(false, Ordering::Relaxed);
+        self.panic.lock().expect("nothing panics with this lock").take()
+    }
+}
+
+impl Drop for Host {
+    fn drop(&mut self) {
+        self.files.release();
+    }
+}

@@ -1,0 +1,111 @@
+//! Reading the clock, and sleeping.
+
+use std::ffi::{c_int, c_uint, c_void};
+
+use libc::{clockid_t, time_t, timespec, timeval};
+
+use super::Simulated;
+use crate::system::platform::scheduler::Key;
+
+const SECOND_NS: u64 = 1_000_000_000;
+/// What the monotonic clock shows at the start of a run: enough to subtract a month from it.
+const UPTIME_NS: u64 = 3_000_000 * SECOND_NS;
+/// What the wall clock shows then: 2027-01-01 00:00:00 UTC.
+const DATE_NS: u64 = 1_798_761_600 * SECOND_NS;
+/// A thread that reads the clock this often in one turn waits for it to advance. Each further reading takes a microsecond.
+const READINGS_MAX: u32 = 100_000;
+/// A thread that yields this often in one turn waits for another one, and sleeps for so long.
+const YIELDS_MAX: u32 = 16;
+const YIELD_NS: u64 = 20_000;
+
+replace! {
+    // `Instant`, `SystemTime` and tokio's timers read it.
+    fn clock_gettime(clock: clockid_t, time: *mut timespec) -> c_int, with original {
+        let Some((tv_sec, tv_nsec)) = now(clock) else { return original(clock, time) };
+        // SAFETY: the caller's buffer.
+        unsafe { time.write(timespec { tv_sec, tv_nsec }) };
+        0
+    }
+
+    fn gettimeofday(time: *mut timeval, zone: *mut c_void) -> c_int, with original {
+        let now = now(libc::CLOCK_REALTIME).filter(|_| !time.is_null());
+        let Some((tv_sec, ns)) = now else { return original(time, zone) };
+        // SAFETY: the caller's buffer.
+        unsafe { time.write(timeval { tv_sec, tv_usec: ns / 1_000 }) };
+        0
+    }
+
+    fn time(copy: *mut time_t) -> time_t, with original {
+        let Some((seconds, _)) = now(libc::CLOCK_REALTIME) else { return original(copy) };
+        // SAFETY: the caller's buffer, if there is one.
+        if let Some(copy) = unsafe { copy.as_mut() } { *copy = seconds; }
+        seconds
+    }
+
+    fn nanosleep(duration: *const timespec, left: *mut timespec) -> c_int, with original {
+        sleep(|own| after(own, duration)).unwrap_or_else(|| original(duration, left))
+    }
+
+    fn clock_nanosleep(clock: clockid_t, flags: c_int, time: *const timespec, left: *mut timespec) -> c_int, with original {
+        let deadline = |own| if flags & libc::TIMER_ABSTIME == 0 { after(own, time) } else { at(time) };
+        sleep(deadline).unwrap_or_else(|| original(clock, flags, time, left))
+    }
+
+    fn usleep(microseconds: c_uint) -> c_int, with original {
+        let deadline = |own: Simulated| Some(own.context().now_ns() + u64::from(microseconds) * 1_000);
+        sleep(deadline).unwrap_or_else(|| original(microseconds))
+    }
+
+    fn sched_yield() -> c_int, with original {
+        let yielded = Simulated::with(|own| {
+            own.thread.spins.update(|spins| spins + 1);
+            (own.thread.spins.get() > YIELDS_MAX).then(|| own.sleep(YIELD_NS));
+        });
+        yielded.map_or_else(original, |()| 0)
+    }
+}
+
+/// The seconds and nanoseconds of a clock, if it is simulated.
+fn now(clock: clockid_t) -> Option<(i64, i64)> {
+    let start_ns = match clock {
+        libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE | libc::CLOCK_TAI => DATE_NS,
+        libc::CLOCK_MONOTONIC
+        | libc::CLOCK_MONOTONIC_COARSE
+        | libc::CLOCK_MONOTONIC_RAW
+        | libc::CLOCK_BOOTTIME => UPTIME_NS,
+        _ => return None,
+    };
+    let read = |own: Simulated| {
+        let context = (!own.thread.is_real.get()).then(|| own.context())?;
+        own.thread.spins.update(|spins| spins.saturating_add(1));
+        if own.thread.spins.get() > READINGS_MAX {
+            context.skip_to(context.now_ns() + 1_000);
+        }
+        Some(start_ns + context.now_ns())
+    };
+    let now_ns = Simulated::with(read)??;
+    Some(((now_ns / SECOND_NS).cast_signed(), (now_ns % SECOND_NS).cast_signed()))
+}
+
+fn sleep(deadline: impl FnOnce(Simulated) -> Option<u64>) -> Option<c_int> {
+    Simulated::with(|own| own.wait(Key::Time, deadline(own))).map(|_| 0)
+}
+
+/// `None` if there is no time, or if it never comes.
+fn nanoseconds(time: *const timespec) -> Option<u64> {
+    // SAFETY: the callers of the C library pass a time or null.
+    let time = unsafe { time.as_ref() }?;
+    let seconds = u64::try_from(time.tv_sec).unwrap_or_default();
+    seconds.checked_mul(SECOND_NS)?.checked_add(time.tv_nsec.unsigned_abs())
+}
+
+/// The time of the process after this duration.
+pub(super) fn after(own: Simulated, duration: *const timespec) -> Option<u64> {
+    own.context().now_ns().checked_add(nanoseconds(duration)?)
+}
+
+/// The time of the process when either clock shows this. They are decades apart, so the time tells which is meant.
+pub(super) fn at(time: *const timespec) -> Option<u64> {
+    let time_ns = nanoseconds(time)?;
+    Some(time_ns.saturating_sub(if time_ns > DATE_NS / 2 { DATE_NS } else { UPTIME_NS }))
+}

@@ -1,0 +1,95 @@
+//! What the C library's functions need to know of the process of a node.
+
+use std::cell::{Cell, RefCell};
+use std::sync::Arc;
+use std::task::Waker;
+
+use crate::system::Host;
+
+/// One process of a node. Only the thread whose turn it is uses it. It is never freed, because threads may outlive their run.
+pub(super) struct Context {
+    /// 0 for the clients and the test itself.
+    pub(super) node: u16,
+    /// `None` once the process has ended.
+    pub(super) host: RefCell<Option<Arc<Host>>>,
+    pub(super) has_ended: Cell<bool>,
+    /// The node's clock, when the process last ran.
+    pub(super) clock_ns: Cell<u64>,
+    /// For how long it has blocked the run's thread. The run cannot advance meanwhile, so its clock is that much ahead.
+    pub(super) ahead_ns: Cell<u64>,
+    entropy: Cell<u64>,
+    /// The task that runs its tokio runtime and its threads.
+    pub(super) driver: RefCell<Option<Waker>>,
+    /// Whether its tokio runtime may have something to do.
+    pub(super) is_woken: Cell<bool>,
+    /// Set while its tokio runtime runs.
+    pub(super) turn: RefCell<Option<RuntimeTurn>>,
+}
+
+/// A tokio runtime that runs until it would sleep.
+pub(super) struct RuntimeTurn {
+    /// Ends the turn.
+    pub(super) waker: Waker,
+    /// How often the runtime has looked for events without sleeping.
+    pub(super) rounds: u32,
+    pub(super) end: Option<TurnEnd>,
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum TurnEnd {
+    /// The milliseconds until its next timer, if it has one.
+    Idle(Option<u64>),
+    /// Its tasks keep waking each other.
+    Busy,
+}
+
+impl Context {
+    pub(super) fn new(node: u16, host: Option<Arc<Host>>, seed: u64) -> &'static Self {
+        Box::leak(Box::new(Self {
+            node,
+            host: RefCell::new(host),
+            has_ended: Cell::default(),
+            clock_ns: Cell::default(),
+            ahead_ns: Cell::default(),
+            entropy: Cell::new(seed),
+            driver: RefCell::default(),
+            is_woken: Cell::new(true),
+            turn: RefCell::default(),
+        }))
+    }
+
+    pub(super) fn now_ns(&self) -> u64 {
+        self.clock_ns.get() + self.ahead_ns.get()
+    }
+
+    /// Moves the clock forward to this time.
+    pub(super) fn skip_to(&self, time_ns: u64) {
+        self.ahead_ns.update(|ahead| ahead + time_ns.saturating_sub(self.now_ns()));
+        self.wake_driver();
+    }
+
+    /// The next number of its random stream (SplitMix64).
+    pub(super) fn draw(&self) -> u64 {
+        self.entropy.update(|state| state.wrapping_add(0x9e37_79b9_7f4a_7c15));
+        let state = self.entropy.get();
+        let mixed = (state ^ (state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+        mixed ^ (mixed >> 31)
+    }
+
+    pub(super) fn wake_runtime(&self) {
+        self.is_woken.set(true);
+        self.wake_driver();
+    }
+
+    pub(super) fn wake_driver(&self) {
+        if let Some(driver) = self.driver.take() {
+            driver.wake();
+        }
+    }
+
+    pub(super) fn end(&self) {
+        self.has_ended.set(true);
+        drop((self.host.take(), self.driver.take()));
+    }
+}

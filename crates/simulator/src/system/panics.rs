@@ -1,0 +1,67 @@
+//! Panics in a run, as values. Printed, they would fill the terminal: a failure is repeated many times to shorten it.
+
+use std::cell::{Cell, RefCell};
+use std::fmt;
+use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind, set_hook, take_hook};
+use std::sync::Once;
+
+use super::{bypass, platform};
+
+thread_local! {
+    static IS_QUIET: Cell<bool> = const { Cell::new(false) };
+    static LAST: RefCell<Option<Panic>> = const { RefCell::new(None) };
+}
+
+/// A panic.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Panic {
+    pub(crate) text: String,
+    /// The file, the line and the column.
+    pub(crate) location: String,
+}
+
+impl From<&PanicHookInfo<'_>> for Panic {
+    fn from(panic: &PanicHookInfo<'_>) -> Self {
+        Self {
+            text: panic.payload_as_str().unwrap_or("without a text").to_owned(),
+            location: panic.location().map(ToString::to_string).unwrap_or_default(),
+        }
+    }
+}
+
+impl fmt::Display for Panic {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} ({})", self.text, self.location)
+    }
+}
+
+/// From now on, a panic in a node goes to its host, even if tokio catches it.
+pub(super) fn install_hook() {
+    static HOOK: Once = Once::new();
+    HOOK.call_once(|| {
+        let usual = take_hook();
+        set_hook(Box::new(move |panic| {
+            if let Some(node) = platform::current_node() {
+                // A process that has ended has no host.
+                node.inspect(|host| bypass(|| host.panicked(panic.into())));
+            } else if IS_QUIET.get() {
+                LAST.set(Some(panic.into()));
+            } else {
+                usual(panic);
+            }
+        }));
+    });
+}
+
+/// Calls `run`. Returns a panic outside of the nodes instead of printing it.
+pub(crate) fn catch_panic<T>(run: impl FnOnce() -> T) -> Result<T, Panic> {
+    install_hook();
+    let before = IS_QUIET.replace(true);
+    let result = catch_unwind(AssertUnwindSafe(run));
+    IS_QUIET.set(before);
+    result.map_err(|payload| {
+        // It has no record if it comes from another thread.
+        let text = payload.downcast_ref::<String>().cloned().unwrap_or_default();
+        LAST.take().unwrap_or(Panic { text, ..Panic::default() })
+    })
+}

@@ -1,0 +1,221 @@
+//! Runs nodes on other systems than Linux. Only `RaftRuntime` is simulated here: threads really run, and the run waits for them.
+
+mod threads;
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::future::poll_fn;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::pin::pin;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::task::{Context, Wake, Waker};
+use std::thread::{self, ThreadId};
+
+use shardscope_runtime::runtime::{Runtime, Time};
+
+use super::watchdog::Watchdog;
+use super::{Host, Isolated, panics};
+use threads::{CURRENT, Threads};
+
+pub(crate) const SIMULATES_TOKIO: bool = false;
+
+thread_local! {
+    /// See [`current_node`].
+    static NODE: RefCell<Option<Option<Arc<Host>>>> = const { RefCell::new(None) };
+}
+
+/// `None` unless the code of a node runs on this thread. Its host is `None` if its process has ended.
+pub(super) fn current_node() -> Option<Option<Arc<Host>>> {
+    NODE.try_with(|node| node.borrow().clone()).ok().flatten()
+}
+
+#[cfg(any(all(target_os = "linux", target_env = "gnu"), target_os = "macos"))]
+pub(super) use unneeded::{wait_for_flush, wake_pollers};
+
+/// What the functions for files do for threads that take turns.
+#[cfg(any(all(target_os = "linux", target_env = "gnu"), target_os = "macos"))]
+mod unneeded {
+    pub(in crate::system) fn wake_pollers() {}
+
+    pub(in crate::system) fn wait_for_flush() {}
+}
+
+/// The clock and random numbers are always real here.
+pub(crate) fn with_real_names<T>(_protects_run: bool, make: impl FnOnce() -> T) -> T {
+    make()
+}
+
+/// Calls `run` in this process.
+pub(crate) fn isolated<T>(
+    run: impl FnOnce(&mut dyn FnMut(T)),
+    _ended: impl FnOnce(u32),
+) -> Isolated<T> {
+    let mut result = None;
+    run(&mut |value| result = Some(value));
+    Isolated { result: Ok(result.expect("a run has a result")), output: String::new() }
+}
+
+/// A run uses the thread that calls it.
+pub(crate) struct RunThread {
+    threads: Arc<Threads>,
+    /// For stores that call `tokio::task::spawn_blocking`.
+    tokio: Option<tokio::runtime::Runtime>,
+    watchdog: Option<Watchdog>,
+}
+
+impl RunThread {
+    /// Unless `is_watched`, the run may stand still for any time.
+    pub(crate) fn start(seed: u64, is_watched: bool) -> Self {
+        panics::install_hook();
+        let watchdog = is_watched.then(|| Watchdog::start(seed));
+        let mut own = Self { threads: Arc::default(), tokio: None, watchdog };
+        let tokio =
+            own.call(|| tokio::runtime::Builder::new_multi_thread().worker_threads(1).build());
+        own.tokio = Some(tokio.expect("the system can start a thread"));
+        own
+    }
+
+    /// Calls `run`. The threads that it starts belong to this run.
+    pub(crate) fn call<T>(&self, run: impl FnOnce() -> T) -> T {
+        let _tokio = self.tokio.as_ref().map(tokio::runtime::Runtime::enter);
+        with_local(&CURRENT, Arc::clone(&self.threads), run)
+    }
+
+    /// The run has made a step.
+    pub(crate) fn step(&self, _: Time) {
+        self.watchdog.iter().for_each(Watchdog::step);
+    }
+}
+
+impl Drop for RunThread {
+    fn drop(&mut self) {
+        if let Some(tokio) = self.tokio.take() {
+            tokio.shutdown_background();
+        }
+    }
+}
+
+type Local<V> = thread::LocalKey<RefCell<Option<V>>>;
+
+fn with_local<V, T>(local: &'static Local<V>, value: V, run: impl FnOnce() -> T) -> T {
+    struct Restore<V: 'static>(&'static Local<V>, Option<V>);
+    impl<V> Drop for Restore<V> {
+        fn drop(&mut self) {
+            self.0.set(self.1.take());
+        }
+    }
+    let _restore = Restore(local, local.replace(Some(value)));
+    run()
+}
+
+fn wait_for_threads(is_done: impl Fn() -> bool) {
+    CURRENT.with_borrow(Clone::clone).inspect(|threads| threads.wait(is_done));
+}
+
+/// The processes of one run.
+pub(crate) struct Processes {
+    runtime: Runtime,
+    running: RefCell<BTreeMap<u16, Arc<Host>>>,
+}
+
+impl Processes {
+    /// From now on, each task of `runtime` runs in the process of its node.
+    pub(crate) fn new(runtime: &Runtime) -> Rc<Self> {
+        let processes = Rc::new(Self { runtime: runtime.clone(), running: RefCell::default() });
+        let weak = Rc::downgrade(&processes);
+        // The order of the tasks must not depend on the speed of the threads that wake them.
+        runtime.hold_wakes();
+        runtime.set_poll_hook(move |owner, poll| {
+            match weak.upgrade().and_then(|processes| processes.host(owner.node)) {
+                None => poll(),
+                Some(host) if host.is_stopping() => {}
+                // The host gets the panic.
+                host => drop(catch_unwind(AssertUnwindSafe(|| with_local(&NODE, host, poll)))),
+            }
+        });
+        processes
+    }
+
+    fn host(&self, node: u16) -> Option<Arc<Host>> {
+        self.running.borrow().get(&node).cloned()
+    }
+
+    /// Starts a process of a node.
+    pub(crate) fn start(self: &Rc<Self>, node: u16, host: Option<Arc<Host>>) {
+        self.running.borrow_mut().extend(host.map(|host| (node, host)));
+    }
+
+    /// Calls `run` in the process of a node, if it has one.
+    pub(crate) fn enter<T>(&self, node: u16, run: impl FnOnce() -> T) -> T {
+        match self.host(node) {
+            None => run(),
+            host => with_local(&NODE, host, run),
+        }
+    }
+
+    /// All timers are the run's own.
+    pub(crate) fn look_for_timers(&self, _node: u16) {}
+
+    pub(crate) fn is_foreign_timer(&self, _timer: u64) -> bool {
+        false
+    }
+
+    /// Ends the process of a node. `drop_rest` drops what the run has of it. Its threads cannot be stopped.
+    pub(crate) fn end(&self, node: u16, drop_rest: impl FnOnce()) {
+        self.running.borrow_mut().remove(&node);
+        // What goes wrong in destructors, which a crash would not run, does not count.
+        drop(catch_unwind(AssertUnwindSafe(|| with_local(&NODE, None, drop_rest))));
+    }
+
+    /// Lets the threads run until they wait.
+    pub(crate) fn finish_threads(&self) {
+        wait_for_threads(|| !threads::ARE_KNOWN);
+    }
+
+    /// Runs everything that can happen at this instant.
+    pub(crate) fn settle(&self) {
+        loop {
+            self.runtime.run_ready();
+            self.finish_threads();
+            if !self.runtime.admit_wakes() {
+                return;
+            }
+        }
+    }
+}
+
+/// Whether another thread has made a future ready.
+struct Woken {
+    /// The thread with the run.
+    run: ThreadId,
+    by_thread: AtomicBool,
+}
+
+impl Wake for Woken {
+    fn wake(self: Arc<Self>) {
+        self.by_thread.fetch_or(thread::current().id() != self.run, Ordering::SeqCst);
+    }
+}
+
+/// Completes a call of a store. Virtual time stands still while the store's threads work for it, and nothing else
+/// happens in the run. The call is pending only if it waits for something in the run, such as virtual time.
+pub(crate) async fn complete<F: Future>(call: F) -> F::Output {
+    let mut call = pin!(call);
+    let woken = Arc::new(Woken { run: thread::current().id(), by_thread: AtomicBool::default() });
+    let waker = Waker::from(Arc::clone(&woken));
+    poll_fn(|task| {
+        loop {
+            let poll = call.as_mut().poll(&mut Context::from_waker(&waker));
+            if poll.is_ready() {
+                return poll;
+            }
+            wait_for_threads(|| woken.by_thread.load(Ordering::SeqCst));
+            if !woken.by_thread.swap(false, Ordering::SeqCst) {
+                return call.as_mut().poll(task);
+            }
+        }
+    })
+    .await
+}

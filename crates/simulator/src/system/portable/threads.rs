@@ -1,0 +1,113 @@
+//! The threads that stores start, and whether they work.
+//!
+//! Virtual time stands still while one of them does. So a store can wait for its threads in every call, and each run
+//! takes the same course however long they take.
+
+use std::cell::RefCell;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+/// Only macOS tells what a thread does.
+pub(super) const ARE_KNOWN: bool = cfg!(target_os = "macos");
+/// Elsewhere, threads count as idle after this time.
+const UNKNOWN_MAX: Duration = Duration::from_millis(50);
+
+thread_local! {
+    /// The threads that a new thread belongs to.
+    pub(super) static CURRENT: RefCell<Option<Arc<Threads>>> = const { RefCell::new(None) };
+}
+
+/// The threads that a run has started, directly or through others.
+#[derive(Default)]
+pub(super) struct Threads {
+    /// Threads that are created and not listed yet.
+    starting: AtomicUsize,
+    /// Their ids in the kernel.
+    running: Mutex<Vec<u32>>,
+}
+
+impl Threads {
+    /// Waits until all threads are idle, or until `is_done`.
+    pub(super) fn wait(&self, is_done: impl Fn() -> bool) {
+        let start = Instant::now();
+        // A thread can wake one that was just seen idle, and then wait itself. So it takes two looks.
+        let are_idle = || match ARE_KNOWN {
+            true => self.are_idle() && self.are_idle(),
+            false => start.elapsed() > UNKNOWN_MAX,
+        };
+        while !is_done() && !are_idle() {
+            std::thread::yield_now();
+        }
+    }
+
+    fn are_idle(&self) -> bool {
+        let mut is_idle = self.starting.load(Ordering::SeqCst) == 0;
+        let mut running = self.running.lock().expect("no thread panics with this lock");
+        running.retain(|thread| is_waiting(*thread).inspect(|waits| is_idle &= waits).is_some());
+        is_idle
+    }
+}
+
+/// `None` if the thread has ended.
+#[cfg(target_os = "macos")]
+fn is_waiting(thread: libc::mach_port_t) -> Option<bool> {
+    let mut info = std::mem::MaybeUninit::<libc::thread_basic_info>::zeroed();
+    let mut size = libc::THREAD_BASIC_INFO_COUNT;
+    let flavor = libc::THREAD_BASIC_INFO as libc::thread_flavor_t;
+    // SAFETY: the buffer has the size that belongs to this flavor.
+    let (result, info) = unsafe {
+        let result = libc::thread_info(thread, flavor, info.as_mut_ptr().cast(), &mut size);
+        (result, info.assume_init())
+    };
+    (result == libc::KERN_SUCCESS).then_some(info.run_state == libc::TH_STATE_WAITING)
+}
+
+#[cfg(not(target_os = "macos"))]
+fn is_waiting(_: u32) -> Option<bool> {
+    None
+}
+
+#[cfg(target_os = "macos")]
+mod c_library {
+    use std::ffi::{c_int, c_void};
+
+    use libc::{pthread_attr_t, pthread_t};
+
+    use super::{Arc, CURRENT, Ordering, Threads};
+
+    type Start = extern "C-unwind" fn(*mut c_void) -> *mut c_void;
+
+    /// Whose thread it is, and what it runs.
+    struct NewThread(Arc<Threads>, Start, *mut c_void);
+
+    replace! {
+        fn pthread_create(handle: *mut pthread_t, attributes: *const pthread_attr_t, start: Start, argument: *mut c_void) -> c_int, with original {
+            let Some(owner) = CURRENT.try_with(|own| own.borrow().clone()).ok().flatten() else {
+                return original(handle, attributes, start, argument);
+            };
+            owner.starting.fetch_add(1, Ordering::SeqCst);
+            let new = Box::into_raw(Box::new(NewThread(owner, start, argument)));
+            let result = original(handle, attributes, run_thread, new.cast());
+            if result != 0 {
+                // SAFETY: there is no new thread that could have taken it.
+                unsafe { Box::from_raw(new) }.0.starting.fetch_sub(1, Ordering::SeqCst);
+            }
+            result
+        }
+    }
+
+    extern "C-unwind" fn run_thread(new: *mut c_void) -> *mut c_void {
+        // SAFETY: `pthread_create` made this box for this thread alone. The other calls take no pointer.
+        let (NewThread(owner, start, argument), id) = unsafe {
+            (
+                *Box::from_raw(new.cast::<NewThread>()),
+                libc::pthread_mach_thread_np(libc::pthread_self()),
+            )
+        };
+        owner.running.lock().expect("no thread panics with this lock").push(id);
+        owner.starting.fetch_sub(1, Ordering::SeqCst);
+        CURRENT.set(Some(owner));
+        start(argument)
+    }
+}

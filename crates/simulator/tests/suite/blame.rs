@@ -1,0 +1,46 @@
+//! Whose fault a failure is.
+
+use crate::app::in_memory::{Variant, counters};
+use crate::report_of;
+
+#[test]
+fn a_store_that_ends_its_run_is_named() {
+    for (variant, text) in [
+        (Variant::Deadlocks, "blocks the thread of its runtime"),
+        (Variant::Aborts, "It had printed:\n  out of counters"),
+        (Variant::PanicsInTask, "panicked: out of counters ("),
+        (Variant::NeverAcknowledges, "waits for `append`"),
+    ] {
+        let report = counters(variant).repeat(1, &[]).expect_err("it cannot go on").to_string();
+        assert!(report.contains(text) && !report.contains("OpenRaft"), "{variant:?}: {report}");
+    }
+}
+
+/// With this setting, OpenRaft 0.10.0-alpha.37 fails after a power loss: `docs/findings/leader-restore.md`.
+#[cfg(feature = "alpha-37")]
+#[test]
+fn a_failure_that_the_reference_stores_have_too_is_not_the_applications() {
+    let config = openraft::Config { enable_leader_restore: Some(true), ..Default::default() };
+    let simulation = || counters(Variant::Usual).config(config.clone()).power_loss();
+    let crashes = |seed| {
+        let script =
+            "at 1 s slow_disk leader flush_latency_ns=40ms\nat 1500 ms crash leader for 10 ms";
+        (
+            simulation().follow(seed, script),
+            simulation().fail_on_openraft_defects().follow(seed, script),
+        )
+    };
+    let (usual, strict) =
+        (1..=20).map(crashes).find(|(_, strict)| strict.is_err()).expect("a seed shows it");
+    assert_eq!(usual, Ok(()));
+    let report = strict.expect_err("it was found").to_string();
+    assert!(report.contains("This is not a defect of your stores"), "{report}");
+}
+
+#[test]
+fn a_panic_of_the_test_is_not_blamed_on_a_node() {
+    let report = report_of(|| {
+        drop(counters(Variant::Usual).run(1, async |_| assert_eq!(1 + 1, 3, "{}", "my own")));
+    });
+    assert!(report.contains("my own"), "{report}");
+}
