@@ -53,8 +53,12 @@ const OLD_COMMIT: &str = "9a94c08";
 /// The names of the tests that need that server contain this.
 const UPGRADE_TESTS: &str = "upgrade::";
 /// The names of the tests that take a minute or more contain one of these. They run only at night.
-const LONGEST_TESTS: [&str; 3] =
-    ["two_hundred_runs", "two_thousand_recorded_runs", "a_shard_of_maximum_size"];
+const LONGEST_TESTS: [&str; 4] = [
+    "the_oldest_dependencies_are_enough",
+    "two_hundred_runs",
+    "two_thousand_recorded_runs",
+    "a_shard_of_maximum_size",
+];
 /// The names of the tests that write a file if `UPDATE_GOLDEN` is set contain this.
 const GOLDEN_TESTS: &str = "_up_to_date";
 

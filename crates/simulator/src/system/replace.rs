@@ -48,8 +48,7 @@ fn look_up(name: &CStr) -> usize {
     #[cfg(target_os = "linux")]
     if name.to_bytes().starts_with(b"pthread_cond_") {
         // SAFETY: both names are C strings.
-        let found =
-            unsafe { libc::dlvsym(libc::RTLD_NEXT, name.as_ptr(), c"GLIBC_2.3.2".as_ptr()) };
+        let found = unsafe { dlvsym(libc::RTLD_NEXT, name.as_ptr(), c"GLIBC_2.3.2".as_ptr()) };
         if !found.is_null() {
             return found as usize;
         }
@@ -69,4 +68,14 @@ pub(super) fn fail<T: From<i8>>(error: c_int) -> T {
         *number = error;
     }
     T::from(-1)
+}
+
+#[cfg(target_os = "linux")]
+unsafe extern "C" {
+    /// Older versions of the crate `libc` lack it.
+    fn dlvsym(
+        library: *mut std::ffi::c_void,
+        name: *const std::ffi::c_char,
+        version: *const std::ffi::c_char,
+    ) -> *mut std::ffi::c_void;
 }
