@@ -109,3 +109,16 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> Connection<C, S> {
         self.ask(Content::Other(MessageKind::Vote), timeout, serve).await
     }
 }
+
+/// A deposed leader must not begin to send a snapshot: `docs/findings/deposed-snapshot.md`.
+#[cfg(any(feature = "alpha-25", feature = "generic-snapshot-data"))]
+pub(super) async fn unless_cancelled<T, E>(
+    cancel: impl Future<Output = E>,
+    send: impl Future<Output = T>,
+) -> Result<T, E> {
+    use futures::future::{Either, select};
+    match select(std::pin::pin!(cancel), std::pin::pin!(send)).await {
+        Either::Left((closed, _)) => Err(closed),
+        Either::Right((sent, _)) => Ok(sent),
+    }
+}

@@ -14,7 +14,8 @@ struct Defect {
 const DEFECTS: [Defect; 1] = [Defect {
     versions: "0.10.0-alpha.",
     signs: &["can not be owned by the installing leader"],
-    description: "a deposed leader can send a newer leader's snapshot with its old vote",
+    description: "a deposed leader can send a newer leader's snapshot with its old vote. A network layer avoids that if it \
+                  checks `cancel` before it sends a snapshot",
 }];
 
 /// Describes the defect that this problem is, if it is a known one.

@@ -160,9 +160,12 @@ impl Test {
     fn report(&self, mut finding: Finding) -> String {
         let (headline, limit) =
             (self.failure(&finding).headline(), self.application.setup().shortening.as_secs());
-        self.name.say(format_args!(
-            "{headline}\nLooking for the faults that matter, for about {limit} s at most."
-        ));
+        self.name.say(headline);
+        if limit > 0 {
+            self.name.say(format_args!(
+                "Looking for the faults that matter, for about {limit} s at most."
+            ));
+        }
         let heading = match self.shorten(&mut finding) {
             true => "Minimal faults that reproduce it".to_owned(),
             false => {

@@ -34,6 +34,8 @@ enum Code {
     ClosedAfterTimeout,
     /// The client sends a request again if no answer comes.
     RetriesAfterTimeout,
+    /// It sends a snapshot that OpenRaft has cancelled.
+    IgnoresCancel,
 }
 
 fn address(node: u64) -> String {
@@ -107,12 +109,15 @@ impl RaftNetworkV2<Types> for Connection {
     ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
         let request = (vote, snapshot.meta, snapshot.snapshot.into_inner());
         let sent = std::pin::pin!(self.ask("snapshot", request, &option));
-        match select(sent, std::pin::pin!(cancel)).await {
-            Either::Left((Err(_), _)) if self.code == Code::ClosedAfterTimeout => {
+        if self.code == Code::IgnoresCancel {
+            return Ok(sent.await?);
+        }
+        match select(std::pin::pin!(cancel), sent).await {
+            Either::Left((closed, _)) => Err(closed.into()),
+            Either::Right((Err(_), _)) if self.code == Code::ClosedAfterTimeout => {
                 Err(ReplicationClosed::new("the connection was closed").into())
             }
-            Either::Left((result, _)) => Ok(result?),
-            Either::Right((closed, _)) => Err(closed.into()),
+            Either::Right((result, _)) => Ok(result?),
         }
     }
 }
@@ -245,4 +250,41 @@ fn retries_that_apply_twice_are_found() {
     let report = report(Code::RetriesAfterTimeout);
     assert!(report.contains("a client sent \"c"), "{report}");
     assert!(report.contains("once more: it is in entry"), "{report}");
+}
+
+/// `docs/findings/deposed-snapshot.md`
+#[cfg(feature = "alpha-32")]
+#[test]
+fn a_known_defect_of_openraft_is_named() {
+    const LEARNER: u64 = MEMBERS + 1;
+    const SECOND: Duration = Duration::from_secs(1);
+    let config = openraft::Config { install_snapshot_timeout: 2_000, ..Default::default() };
+    let run = |code| {
+        over_links(Variant::Usual, code).config(config.clone()).run(1, async |cluster| {
+            let old = cluster.leader().await;
+            cluster.add_learner(LEARNER, SECOND).await.expect("nothing has failed yet");
+            for isolated in [LEARNER, old] {
+                cluster.isolate(isolated);
+                cluster.sleep(2 * SECOND).await;
+                for _ in 0..300 {
+                    cluster
+                        .write(Add::new("c", 1), SECOND)
+                        .await
+                        .expect("most nodes are connected");
+                }
+            }
+            cluster.heal();
+            (1..=MEMBERS).filter(|node| *node != old).for_each(|node| cluster.cut(node, LEARNER));
+            cluster.cut(old, LEARNER);
+            cluster.sleep(2 * SECOND).await;
+            cluster.heal_link(old, LEARNER);
+            cluster.sleep(5 * SECOND).await;
+        })
+    };
+    assert_eq!(run(Code::Right), Ok(()));
+    let report = run(Code::IgnoresCancel).expect_err("the learner panics").to_string();
+    assert!(
+        report.contains("n6") && report.contains("This is a known defect of OpenRaft"),
+        "{report}"
+    );
 }

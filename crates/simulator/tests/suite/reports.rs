@@ -348,10 +348,7 @@ fn a_failure_is_printed_at_once() {
         test.args(["--exact", "stores::a_forgotten_vote_is_found"]).output().expect("it starts");
     let printed = String::from_utf8_lossy(&output.stderr);
     assert!(printed.starts_with("stores::a_forgotten_vote_is_found: seed "), "{printed}");
-    assert!(
-        printed.contains("two nodes in one term.\nLooking for the faults that matter"),
-        "{printed}"
-    );
+    assert!(printed.contains("two nodes in one term."), "{printed}");
 }
 
 #[test]

@@ -12,7 +12,7 @@ use super::{
     AppendRequest, AppendResponse, SimulatedTypes, SnapshotOf, VoteOf, VoteRequest, VoteResponse,
 };
 use crate::adapter::replica::Running;
-use crate::adapter::transport::{Connection, Transport};
+use crate::adapter::transport::{Connection, Transport, unless_cancelled};
 use crate::message::{CallError, Content};
 
 type Reply<T, C> = Result<T, RPCError<C>>;
@@ -67,13 +67,14 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftNetworkV2<C> for Connection<
         &mut self,
         vote: VoteOf<C>,
         snapshot: SnapshotOf<C, S>,
-        _cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
+        cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         option: RPCOption,
     ) -> Result<SnapshotResponse<C>, StreamingError<C>> {
         let serve = async move |other: &Running<C, S>| {
             other.raft.install_full_snapshot(vote, snapshot).await.ok()
         };
-        Ok(on_thread(self.send_snapshot(option.soft_ttl(), serve)).await.map_err(error)?)
+        let sent = unless_cancelled(cancel, self.send_snapshot(option.soft_ttl(), serve));
+        Ok(on_thread(sent).await?.map_err(error)?)
     }
 
     async fn transfer_leader(

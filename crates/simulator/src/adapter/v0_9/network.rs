@@ -79,7 +79,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftNetwork<C> for Connection<C,
         &mut self,
         vote: super::VoteOf<C>,
         snapshot: openraft::Snapshot<C>,
-        _cancel: impl Future<Output = openraft::error::ReplicationClosed>
+        cancel: impl Future<Output = openraft::error::ReplicationClosed>
         + openraft::OptionalSend
         + 'static,
         option: RPCOption,
@@ -87,6 +87,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftNetwork<C> for Connection<C,
         let serve = async move |other: &Running<C, S>| {
             other.raft.install_full_snapshot(vote, snapshot).await.ok()
         };
-        on_thread(self.send_snapshot(option.soft_ttl(), serve)).await.map_err(error)
+        let sent = self.send_snapshot(option.soft_ttl(), serve);
+        on_thread(crate::adapter::transport::unless_cancelled(cancel, sent)).await?.map_err(error)
     }
 }
