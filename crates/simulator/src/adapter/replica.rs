@@ -51,9 +51,11 @@ pub(crate) async fn start<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateM
     let mut log = SimulatedLog { store: Undropped::new(log, &stores.crashed), node: node.clone() };
     let machine = SimulatedMachine::new(machine, node.clone(), checks);
     if is_restart {
+        let found_log = log.read_all(power_loss && !stores.host.files.exist()).await;
+        let (applied, membership) = machine.applied().await;
         let found = Found {
-            log: log.read_all(power_loss && !stores.host.files.exist()).await,
-            applied: node.names.last(machine.applied().await.0.as_ref()),
+            log: found_log,
+            machine: node.names.applied(applied.as_ref(), &membership),
             snapshot: machine.snapshot_end().await,
         };
         stores.check_restart(&found, version::LOADS_SNAPSHOT_AT_START);

@@ -92,7 +92,7 @@ impl Observer {
         let keep = |event: &Event| events.iter_mut().for_each(|events| events.push(event.clone()));
         checkers.run(&self.trace, &self.probe, facts, keep);
         if let Some(found) = checkers.violations().first() {
-            let text = self.terms.in_words(&format!("{} is false: {}", found.name, found.text));
+            let text = self.terms.in_words(&format!("\"{}\" is false: {}", found.name, found.text));
             let kind = Kind::Violation(found.name.to_owned());
             self.record.report(Problem { time: found.event.time, kind, text });
         }

@@ -179,13 +179,8 @@ impl LogModel {
             .find_map(|(known, id)| known.filter(|known| Some(known.id) != id))
     }
 
-    /// From now on, the store has what was found after a restart. Returns the first index at which that can differ from what was
-    /// durable before.
-    pub(super) fn restart(&mut self, found: &FoundLog) -> u64 {
-        let unsure = self.entries.values().filter(|known| known.call > self.durable_call);
-        let end = self.entries.keys().next_back().map_or(0, |last| last + 1);
-        let changed =
-            unsure.chain(&self.removed).map(|known| known.entry.id.index).fold(end, u64::min);
+    /// From now on, the store has what was found after a restart.
+    pub(super) fn restart(&mut self, found: &FoundLog) {
         let call = self.last_call + 1;
         let known = |entry: &Entry| (entry.id.index, KnownEntry { entry: entry.clone(), call });
         *self = Self {
@@ -199,7 +194,6 @@ impl LogModel {
             readable_end: next_index(found.last),
             ..Self::default()
         };
-        changed
     }
 
     /// Compares what the store has after a restart with what it must have. It may have purged by itself up to `covered`, the end
@@ -232,16 +226,14 @@ impl LogModel {
                 entry_text(*purged)
             ));
         }
-        let end = found
-            .values()
-            .next_back()
-            .map(|entry| entry.id)
-            .filter(|id| id.index >= first)
-            .or(*purged);
-        if next_index(*last) != next_index(end) {
+        let end = found.values().next_back().map(|entry| entry.id).filter(|id| id.index >= first);
+        if next_index(*last) != next_index(end.or(*purged)) {
+            let log = match (end, purged) {
+                (None, Some(purged)) => format!("is purged up to entry {purged}"),
+                _ => format!("ends with {}", entry_text(end)),
+            };
             return Err(format!(
-                "has a log that ends with {} after a restart, but `get_log_state` returns {} as the last one",
-                entry_text(end),
+                "has a log that {log} after a restart, but `get_log_state` returns {} as the last one",
                 entry_text(*last)
             ));
         }

@@ -102,6 +102,7 @@ impl NodeStores {
                 "has installed a snapshot up to {last}, but `applied_state` returns another membership than the snapshot has"
             ));
         }
+        self.installed.set(snapshot.last);
         self.has_current_snapshot("install_snapshot", snapshot, current);
         let LogPoint { term, index } = snapshot.last.map(LogId::point).unwrap_or_default();
         let ReplicaAddress { node, shard, replica } = self.address();
@@ -143,14 +144,17 @@ impl NodeStores {
     /// The state machine has this snapshot now.
     pub(crate) fn has_snapshot(&self, snapshot: Option<&Applied>) {
         self.snapshot.set(snapshot.and_then(|snapshot| snapshot.last));
-        if let Some(Applied { last: Some(last), members, .. }) = snapshot
-            && last.index >= next_index(self.newest_snapshot.get())
-        {
-            self.newest_snapshot.set(Some(*last));
-            let snapshot = SnapshotFact { at: last.point(), range: RANGE, config: members.fact() };
-            self.write_durably(vec![RowFact::Snapshot { replica: self.replica(), snapshot }]);
+        let is_newer = next_index(self.snapshot.get()) > next_index(self.newest_snapshot.get());
+        if let Some(row) = snapshot.filter(|_| is_newer).and_then(|one| self.snapshot_row(one)) {
+            self.newest_snapshot.set(self.snapshot.get());
+            self.write_durably(vec![row]);
             self.wake_waiting();
         }
+    }
+
+    pub(super) fn snapshot_row(&self, Applied { last, members, .. }: &Applied) -> Option<RowFact> {
+        let snapshot = SnapshotFact { at: (*last)?.point(), range: RANGE, config: members.fact() };
+        Some(RowFact::Snapshot { replica: self.replica(), snapshot })
     }
 
     pub(super) fn check_snapshot_covers_purged(&self) {

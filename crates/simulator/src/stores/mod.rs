@@ -63,6 +63,8 @@ pub(crate) struct NodeStores {
     snapshot: Cell<Option<LogId>>,
     /// The last entry in the newest snapshot that it has had since the node started.
     newest_snapshot: Cell<Option<LogId>>,
+    /// The last entry in the last snapshot that it has installed.
+    installed: Cell<Option<LogId>>,
     /// Decides how the state machine gets its entries.
     batches: RefCell<Rng>,
 }
@@ -93,6 +95,7 @@ impl NodeStores {
             unsure_until: Cell::default(),
             snapshot: Cell::default(),
             newest_snapshot: Cell::default(),
+            installed: Cell::default(),
         };
         let ReplicaAddress { shard, replica, .. } = stores.address();
         stores.write_durably(vec![RowFact::Record { replica, shard, destroyed: false }]);

@@ -1,5 +1,6 @@
 //! Checks what the stores of a node have after a restart.
 
+use shardscope_runtime::id::ReplicaAddress;
 use shardscope_runtime::probe::RowFact;
 
 use super::machine::snapshot_text;
@@ -9,8 +10,7 @@ use crate::raft::{Applied, LogId, entry_text, next_index};
 /// What both stores have.
 pub(crate) struct Found {
     pub(crate) log: FoundLog,
-    /// The last entry that the state machine has applied.
-    pub(crate) applied: Option<LogId>,
+    pub(crate) machine: Applied,
     pub(crate) snapshot: Option<Applied>,
 }
 
@@ -22,7 +22,8 @@ impl Found {
     /// Whether the state machine is ahead of both the log and the snapshot, as after a crash in the middle of an installation.
     /// OpenRaft would purge the log beyond the snapshot then, and fail an assertion.
     pub(crate) fn needs_snapshot(&self) -> bool {
-        next_index(self.applied) > next_index(self.log.last).max(next_index(self.snapshot_end()))
+        next_index(self.machine.last)
+            > next_index(self.log.last).max(next_index(self.snapshot_end()))
     }
 }
 
@@ -30,24 +31,47 @@ impl NodeStores {
     /// Compares what the stores have with what they must have. `loads_snapshot` is whether OpenRaft loads a snapshot into a state
     /// machine that is behind it.
     pub(crate) fn check_restart(&self, found: &Found, loads_snapshot: bool) {
-        let covered = found.applied.max(found.snapshot_end());
+        let covered = found.machine.last.max(found.snapshot_end());
         let of_log = self.log.borrow().check_restart(&found.log, covered);
         if let Err(problem) = of_log.and_then(|()| self.check_machine(found, loads_snapshot)) {
             self.report(problem);
         }
-        let changed = self.log.borrow_mut().restart(&found.log);
-        let replica = self.replica();
-        let mut rows = vec![RowFact::EntriesDeleted { replica, from: changed, to: u64::MAX }];
-        let entries = found.log.entries.iter().filter(|entry| entry.id.index >= changed.max(1));
-        rows.extend(entries.map(|entry| self.row(entry)));
-        rows.extend(found.log.vote.map(|vote| RowFact::Vote { replica, vote: vote.fact() }));
-        self.write_durably(rows);
+        self.log.borrow_mut().restart(&found.log);
+        self.write_durably(self.rows_of(found));
         self.newest_snapshot.set(None);
         self.has_snapshot(found.snapshot.as_ref());
     }
 
+    /// Replaces all that the checkers know of this disk. The crash may have taken more than they assume, such as a purge.
+    fn rows_of(&self, Found { log, machine, snapshot }: &Found) -> Vec<RowFact> {
+        let ReplicaAddress { shard, replica, .. } = self.address();
+        let mut rows = vec![
+            RowFact::Deleted { replica },
+            RowFact::Record { replica, shard, destroyed: false },
+        ];
+        rows.extend(log.entries.iter().map(|entry| self.row(entry)));
+        // Without a snapshot, the state machine stands for what was purged.
+        let base = snapshot.as_ref().or(log.purged.map(|_| machine));
+        rows.extend(base.and_then(|base| self.snapshot_row(base)));
+        rows.extend(log.purged.map(|purged| RowFact::Purged { replica, at: purged.point() }));
+        rows.extend(log.vote.map(|vote| RowFact::Vote { replica, vote: vote.fact() }));
+        rows
+    }
+
+    fn check_installed(&self, found: &Found) -> Result<(), String> {
+        let installed = self.installed.get();
+        if found.machine.last.max(found.snapshot_end()).max(found.log.last) >= installed {
+            return Ok(());
+        }
+        Err(format!(
+            "lost {} in a restart, although `install_snapshot` had returned. So the leader may count on entries that it does not have",
+            snapshot_text(installed)
+        ))
+    }
+
     fn check_machine(&self, found: &Found, loads_snapshot: bool) -> Result<(), String> {
-        let (applied, snapshot, purged) = (found.applied, found.snapshot_end(), found.log.purged);
+        let (applied, snapshot, purged) =
+            (found.machine.last, found.snapshot_end(), found.log.purged);
         if let Some(applied) = applied.filter(|applied| applied.index > self.given.get()) {
             return Err(format!(
                 "says after a restart that it has applied entry {applied}, but it got only the entries up to {}",
@@ -65,7 +89,7 @@ impl NodeStores {
             [_, snapshot, purged] if (1..purged).contains(&snapshot) => {
                 "So it has lost the snapshot for which it purged"
             }
-            _ => return Ok(()),
+            _ => return self.check_installed(found),
         };
         let purged = purged
             .map_or("is not purged".to_owned(), |last| format!("is purged up to entry {last}"));

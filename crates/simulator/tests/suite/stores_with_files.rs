@@ -77,3 +77,14 @@ fn a_snapshot_that_is_installed_in_two_steps_is_found() {
     let report = report(Files::SnapshotInTwoSteps, false);
     assert!(report.contains("has a different state from the others"), "{report}");
 }
+
+#[test]
+fn a_crash_may_take_a_built_snapshot_together_with_its_purge() {
+    counters_in_files(Files::CompactedLater).model(model).check(right_seeds());
+}
+
+#[test]
+fn an_installed_snapshot_that_is_lost_is_found() {
+    let report = report(Files::InstalledLater, false);
+    assert!(report.contains("although `install_snapshot` had returned"), "{report}");
+}

@@ -23,6 +23,8 @@ pub(crate) enum Files {
     BlockingTasks,
     /// A thread flushes the log, and then acknowledges its entries.
     FlushedByThread,
+    /// Most snapshots that it builds, and purges, are only in memory. A crash takes both.
+    CompactedLater,
 
     // Bugs.
     NeverFlushed,
@@ -43,6 +45,8 @@ pub(crate) enum Files {
     ErrorsAsEmptyLog,
     /// A snapshot is installed in two steps: first its index, then its data.
     SnapshotInTwoSteps,
+    /// Like `CompactedLater`, and an installed snapshot is only in memory until the next append.
+    InstalledLater,
 }
 
 pub(crate) fn counters_in_files(files: Files) -> Simulation<Types, Folder, Opened, Opened> {
@@ -166,7 +170,25 @@ impl Inner {
         Ok(())
     }
 
+    fn compacts_later(&self) -> bool {
+        matches!(self.files, Files::CompactedLater | Files::InstalledLater)
+    }
+
+    /// Writes the snapshot and the purge, if they may be only in memory.
+    fn compact(&mut self) -> io::Result<()> {
+        if !self.compacts_later() {
+            return Ok(());
+        }
+        self.snapshot.iter().try_for_each(|snapshot| self.write("snapshot", snapshot))?;
+        self.purged.iter().try_for_each(|purged| self.write("purged", purged))?;
+        self.rewrite_log("new-log")
+    }
+
     fn append(&mut self, entries: Vec<Entry>, done: Callback) -> io::Result<()> {
+        if self.log.is_empty() || entries.iter().any(|entry| entry.log_id.index.is_multiple_of(300))
+        {
+            self.compact()?;
+        }
         for entry in entries {
             match self.files {
                 Files::WriteErrorsIgnored => {
@@ -239,6 +261,7 @@ impl Backend for InFiles {
 
     fn truncate(&self, from: u64) -> Call<'_, ()> {
         self.change(move |inner| {
+            inner.compact()?;
             let removed: Vec<_> =
                 inner.log.split_off(&from).into_values().map(|entry| entry.log_id).collect();
             match inner.files {
@@ -251,8 +274,11 @@ impl Backend for InFiles {
 
     fn purge(&self, last: LogId) -> Call<'_, ()> {
         self.change(move |inner| {
-            inner.write("purged", &last)?;
             (inner.purged, inner.log) = (Some(last), inner.log.split_off(&(last.index + 1)));
+            if inner.compacts_later() {
+                return Ok(());
+            }
+            inner.write("purged", &last)?;
             inner.rewrite_log("new-log")
         })
     }
@@ -271,7 +297,9 @@ impl Backend for InFiles {
 
     fn build_snapshot(&self) -> Call<'_, Counters> {
         self.change(|inner| {
-            inner.write("snapshot", &inner.machine)?;
+            if !inner.compacts_later() {
+                inner.write("snapshot", &inner.machine)?;
+            }
             Ok(inner.snapshot.insert(inner.machine.clone()).clone())
         })
     }
@@ -290,7 +318,9 @@ impl Backend for InFiles {
             } else {
                 ["machine", "snapshot"]
             };
-            order.iter().try_for_each(|name| inner.write(name, &snapshot))?;
+            if inner.files != Files::InstalledLater {
+                order.iter().try_for_each(|name| inner.write(name, &snapshot))?;
+            }
             (inner.snapshot, inner.machine) = (Some(snapshot.clone()), snapshot);
             Ok(())
         })
