@@ -6,6 +6,7 @@ use shardscope_runtime::runtime::Time;
 use super::calls::Begun;
 use super::{NodeStores, RANGE};
 use crate::fault::StoreCall;
+use crate::problem::Kind;
 use crate::raft::{Entry, LogId, Vote, next_index};
 
 /// An append that the store has not acknowledged yet.
@@ -16,7 +17,8 @@ pub(crate) struct Append {
     /// When the simulated disk has flushed it.
     flushed: Time,
     begun: Begun,
-    is_last: bool,
+    /// Whether the node crashes when the store acknowledges it.
+    pub(crate) is_last: bool,
 }
 
 impl NodeStores {
@@ -42,6 +44,14 @@ impl NodeStores {
 
     /// The store is about to append these entries.
     pub(crate) fn begin_append(&self, entries: Vec<Entry>) -> Append {
+        let last = self.log.borrow().last();
+        if let Some(first) = entries.first().filter(|first| first.id.index > last + 1) {
+            let text = format!(
+                "{}'s log store got {first} right after entry {last}, which leaves a gap",
+                self.node
+            );
+            self.observer.report(Kind::Violation("appends leave no gap".to_owned()), text);
+        }
         let rows = entries.iter().map(|entry| self.row(entry)).collect();
         let end = next_index(entries.last().map(|entry| entry.id));
         let call = self.log.borrow_mut().append(entries);

@@ -56,6 +56,7 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>> RaftLogStorage<C> for SimulatedLog
                 })
                 .await;
             stores.appended(&append);
+            let is_last = append.is_last;
             stores.observer.runtime.clone().spawn(stores.owner(), async move {
                 let dropped =
                     |_| Err(std::io::Error::other("the store dropped it without calling it"));
@@ -67,6 +68,10 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>> RaftLogStorage<C> for SimulatedLog
                 stores.acknowledged(append).await;
                 callback.io_completed(Ok(()));
             });
+            if is_last {
+                // It was cut short, so the next append would leave a gap.
+                std::future::pending::<()>().await;
+            }
             Ok(())
         })
         .await
