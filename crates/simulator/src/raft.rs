@@ -154,7 +154,6 @@ pub(crate) struct Status {
     /// `None` once it has stopped.
     pub(crate) role: Option<Role>,
     pub(crate) vote: Vote,
-    pub(crate) leader: Option<u16>,
     pub(crate) last_index: Option<u64>,
     pub(crate) applied: Option<LogId>,
     pub(crate) snapshot_index: u64,
@@ -187,3 +186,10 @@ impl fmt::Display for Request {
 
 /// The application's answer to a request.
 pub(crate) type Answer = Box<dyn Any>;
+
+impl Status {
+    /// The leader that it follows. Early versions of 0.9 do not name one that has become a learner, although it still leads.
+    pub(crate) fn leader(&self) -> Option<u16> {
+        self.vote.is_committed.then_some(self.vote.candidate)
+    }
+}

@@ -94,7 +94,6 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> Replica for Running<C, S> {
             Status {
                 role: role(metrics.state),
                 vote: names.vote(&metrics.vote),
-                leader: metrics.current_leader.as_ref().map(|id| names.number(id)),
                 last_index: metrics.last_log_index,
                 applied: names.last(metrics.last_applied.as_ref()),
                 snapshot_index: index(&metrics.snapshot),

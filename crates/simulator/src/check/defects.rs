@@ -2,21 +2,28 @@
 
 use crate::problem::{Kind, Problem};
 
-/// A defect that ends in a panic of OpenRaft.
+/// A defect that ends in a panic or an error of OpenRaft.
 struct Defect {
     /// How the versions begin that have it.
     versions: &'static str,
-    /// The panic's text or place contains all of these.
+    /// The problem's text contains all of these.
     signs: &'static [&'static str],
     description: &'static str,
 }
 
-const DEFECTS: [Defect; 1] = [Defect {
-    versions: "0.10.0-alpha.",
-    signs: &["can not be owned by the installing leader"],
-    description: "a deposed leader can send a newer leader's snapshot with its old vote. A network layer avoids that if it \
+const DEFECTS: [Defect; 2] = [
+    Defect {
+        versions: "0.9",
+        signs: &["replication channel closed"],
+        description: "a leader stops if it begins to send a snapshot right after that node has answered with a higher vote",
+    },
+    Defect {
+        versions: "0.10.0-alpha.",
+        signs: &["can not be owned by the installing leader"],
+        description: "a deposed leader can send a newer leader's snapshot with its old vote. A network layer avoids that if it \
                   checks `cancel` before it sends a snapshot",
-}];
+    },
+];
 
 /// Describes the defect that this problem is, if it is a known one.
 pub(super) fn known_defect(version: &str, problem: &Problem) -> Option<&'static str> {
@@ -24,6 +31,6 @@ pub(super) fn known_defect(version: &str, problem: &Problem) -> Option<&'static 
         version.starts_with(defect.versions)
             && defect.signs.iter().all(|sign| problem.text.contains(sign))
     };
-    let is_panic = matches!(problem.kind, Kind::RaftPanic(_));
-    DEFECTS.iter().filter(|_| is_panic).find(is_it).map(|defect| defect.description)
+    let has_stopped = matches!(problem.kind, Kind::RaftPanic(_) | Kind::RaftError);
+    DEFECTS.iter().filter(|_| has_stopped).find(is_it).map(|defect| defect.description)
 }

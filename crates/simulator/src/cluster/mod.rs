@@ -177,7 +177,7 @@ impl Group {
         let statuses: Vec<_> = self.nodes().map(|(node, _)| self.status(node)).collect();
         let of = |node: u16| statuses.get(usize::from(node).checked_sub(1)?)?.as_ref();
         let leads = |leader: &u16| {
-            let follows = |node| of(node).is_some_and(|status| status.leader == Some(*leader));
+            let follows = |node| of(node).is_some_and(|status| status.leader() == Some(*leader));
             follows(*leader) && of(*leader).is_some_and(|status| status.members.has_quorum(follows))
         };
         self.nodes().map(|(node, _)| node).find(leads)

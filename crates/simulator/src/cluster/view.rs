@@ -110,8 +110,8 @@ impl Group {
             range: Some((ALL.start.0, ALL.last().0)),
             ..ReplicaView::blank(stores.address(), RoleView::Asleep)
         };
-        let Some((role, Status { vote, leader, snapshot_index, progress, since_quorum_ack, .. })) =
-            status
+        let leader = status.as_ref().and_then(|(_, status)| status.leader());
+        let Some((role, Status { vote, snapshot_index, progress, since_quorum_ack, .. })) = status
         else {
             return GroupReplica { view: basic, since_quorum_ack: None };
         };

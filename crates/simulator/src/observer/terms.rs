@@ -24,6 +24,10 @@ impl Terms {
     /// replicas.
     pub(crate) fn in_words(&self, text: &str) -> String {
         let text = text.replace("the group has", "the log has").replace(" of the group", "");
+        let text = (1..=self.node_count).fold(text, |text, n| {
+            text.replace(&format!("ReplicaId({n})"), &format!("n{n}"))
+                .replace(&format!("[r{n}"), &format!("[n{n}"))
+        });
         let mut words: Vec<String> = Vec::new();
         for word in text.split(' ') {
             let end = word.find(|c: char| !c.is_ascii_alphanumeric()).unwrap_or(word.len());

@@ -18,7 +18,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::app::in_memory::{Disk, Variant};
-use crate::app::version::{Bytes, Meta, Snapshot, Types, Vote};
+use crate::app::version::{Meta, Snapshot, Types, Vote};
 use crate::app::{Add, Store, model};
 use crate::{found_in, right_seeds};
 
@@ -82,7 +82,7 @@ impl Connection {
 
 impl RaftNetworkV2<Types> for Connection {
     #[cfg(feature = "alpha-29")]
-    type SnapshotData = Bytes;
+    type SnapshotData = crate::app::version::Bytes;
 
     async fn append_entries(
         &mut self,
