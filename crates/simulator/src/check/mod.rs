@@ -1,6 +1,7 @@
 //! Runs an application with many seeds, and turns the first problem into a report.
 
 mod blame;
+mod coverage;
 mod defects;
 mod seeds;
 mod trial;
@@ -26,6 +27,7 @@ use crate::run::options::Options;
 use crate::run::{Run, Start};
 use crate::system::RunThread;
 use blame::Blame;
+use coverage::Coverage;
 use trial::{Detail, Outcome};
 
 pub(crate) use seeds::Seeds;
@@ -38,6 +40,7 @@ const RUN_MAX: Duration = Duration::from_secs(3_600);
 pub(crate) struct Test {
     application: Arc<dyn Application>,
     name: TestName,
+    coverage: Coverage,
 }
 
 /// A run with a problem.
@@ -50,7 +53,11 @@ struct Finding {
 impl Test {
     #[track_caller]
     pub(crate) fn new(application: Arc<dyn Application>) -> Self {
-        Self { application, name: TestName::current(Location::caller()) }
+        Self {
+            application,
+            name: TestName::current(Location::caller()),
+            coverage: Coverage::default(),
+        }
     }
 
     fn trial_of(&self, seed: u64) -> Trial {
@@ -68,7 +75,8 @@ impl Test {
         {
             outcome = trial.run(&self.application, detail);
         }
-        let Outcome { problem, refusal, events, output, .. } = outcome;
+        let Outcome { problem, refusal, events, store_calls, output, .. } = outcome;
+        self.coverage.add(store_calls);
         #[expect(
             clippy::print_stdout,
             reason = "the test harness shows it as the test's own output"

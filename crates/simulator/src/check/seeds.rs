@@ -16,6 +16,9 @@ const MENTIONS_MAX: u64 = 3;
 /// A check gives up when so many more seeds have ended in a defect of OpenRaft than have passed.
 const DEFECTS_AHEAD_MAX: u64 = 10;
 
+/// With the usual configuration, so many seeds make every call of the stores.
+const COVERING_SEEDS: u64 = 10;
+
 /// Which seeds a check runs. They start with 1.
 #[derive(Clone, Copy)]
 pub(crate) enum Seeds {
@@ -88,6 +91,9 @@ impl Test {
                 "{passed} {noun} passed in {} s{rest}.",
                 started.elapsed().as_secs()
             ));
+        }
+        if let Some(gap) = self.coverage.gap().filter(|_| passed >= COVERING_SEEDS) {
+            self.name.say(gap);
         }
     }
 

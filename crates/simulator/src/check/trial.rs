@@ -1,5 +1,6 @@
 //! One run under load, in a process of its own.
 
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +12,7 @@ use shardscope_runtime::runtime::Time;
 
 use crate::application::Application;
 use crate::cluster::Load;
-use crate::fault::TimedFault;
+use crate::fault::{StoreCall, TimedFault};
 use crate::folder;
 use crate::problem::{Kind, Problem};
 use crate::record::Record;
@@ -55,6 +56,7 @@ pub(crate) struct Outcome {
     pub(crate) refusal: Option<String>,
     pub(crate) events: Vec<String>,
     pub(crate) film: String,
+    pub(crate) store_calls: BTreeSet<StoreCall>,
     /// What the application has printed.
     #[serde(skip)]
     pub(crate) output: String,
@@ -114,7 +116,8 @@ impl Trial {
         let events = run.record.events.take().unwrap_or_default();
         let events =
             events.iter().map(|event| format!("{} {:?}", event.time, event.kind)).collect();
-        (Outcome { problem, refusal, events, film: run.take_film(), output: String::new() }, run)
+        let (film, store_calls) = (run.take_film(), run.group.store_calls());
+        (Outcome { problem, refusal, events, film, store_calls, output: String::new() }, run)
     }
 }
 

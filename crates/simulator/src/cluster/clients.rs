@@ -49,7 +49,7 @@ impl Group {
             if join_all(writes).await.contains(&true) && is_last {
                 return;
             }
-            self.sleep(Duration::from_millis(5 + times.below(20))).await;
+            self.sleep(Duration::from_millis(5 + times.below(55))).await;
         }
     }
 

@@ -9,6 +9,7 @@ mod requests;
 mod view;
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -20,6 +21,7 @@ use shardscope_runtime::runtime::{Owner, Runtime, WakeOrder};
 use shardscope_runtime::wire::{LinkOptions, Locations, SimulatedWire};
 
 use crate::application::{Application, ElectionChanges, Instance, Setup};
+use crate::fault::StoreCall;
 use crate::message::{Message, Replica};
 use crate::observer::{Observer, Terms};
 use crate::raft::Status;
@@ -146,6 +148,11 @@ impl Group {
 
     pub(crate) fn processes(&self) -> &Processes {
         &self.0.processes
+    }
+
+    /// The calls that have changed a store.
+    pub(crate) fn store_calls(&self) -> BTreeSet<StoreCall> {
+        self.0.call_faults.made.borrow().clone()
     }
 
     pub(crate) fn instance(&self) -> Rc<dyn Instance> {

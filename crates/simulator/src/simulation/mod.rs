@@ -33,6 +33,18 @@ pub use cluster::{Cluster, WriteError};
 /// More nodes would only make runs slow.
 const NODES_MAX: usize = 64;
 
+/// After how many entries a node takes a snapshot, and how many it keeps before it.
+#[derive(Clone, Copy)]
+struct Snapshots {
+    interval: u64,
+    kept: u64,
+}
+
+/// A node that is down for half a second then needs a snapshot.
+const SNAPSHOTS_UNDER_LOAD: Snapshots = Snapshots { interval: 50, kept: 10 };
+/// A test with its own steps may count its writes and rely on these numbers.
+const SNAPSHOTS_OF_STEPS: Snapshots = Snapshots { interval: 100, kept: 20 };
+
 /// An application to test: its types `C`, what survives a crash of a node (`D`), its log store `L` and its state
 /// machine `S`.
 pub struct Simulation<C: SimulatedTypes, D, L: 'static, S: RaftStateMachine<C>> {
@@ -124,7 +136,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
             make_disk,
             open,
             request,
-            config: Arc::new(simulated(Config::default())),
+            config: Arc::default(),
             power_loss: false,
             fails_on_openraft_defects: false,
             shortening: Duration::from_secs(20),
@@ -141,11 +153,11 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         Self { joining: nodes.into_iter().collect(), ..self }
     }
 
-    /// Uses this configuration. Where it has OpenRaft's defaults, nodes take a snapshot every 100 entries and keep 20
-    /// entries before it, and a restarted leader does not lead again in its old term.
+    /// Uses this configuration. Where it has OpenRaft's defaults, nodes take a snapshot every 50 entries and keep 10
+    /// entries before it (100 and 20 in [`run`](Self::run)), and a restarted leader does not lead again in its old term.
     #[must_use]
     pub fn config(self, config: Config) -> Self {
-        Self { config: Arc::new(simulated(config)), ..self }
+        Self { config: Arc::new(config), ..self }
     }
 
     /// Each crash is a power loss: a node also loses what it has not flushed. Of stores that keep no files, it loses the
@@ -270,7 +282,8 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         seed: u64,
         test: impl AsyncFnOnce(Cluster<C, D, L, S>) -> T + 'static,
     ) -> Result<T, Failure> {
-        self.test().run(seed, |group| Box::pin(async move { test(Cluster::new(group)).await }))
+        self.test_with(SNAPSHOTS_OF_STEPS)
+            .run(seed, |group| Box::pin(async move { test(Cluster::new(group)).await }))
     }
 
     /// Runs the cluster under load while a script breaks it. Its commands are those of the page's tab "Script", such as
@@ -326,9 +339,14 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         )
     }
 
-    /// Refuses what cannot be simulated.
     #[track_caller]
     fn test(&self) -> Test {
+        self.test_with(SNAPSHOTS_UNDER_LOAD)
+    }
+
+    /// Refuses what cannot be simulated.
+    #[track_caller]
+    fn test_with(&self, snapshots: Snapshots) -> Test {
         let nodes = self.nodes();
         assert!(!self.members.is_empty(), "a cluster needs at least one member");
         assert!(nodes.len() <= NODES_MAX, "a cluster can have at most {NODES_MAX} nodes");
@@ -349,7 +367,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
             make_disk: Arc::clone(&self.make_disk),
             open: Arc::clone(&self.open),
             request: Arc::clone(&self.request),
-            config: Arc::clone(&self.config),
+            config: Arc::new(simulated(Config::clone(&self.config), snapshots)),
             checks: self.checks.clone(),
             model: self.model.clone(),
             network: self.network.clone(),
@@ -370,13 +388,13 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
 }
 
 /// The configuration of simulated nodes. What equals OpenRaft's default gets a value that suits short runs.
-fn simulated(mut config: Config) -> Config {
+fn simulated(mut config: Config, snapshots: Snapshots) -> Config {
     let default = Config::default();
     if config.snapshot_policy == default.snapshot_policy {
-        config.snapshot_policy = SnapshotPolicy::LogsSinceLast(100);
+        config.snapshot_policy = SnapshotPolicy::LogsSinceLast(snapshots.interval);
     }
     if config.max_in_snapshot_log_to_keep == default.max_in_snapshot_log_to_keep {
-        config.max_in_snapshot_log_to_keep = 20;
+        config.max_in_snapshot_log_to_keep = snapshots.kept;
     }
     version::avoid_defects(&mut config);
     config

@@ -1,6 +1,7 @@
 //! Runs the calls of a node's stores, and crashes the node in them.
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::fmt::Display;
 use std::future::{pending, poll_fn};
@@ -19,13 +20,15 @@ const INSTALL_OPERATIONS: u64 = 8;
 /// A call that takes longer in virtual time hangs.
 const CALL_MAX: Duration = Duration::from_secs(20);
 
-/// The faults that wait for a call of any node.
+/// The faults that wait for a call of any node, and the calls so far.
 #[derive(Default)]
 pub(crate) struct CallFaults {
     /// [`Fault::CrashIn`] and [`Fault::CrashAfter`], oldest first.
     pub(crate) crashes: RefCell<Vec<Fault>>,
     /// Whether a file operation fails when a node with files next installs a snapshot.
     pub(crate) fails_at_install: Cell<bool>,
+    /// The calls that a node has made.
+    pub(crate) made: RefCell<BTreeSet<StoreCall>>,
 }
 
 /// A call that has begun, with the crash that it has taken.
@@ -100,6 +103,7 @@ impl NodeStores {
     /// A call that changes a store begins.
     pub(crate) fn begin(&self, call: StoreCall) -> Begun {
         let files = &self.host.files;
+        self.faults.made.borrow_mut().insert(call);
         if call == StoreCall::InstallSnapshot
             && files.exist()
             && self.faults.fails_at_install.take()

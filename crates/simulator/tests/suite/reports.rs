@@ -339,16 +339,39 @@ fn runs_that_differ_are_reported() {
     assert!(report.starts_with("two runs with seed 1 differ"), "{report}");
 }
 
+/// What another test tells the person who runs it.
+fn printed_by(test: &str, variables: &[(&str, &str)]) -> String {
+    let mut command = Command::new(std::env::current_exe().expect("this is a program"));
+    let output = command.args(["--exact", test]).envs(variables.iter().copied()).output();
+    let output = output.expect("it starts");
+    assert!(String::from_utf8_lossy(&output.stdout).contains("1 passed"), "{output:?}");
+    String::from_utf8_lossy(&output.stderr).into_owned()
+}
+
 /// Given a test that fails, when it runs in a terminal: then it says so before it shortens the failure, although its output is
 /// captured.
 #[test]
 fn a_failure_is_printed_at_once() {
-    let mut test = Command::new(std::env::current_exe().expect("this is a program"));
-    let output =
-        test.args(["--exact", "stores::a_forgotten_vote_is_found"]).output().expect("it starts");
-    let printed = String::from_utf8_lossy(&output.stderr);
+    let printed = printed_by("stores::a_forgotten_vote_is_found", &[]);
     assert!(printed.starts_with("stores::a_forgotten_vote_is_found: seed "), "{printed}");
     assert!(printed.contains("two nodes in one term."), "{printed}");
+}
+
+/// `a_check_says_what_it_has_not_tested` reads what this prints.
+#[test]
+fn a_cluster_without_snapshots_passes() {
+    let never = openraft::SnapshotPolicy::Never;
+    let config = openraft::Config { snapshot_policy: never, ..Default::default() };
+    counters(Variant::Usual).config(config).check(10);
+}
+
+#[test]
+fn a_check_says_what_it_has_not_tested() {
+    let printed = printed_by("reports::a_cluster_without_snapshots_passes", &[]);
+    let gap = "No node built a snapshot, installed a snapshot or purged its log in these runs";
+    assert!(printed.contains(gap), "{printed}");
+    let printed = printed_by("stores::a_log_may_start_after_its_snapshot", &[("SEEDS", "10")]);
+    assert!(!printed.contains("not tested"), "{printed}");
 }
 
 #[test]

@@ -34,6 +34,7 @@ struct Process {
     context: &'static Context,
     host: Option<Arc<Host>>,
     handle: tokio::runtime::Handle,
+    metrics: tokio::runtime::RuntimeMetrics,
     tokio: RefCell<Option<tokio::runtime::Runtime>>,
     /// tokio counts whole milliseconds from this time on.
     started_ns: u64,
@@ -85,7 +86,7 @@ impl Processes {
     /// A task that is woken from outside of its tokio runtime waits in the global queue.
     fn wake_runtimes_with_tasks(&self) {
         for process in self.running.borrow().iter().flatten() {
-            if process.handle.metrics().global_queue_depth() > 0 {
+            if process.metrics.global_queue_depth() > 0 {
                 process.context.wake_runtime();
             }
         }
@@ -104,6 +105,7 @@ impl Processes {
             context,
             host,
             handle: tokio.handle().clone(),
+            metrics: tokio.metrics(),
             tokio: RefCell::new(Some(tokio)),
             started_ns: context.now_ns(),
             due_ns: Cell::default(),
