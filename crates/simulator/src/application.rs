@@ -9,7 +9,7 @@ use futures::future::LocalBoxFuture;
 use shardscope_engine::cluster::ElectionSettings;
 use shardscope_runtime::runtime::Rng;
 
-use crate::fault::{TimedFault, random_plan};
+use crate::fault::{Fault, TimedFault, random_plan};
 use crate::links::Links;
 use crate::message::{Port, Replica};
 use crate::observer::{Model, Terms};
@@ -41,6 +41,8 @@ pub(crate) struct Setup {
     /// The first nodes are members from the start.
     pub(crate) member_count: u16,
     pub(crate) power_loss: bool,
+    /// The faults that random plans leave out.
+    pub(crate) left_out: Vec<fn(Fault) -> bool>,
     /// Whether OpenRaft runs on tokio, and not on `RaftRuntime`.
     pub(crate) uses_tokio: bool,
     pub(crate) fails_on_openraft_defects: bool,
@@ -54,7 +56,9 @@ pub(crate) struct Setup {
 impl Setup {
     /// The random faults of a seed.
     pub(crate) fn plan(&self, seed: u64) -> Vec<TimedFault> {
-        random_plan(seed, self.member_count, self.node_count())
+        let mut plan = random_plan(seed, self.member_count, self.node_count());
+        plan.retain(|timed| !self.left_out.iter().any(|is_left_out| is_left_out(timed.fault)));
+        plan
     }
 
     pub(crate) fn node_count(&self) -> u16 {

@@ -152,11 +152,10 @@ impl fmt::Display for Fault {
             }
             Self::FreeDisk(node) => write!(f, "free the disk of node {node}"),
             Self::CrashIn(call, steps) => {
-                let action = call.action();
+                let (action, noun) = (call.action(), if *steps == 1 { "step" } else { "steps" });
                 write!(
                     f,
-                    "crash the next node that {action}, at step {} of that call or at its end",
-                    u32::from(*steps) + 1
+                    "crash the next node that {action}, after {steps} {noun} of that call or at its end"
                 )
             }
             Self::CrashAfter(call) => {

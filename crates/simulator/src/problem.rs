@@ -16,6 +16,17 @@ pub(crate) struct Problem {
     pub(crate) text: String,
 }
 
+impl Problem {
+    /// Whether this is the same failure, perhaps on another node or with another entry. Each rule has its own first words.
+    pub(crate) fn resembles(&self, other: &Self) -> bool {
+        let start = |problem: &Self| -> String {
+            let words = problem.text.split(' ').take(4);
+            words.flat_map(str::chars).filter(|letter| !letter.is_ascii_digit()).collect()
+        };
+        self.kind == other.kind && (self.kind != Kind::Application || start(self) == start(other))
+    }
+}
+
 /// What was observed. Only the first kind says whose fault it is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Kind {
@@ -54,6 +65,15 @@ impl From<&Panic> for Kind {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_problems_with_the_same_rule_resemble_each_other() {
+        let problem =
+            |text: &str| Problem { time: Time::ZERO, kind: Kind::Application, text: text.into() };
+        let lost = problem("n3 lost entry T1-N1.586 (c0 += 77) in a restart");
+        assert!(lost.resembles(&problem("n1 lost entry T12-N2.9 in a restart")));
+        assert!(!lost.resembles(&problem("n3 forgot its vote in a restart")));
+    }
 
     #[test]
     fn a_panic_belongs_to_openraft_only_if_it_is_in_its_source() {

@@ -1,8 +1,10 @@
 //! Wraps the application's log store. An error of the store ends the node's process, so these methods return none.
 
+use std::collections::BTreeSet;
 use std::fmt::{Debug, Display};
-use std::ops::RangeBounds;
+use std::ops::{Range, RangeBounds};
 
+use openraft::RaftLogReader;
 use openraft::storage::{LogState, RaftLogStorage};
 
 use super::OnNode;
@@ -93,10 +95,7 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>> SimulatedLog<C, L> {
         let mut reader = self.reader().await;
         let range =
             next_index(purged)..stores.log.borrow().end().max(next_index(last.max(purged)) + 1);
-        let read = async {
-            openraft::RaftLogReader::try_get_log_entries(&mut *reader.reader, range.clone()).await
-        };
-        let mut entries = stores.call("`try_get_log_entries`", read).await;
+        let mut entries = reader.read_after_restart(range).await;
         if loses_entries {
             let end = next_index(stores.log.borrow_mut().lose_power()).max(next_index(purged));
             let lost = entries
@@ -114,6 +113,30 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>> SimulatedLog<C, L> {
             .await;
         let entries = entries.iter().map(|entry| names.entry(entry, stores.has_reader())).collect();
         FoundLog { vote: vote.map(|vote| names.vote(&vote)), purged, last, entries }
+    }
+}
+
+impl<C: SimulatedTypes, R: RaftLogReader<C>> SimulatedReader<C, R> {
+    /// It asks again for the first entry that is missing, so that a wrong read is not taken for a loss.
+    async fn read_after_restart(&mut self, range: Range<u64>) -> Vec<C::Entry> {
+        const NAME: &str = "`try_get_log_entries`";
+        let (stores, names) = (&self.node.stores, &self.node.names);
+        let mut read =
+            async |range| stores.call(NAME, self.reader.try_get_log_entries(range)).await;
+        let index_of = |entry: &C::Entry| version::id_of::<C>(entry).index;
+        let entries = read(range.clone()).await;
+        let indices: BTreeSet<u64> = entries.iter().map(index_of).collect();
+        if let Some(index) = range.clone().find(|index| !indices.contains(index))
+            && let Some(entry) =
+                read(index..index + 1).await.iter().find(|entry| index_of(entry) == index)
+        {
+            stores.report(format_args!(
+                "'s {NAME} did not return {} for the range {range:?} after a restart, although it does for {index}..{}",
+                names.entry(entry, stores.has_reader()),
+                index + 1
+            ));
+        }
+        entries
     }
 }
 

@@ -128,7 +128,7 @@ impl Test {
         }
         let Outcome { problem, film, .. } =
             finding.trial.run(&self.application, Detail::Film(finding.problem.time));
-        let Some(problem) = problem.filter(|problem| problem.kind == finding.problem.kind) else {
+        let Some(problem) = problem.filter(|problem| problem.resembles(&finding.problem)) else {
             let failure = self.failure(&finding);
             let text = "A second run with the same seed and faults did not fail like this, so something in the application does \
                         not follow from the seed";
@@ -140,7 +140,7 @@ impl Test {
         failure
     }
 
-    /// Leaves out faults as long as the same kind of problem remains. Returns whether no further one can be left out.
+    /// Leaves out faults as long as the same problem remains. Returns whether no further one can be left out.
     fn shorten(&self, finding: &mut Finding) -> bool {
         let (started, seed) = (Instant::now(), finding.trial.seed);
         let limit = self.application.setup().shortening;
@@ -156,7 +156,7 @@ impl Test {
                 let trial = Trial { seed, faults: Faults::Plan(fewer) };
                 let problem = trial.run(&self.application, Detail::None).problem;
                 (finding.problem, finding.trial) =
-                    (problem.filter(|found| found.kind == finding.problem.kind)?, trial);
+                    (problem.filter(|found| found.resembles(&finding.problem))?, trial);
                 (faults, is_minimal) = (self.failure(finding).faults, false);
                 Some(faults.len())
             });

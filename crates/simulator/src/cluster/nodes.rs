@@ -142,7 +142,7 @@ impl Group {
                 _ if host.files.is_opening() => format!("n{node} cannot open its stores"),
                 _ => format!("n{node} panicked"),
             };
-            self.observer().report(kind, format!("{who}: {panic}"));
+            self.observer().report(kind, format!("{who}: {panic}{}", host.files.remarks()));
         }
     }
 

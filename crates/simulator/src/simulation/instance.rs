@@ -41,6 +41,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
             addresses: addresses.collect(),
             member_count: u16::try_from(self.members.len()).expect("a cluster has few nodes"),
             power_loss: self.power_loss,
+            left_out: self.left_out.clone(),
             uses_tokio: version::uses_tokio::<C>(),
             fails_on_openraft_defects: self.fails_on_openraft_defects,
             shortening: self.shortening,

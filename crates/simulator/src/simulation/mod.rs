@@ -55,6 +55,7 @@ pub struct Simulation<C: SimulatedTypes, D, L: 'static, S: RaftStateMachine<C>> 
     request: MakeRequest<C::D>,
     config: Arc<Config>,
     power_loss: bool,
+    left_out: Vec<fn(Fault) -> bool>,
     fails_on_openraft_defects: bool,
     shortening: Duration,
     checks: StateChecks<S>,
@@ -138,6 +139,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
             request,
             config: Arc::default(),
             power_loss: false,
+            left_out: Vec::new(),
             fails_on_openraft_defects: false,
             shortening: Duration::from_secs(20),
             checks: StateChecks::default(),
@@ -165,6 +167,13 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     #[must_use]
     pub fn power_loss(self) -> Self {
         Self { power_loss: true, ..self }
+    }
+
+    /// Leaves these faults out of the runs of [`check`](Self::check), so that it gets past a defect that is known.
+    #[must_use]
+    pub fn without(mut self, is_left_out: fn(Fault) -> bool) -> Self {
+        self.left_out.push(is_left_out);
+        self
     }
 
     /// Compares the states of all nodes after each call of `apply`. `state` reads what must be the same.
@@ -368,6 +377,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
             open: Arc::clone(&self.open),
             request: Arc::clone(&self.request),
             config: Arc::new(simulated(Config::clone(&self.config), snapshots)),
+            left_out: self.left_out.clone(),
             checks: self.checks.clone(),
             model: self.model.clone(),
             network: self.network.clone(),

@@ -123,7 +123,8 @@ impl NodeStores {
     pub(crate) fn report(&self, problem: impl Display) {
         let problem = problem.to_string();
         let space = if problem.starts_with("'s") { "" } else { " " };
-        self.observer.report(Kind::Application, format!("{}{space}{problem}", self.node));
+        let remarks = self.host.files.remarks();
+        self.observer.report(Kind::Application, format!("{}{space}{problem}{remarks}", self.node));
     }
 
     /// The node sends a reply that promises this.

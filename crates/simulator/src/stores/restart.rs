@@ -78,6 +78,16 @@ impl NodeStores {
                 self.given.get()
             ));
         }
+        let expected = self.observer.membership_at(applied);
+        if next_index(found.machine.membership) < next_index(expected) {
+            return Err(format!(
+                "has forgotten its membership in a restart: `applied_state` returns {} with the membership of {}, but the last \
+                 membership up to there is in {}",
+                entry_text(applied),
+                entry_text(found.machine.membership),
+                entry_text(expected)
+            ));
+        }
         let consequence = match [applied, snapshot, purged].map(next_index) {
             [applied, snapshot, purged] if applied.max(snapshot) < purged => {
                 "So it cannot restore its state"

@@ -53,6 +53,11 @@ fn stores_may_use_their_own_threads() {
 }
 
 #[test]
+fn all_nodes_may_share_a_pool_of_threads() {
+    passes(Variant::SharedPool);
+}
+
+#[test]
 fn a_task_may_wait_for_a_thread() {
     passes(Variant::FlushedByTask);
 }
@@ -113,12 +118,17 @@ fn a_truncation_that_is_not_written_is_found() {
 
 #[test]
 fn a_read_with_too_few_entries_is_found() {
-    is_found(Variant::ShortReads, &["when OpenRaft read"]);
+    is_found(Variant::ShortReads, &["when OpenRaft read", "after a restart, although it does for"]);
 }
 
 #[test]
 fn a_snapshot_without_its_membership_is_found() {
     is_found(Variant::SnapshotWithoutMembership, &["built a snapshot with"]);
+}
+
+#[test]
+fn a_membership_that_is_not_stored_is_found() {
+    is_found(Variant::MembershipInMemory, &["has forgotten its membership in a restart"]);
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! Right stores with files pass, and bugs in them are found.
 
+use openraft_simulator::Fault;
+
 use crate::app::in_files::{Files, counters_in_files};
 use crate::app::model;
 use crate::{found_in, right_seeds};
@@ -70,6 +72,20 @@ fn a_write_that_fails_on_a_full_disk_and_counts_as_done_is_found() {
 fn a_read_error_that_looks_like_an_empty_log_is_found() {
     let report = report(Files::ErrorsAsEmptyLog, false);
     assert!(report.contains("which its log store had acknowledged"), "{report}");
+    assert!(report.contains("Since it last started, a read of `log` had failed"), "{report}");
+}
+
+#[test]
+fn faults_can_be_left_out() {
+    let without_errors = counters_in_files(Files::ErrorsAsEmptyLog)
+        .without(|fault| matches!(fault, Fault::FailFile(_) | Fault::FailSnapshot));
+    without_errors.check(12);
+}
+
+#[test]
+fn a_report_says_that_writing_back_is_no_flush() {
+    let report = report(Files::WrittenBack, true);
+    assert!(report.contains("it had called `sync_file_range` for `"), "{report}");
 }
 
 #[test]

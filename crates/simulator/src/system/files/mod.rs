@@ -13,6 +13,7 @@ mod c_library;
 mod contents;
 mod flushed;
 mod remains;
+mod remarks;
 #[cfg(all(test, any(all(target_os = "linux", target_env = "gnu"), target_os = "macos")))]
 mod tests;
 
@@ -26,6 +27,7 @@ use std::{fs, io};
 use super::{bypass, platform};
 use flushed::Flushed;
 use remains::Remains;
+use remarks::Remarks;
 
 /// The folders of all nodes of all runs.
 static FOLDERS: RwLock<Vec<(PathBuf, Arc<Files>)>> = RwLock::new(Vec::new());
@@ -61,6 +63,7 @@ struct State {
     /// How many steps the node makes before it crashes.
     steps_left: Option<u32>,
     remains: Option<Remains>,
+    remarks: Remarks,
 }
 
 /// An operation that is to fail.
@@ -243,7 +246,8 @@ impl Files {
     pub(crate) fn restore(&self) {
         bypass(|| {
             let mut state = self.state();
-            let State { folders, flushed, remains, .. } = &mut *state;
+            let State { folders, flushed, remains, remarks, .. } = &mut *state;
+            remarks.crashed(flushed.is_some());
             let restored = remains.take().map_or(Ok(()), |remains| remains.write(folders));
             flushed.iter_mut().for_each(|flushed| flushed.reset(folders));
             (state.has_failed, state.is_opening, state.steps_left) = (false, false, None);
@@ -270,12 +274,18 @@ impl Files {
         if self.has_crashed() {
             return Ok(u64::MAX);
         }
-        if is_own && state.fails(operation) {
+        let fitting = if is_own && state.fails(operation) {
             state.has_failed = true;
             let is_write = matches!(operation, Operation::Write(_) | Operation::Allocate);
-            return Err(if is_write { Error::DiskFull } else { Error::Device });
+            Err(if is_write { Error::DiskFull } else { Error::Device })
+        } else {
+            state.take_room(operation)
+        };
+        let name = state.name_of(path);
+        let fitting = fitting.inspect_err(|error| state.remarks.failed(name, operation, error))?;
+        if matches!(operation, Operation::Flush | Operation::Replace) {
+            state.remarks.flushed(name);
         }
-        let fitting = state.take_room(operation)?;
         match (&mut state.flushed, operation) {
             (Some(flushed), Operation::Write(bytes)) => flushed.keep(path, bytes.clone()),
             (Some(flushed), Operation::Resize(length)) => flushed.keep(path, *length..u64::MAX),
@@ -287,6 +297,19 @@ impl Files {
         Ok(fitting)
     }
 
+    /// The application asks the system to write this file back, which is no flush.
+    #[cfg(all(target_os = "linux", target_pointer_width = "64"))]
+    fn write_back(&self, path: &Path) {
+        let mut state = self.state();
+        let name = state.name_of(path).to_owned();
+        state.remarks.written_back(name);
+    }
+
+    /// What may explain a failure of this node: sentences, each after a full stop.
+    pub(crate) fn remarks(&self) -> String {
+        self.state().remarks.text()
+    }
+
     /// Changes the record of what is durable, if there is one.
     fn with_flushed(&self, change: impl FnOnce(&mut Flushed)) {
         self.state().flushed.as_mut().filter(|_| !self.has_crashed()).map(change);
@@ -294,6 +317,11 @@ impl Files {
 }
 
 impl State {
+    /// The path within the node's folder.
+    fn name_of<'a>(&self, path: &'a Path) -> &'a Path {
+        self.folders.iter().find_map(|folder| path.strip_prefix(folder).ok()).unwrap_or(path)
+    }
+
     /// Counts an operation. Returns whether it is the one that fails.
     fn fails(&mut self, operation: &Operation) -> bool {
         let Some(failure) = &mut self.failure else { return false };

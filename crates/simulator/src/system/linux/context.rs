@@ -18,6 +18,8 @@ pub(super) struct Context {
     /// For how long it has blocked the run's thread. The run cannot advance meanwhile, so its clock is that much ahead.
     pub(super) ahead_ns: Cell<u64>,
     entropy: Cell<u64>,
+    /// Decides whose turn it is. If threads take one more turn, the application still gets the same random numbers.
+    turns: Cell<u64>,
     /// The task that runs its tokio runtime and its threads.
     pub(super) driver: RefCell<Option<Waker>>,
     /// Whether its tokio runtime may have something to do.
@@ -52,6 +54,7 @@ impl Context {
             clock_ns: Cell::default(),
             ahead_ns: Cell::default(),
             entropy: Cell::new(seed),
+            turns: Cell::new(!seed),
             driver: RefCell::default(),
             is_woken: Cell::new(true),
             turn: RefCell::default(),
@@ -68,13 +71,14 @@ impl Context {
         self.wake_driver();
     }
 
-    /// The next number of its random stream (SplitMix64).
+    /// A random number for the application.
     pub(super) fn draw(&self) -> u64 {
-        self.entropy.update(|state| state.wrapping_add(0x9e37_79b9_7f4a_7c15));
-        let state = self.entropy.get();
-        let mixed = (state ^ (state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        mixed ^ (mixed >> 31)
+        next_of(&self.entropy)
+    }
+
+    /// A random number for the scheduler.
+    pub(super) fn draw_turn(&self) -> u64 {
+        next_of(&self.turns)
     }
 
     pub(super) fn wake_runtime(&self) {
@@ -92,4 +96,13 @@ impl Context {
         self.has_ended.set(true);
         drop((self.host.take(), self.driver.take()));
     }
+}
+
+/// The next number of a random stream (SplitMix64).
+fn next_of(stream: &Cell<u64>) -> u64 {
+    stream.update(|state| state.wrapping_add(0x9e37_79b9_7f4a_7c15));
+    let state = stream.get();
+    let mixed = (state ^ (state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+    let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+    mixed ^ (mixed >> 31)
 }

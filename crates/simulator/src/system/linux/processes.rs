@@ -204,6 +204,7 @@ impl Processes {
             }
             bypass(|| scheduler.finish(context));
         });
+        scheduler.return_threads(context);
         self.running.borrow_mut()[usize::from(node)] = None;
     }
 

@@ -34,7 +34,10 @@ pub(super) struct Thread {
     turn: AtomicU32,
     /// Whether its run has ended, so that it is an ordinary thread.
     is_released: AtomicBool,
+    /// The process that it works for.
     pub(super) context: Cell<&'static Context>,
+    /// The process that has started it.
+    home: &'static Context,
     waits: Cell<Option<Wait>>,
     pub(super) handle: Cell<libc::pthread_t>,
     /// Its id in the kernel.
@@ -168,8 +171,8 @@ impl Simulated {
         let all = [&self.scheduler.main].into_iter().chain(others.iter());
         let wake = |thread: &&Thread| {
             thread.waits.set(None);
-            // All nodes share a global pool of threads, whichever of them has started it.
-            if thread.context.get().has_ended.get() && !std::ptr::eq(*thread, self.scheduler.main) {
+            // All nodes share a global pool of threads. Each of these works for the node that has woken it.
+            if !std::ptr::eq(*thread, self.scheduler.main) {
                 thread.context.set(self.context());
             }
             thread.context.get().wake_driver();
@@ -184,6 +187,7 @@ impl Thread {
             turn: AtomicU32::default(),
             is_released: AtomicBool::default(),
             context: Cell::new(context),
+            home: context,
             waits: Cell::default(),
             handle: Cell::default(),
             id: Cell::default(),
@@ -225,7 +229,7 @@ impl Scheduler {
         if count == 0 {
             return false;
         }
-        let next = ready().nth((context.draw() % count) as usize).expect("it is one of them");
+        let next = ready().nth((context.draw_turn() % count) as usize).expect("it is one of them");
         drop(others);
         give_turn(next);
         take_turn(self.main);
@@ -251,18 +255,16 @@ impl Scheduler {
             let of_others = self.next_due_ns(context).filter(|due| *due < limit_ns);
             if let Some(due_ns) = of_others.into_iter().chain(self.main.due_ns()).min() {
                 context.skip_to(due_ns);
-            } else if !self.thaw_one(context, limit_ns) {
+            } else if !self.wake_sleeper(context, limit_ns) {
                 self.wait_for_outside();
             }
         }
     }
 
-    /// Gives a turn to a thread of a process that has ended: a destructor may wait for its end. Returns whether there is one.
-    fn thaw_one(&self, context: &Context, limit_ns: u64) -> bool {
-        let sleeps = |thread: &&Thread| {
-            thread.context.get().has_ended.get()
-                && thread.due_ns().is_some_and(|due| due < limit_ns)
-        };
+    /// Gives a turn to the thread of another process that sleeps the shortest. A destructor may wait for its end, or it may have
+    /// taken work from a global queue. Returns whether there is one.
+    fn wake_sleeper(&self, context: &Context, limit_ns: u64) -> bool {
+        let sleeps = |thread: &&Thread| thread.due_ns().is_some_and(|due| due < limit_ns);
         let first = self.others.borrow().iter().copied().filter(sleeps).min_by_key(|t| t.due_ns());
         let Some(thread) = first else { return false };
         thread.context.get().skip_to(thread.due_ns().unwrap_or_default());
@@ -287,6 +289,14 @@ impl Scheduler {
             while self.run_one(context) {}
             let Some(due_ns) = self.next_due_ns(context) else { return };
             context.skip_to(due_ns);
+        }
+    }
+
+    /// This process has ended. The threads that it has borrowed work for their own processes again.
+    pub(super) fn return_threads(&self, context: &Context) {
+        for thread in self.others.borrow().iter().filter(|thread| thread.belongs_to(context)) {
+            thread.context.set(thread.home);
+            thread.home.wake_driver();
         }
     }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufRead, BufReader, BufWriter, Write};
+use std::os::fd::AsRawFd;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, mpsc};
 
@@ -28,6 +29,8 @@ pub(crate) enum Files {
 
     // Bugs.
     NeverFlushed,
+    /// It calls `sync_file_range` in place of a flush.
+    WrittenBack,
     VoteNotFlushed,
     /// A thread acknowledges the entries, and then flushes the log.
     AcknowledgedBeforeFlush,
@@ -96,6 +99,17 @@ fn read_log(folder: &Path) -> io::Result<BTreeMap<u64, Entry>> {
     Ok(log)
 }
 
+fn write_back(file: &File) -> io::Result<()> {
+    unsafe extern "C" {
+        safe fn sync_file_range(file: i32, at: i64, size: i64, flags: u32) -> i32;
+    }
+    const WRITE_AND_WAIT: u32 = 7;
+    match sync_file_range(file.as_raw_fd(), 0, 0, WRITE_AND_WAIT) {
+        0 => Ok(()),
+        _ => Err(io::Error::last_os_error()),
+    }
+}
+
 fn start_flusher(files: Files) -> Option<mpsc::Sender<(File, Callback)>> {
     let (flushes, waiting) = mpsc::channel::<(File, Callback)>();
     let flush = move |(file, done): (File, Callback)| match files {
@@ -144,6 +158,7 @@ impl Inner {
             | (Files::VoteNotFlushed, "vote")
             | (Files::RewriteNotFlushed, "new-log")
             | (Files::TruncationNotFlushed, "truncated") => Ok(()),
+            (Files::WrittenBack, _) => write_back(file),
             _ => file.sync_all(),
         }
     }

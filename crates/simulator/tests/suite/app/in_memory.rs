@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 use std::ops::RangeBounds;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, LazyLock, Mutex, MutexGuard, mpsc};
 use std::thread;
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -34,6 +34,8 @@ pub(crate) enum Variant {
     BlockingTasks,
     /// Each change is made by a thread that is slow.
     OwnThreads,
+    /// Each change is made by a slow thread that all nodes share, while the runtime's thread waits.
+    SharedPool,
     /// Appends are flushed by a task that waits for a thread.
     FlushedByTask,
     /// A request that comes again gets the first answer again.
@@ -64,6 +66,7 @@ pub(crate) enum Variant {
 
     // Bugs of the state machine.
     SnapshotWithoutMembership,
+    MembershipInMemory,
     MachineWithoutItsIndex,
     OrderOfAMap,
     AnswersFromOldCopy,
@@ -137,6 +140,9 @@ impl Disk {
         {
             machine.files().machine = snapshot;
         }
+        if variant == Variant::MembershipInMemory {
+            machine.files().machine.membership = Membership::default();
+        }
         if variant == Variant::BackgroundLoop {
             thread::spawn(|| {
                 loop {
@@ -169,6 +175,7 @@ impl Disk {
                 });
                 receiver.await.expect("the thread does not panic");
             }
+            Variant::SharedPool => in_pool(change),
             Variant::DurableBeforeReturning => {
                 change();
                 sleep(Duration::from_millis(2)).await;
@@ -182,6 +189,24 @@ impl Disk {
             _ => change(),
         }
     }
+}
+
+/// Waits until a thread that the first caller has started has done this.
+fn in_pool(work: impl FnOnce() + Send + 'static) {
+    type Work = Box<dyn FnOnce() + Send>;
+    static POOL: LazyLock<mpsc::Sender<Work>> = LazyLock::new(|| {
+        let (sender, receiver) = mpsc::channel::<Work>();
+        thread::spawn(|| receiver.into_iter().for_each(|work| work()));
+        sender
+    });
+    let (sender, receiver) = mpsc::channel();
+    let slow_work = move || {
+        thread::sleep(Duration::from_micros(20));
+        work();
+        sender.send(()).expect("the caller waits");
+    };
+    POOL.send(Box::new(slow_work)).expect("the thread runs");
+    receiver.recv().expect("the thread does not panic");
 }
 
 /// Up to two milliseconds, from everything that makes real runs differ.

@@ -1,6 +1,6 @@
 //! The functions for files that only Linux has, and those that show which pages change between two flushes.
 
-use std::ffi::{c_char, c_int, c_void};
+use std::ffi::{c_char, c_int, c_uint, c_void};
 
 use libc::{iovec, mode_t, off_t};
 
@@ -37,6 +37,12 @@ replace! {
 
     fn fallocate64(file: c_int, mode: c_int, at: off_t, size: off_t) -> c_int, with original {
         allocating(file, mode, || original(file, mode, at, size))
+    }
+
+    fn sync_file_range(file: c_int, at: off_t, size: off_t, flags: c_uint) -> c_int, with original {
+        let Some(own) = node_file(|| path_of(file)) else { return original(file, at, size, flags) };
+        bypass(|| own.0.write_back(&own.1));
+        0
     }
 
     fn open(path: *const c_char, flags: c_int, mode: mode_t) -> c_int, with original {

@@ -48,8 +48,10 @@ replace! {
 
 extern "C-unwind" fn run_thread(new: *mut c_void) -> *mut c_void {
     // SAFETY: `pthread_create` made this box for this thread alone.
-    let NewThread { own, start, argument } = *unsafe { Box::from_raw(new.cast::<NewThread>()) };
-    own.begin();
+    let new = unsafe { Box::from_raw(new.cast::<NewThread>()) };
+    // Before its turn, it must not even free memory: that would change the addresses that other threads get.
+    new.own.begin();
+    let NewThread { start, argument, .. } = *{ new };
     if let Some(seeds) = Simulated::with(|own| [own.context().draw(), own.context().draw()]) {
         generators::TOKIO.seed(seeds[0]);
         generators::FUTURES.seed(seeds[1]);

@@ -1,0 +1,65 @@
+//! What has happened to the files of a node that may explain a failure.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use super::{Error, Operation};
+
+/// Paths are relative to the node's folder.
+#[derive(Default)]
+pub(super) struct Remarks {
+    /// The last failed operation since the node started.
+    error: Option<String>,
+    /// That of its process before.
+    earlier_error: Option<String>,
+    /// The files for which `sync_file_range` was called after their last flush.
+    written_back: BTreeSet<PathBuf>,
+    /// One of these at the last power loss.
+    lost: Option<PathBuf>,
+}
+
+impl Remarks {
+    pub(super) fn failed(&mut self, path: &Path, operation: &Operation, error: &Error) {
+        let action = match operation {
+            Operation::Read => "a read of",
+            Operation::Flush => "a flush of",
+            Operation::Write(_) => "a write to",
+            _ => "a change of",
+        };
+        let reason = match error {
+            Error::DiskFull => "a full disk (ENOSPC)",
+            Error::Device => "an I/O error (EIO)",
+        };
+        self.error = Some(format!("{action} `{}` had failed with {reason}", path.display()));
+    }
+
+    #[cfg(all(target_os = "linux", target_pointer_width = "64"))]
+    pub(super) fn written_back(&mut self, path: PathBuf) {
+        self.written_back.insert(path);
+    }
+
+    pub(super) fn flushed(&mut self, path: &Path) {
+        self.written_back.remove(path);
+    }
+
+    pub(super) fn crashed(&mut self, is_power_loss: bool) {
+        self.earlier_error = self.error.take();
+        self.lost = std::mem::take(&mut self.written_back).pop_first().filter(|_| is_power_loss);
+    }
+
+    /// Sentences, each after a full stop.
+    pub(super) fn text(&self) -> String {
+        let error = match (&self.error, &self.earlier_error) {
+            (Some(error), _) => format!(". Since it last started, {error}"),
+            (None, Some(error)) => format!(". Before its last crash, {error}"),
+            (None, None) => String::new(),
+        };
+        let lost = self.lost.as_ref().map(|path| {
+            format!(
+                ". Before its last power loss, it had called `sync_file_range` for `{}`, as sled does. That does not make data durable",
+                path.display()
+            )
+        });
+        error + &lost.unwrap_or_default()
+    }
+}
