@@ -169,9 +169,8 @@ impl Incidents {
         let is_stopped =
             |node: &NodeId| self.last.iter().any(|i| i.stops_at(last.at) && i.fault.is_at(node.0));
         let is_stranded = |shard: &&ShardId| {
-            let copies = self.copies.keys().filter(|(of, _)| of == *shard).map(|(_, node)| node);
-            let (all, stopped) = (copies.clone().count(), copies.filter(|n| is_stopped(n)).count());
-            stopped * 2 >= all
+            let copies = || self.copies.keys().filter(|(of, _)| of == *shard).map(|(_, node)| node);
+            copies().filter(|node| is_stopped(node)).count() * 2 >= copies().count()
         };
         last.shards.iter().filter(is_stranded).copied().collect()
     }
