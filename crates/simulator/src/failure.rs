@@ -9,6 +9,7 @@ use std::thread;
 use serde::{Deserialize, Serialize};
 use shardscope_runtime::runtime::Time;
 
+use crate::cargo::cargo_test;
 use crate::fault::{FAULTS_END, TimedFault, repeat_call};
 use crate::page::film_page;
 use crate::problem::Problem;
@@ -125,8 +126,7 @@ impl Failure {
         if let Some(file) = &self.file {
             let thread = thread::current();
             let test = thread.name().filter(|name| *name != "main").unwrap_or_default();
-            let command =
-                |name: &str| format!("{name}={} cargo test {}{test}", self.seed, cargo_options());
+            let command = |name: &str| format!("{name}={} {} {test}", self.seed, cargo_test());
             writeln!(f, "To see it, and to change what happens: {}", command("SHOW").trim_end())?;
             writeln!(f, "To run it alone: {}", command("SEED").trim_end())?;
             writeln!(f, "To repeat just these faults: replay({:?}).unwrap()", file.display())?;
@@ -137,27 +137,6 @@ impl Failure {
         }
         Ok(())
     }
-}
-
-/// The options with which cargo has built this program, each followed by a space. With others, it would build everything again.
-fn cargo_options() -> String {
-    let program = std::env::current_exe().unwrap_or_default();
-    let name = |path: &Path| path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-    // Cargo's path is `PROFILE/deps/TARGET-HASH`.
-    let [file, deps, profile] =
-        [0, 1, 2].map(|up| program.ancestors().nth(up).map(name).unwrap_or_default());
-    let profile = match &*profile {
-        _ if deps != "deps" => String::new(),
-        "debug" => String::new(),
-        "release" => "--release ".to_owned(),
-        other => format!("--profile {other} "),
-    };
-    let target = file.rsplit_once('-').map_or("", |(target, _)| target);
-    // Cargo runs tests in the folder of their package.
-    let is_test = [format!("tests/{target}.rs"), format!("tests/{target}/main.rs")]
-        .iter()
-        .any(|source| Path::new(source).is_file());
-    if is_test { format!("{profile}--test {target} ") } else { profile }
 }
 
 impl fmt::Debug for Failure {

@@ -31,6 +31,7 @@ mod adapter;
 mod simulation;
 
 mod application;
+mod cargo;
 mod check;
 mod cluster;
 mod debug_digest;

@@ -25,7 +25,7 @@ use crate::problem::{Kind, Problem};
 use crate::record::Record;
 use crate::run::options::Options;
 use crate::run::{Run, Start};
-use crate::system::RunThread;
+use crate::system::{AbortReason, RunThread};
 use blame::Blame;
 use coverage::Coverage;
 use trial::{Detail, Outcome};
@@ -35,6 +35,9 @@ pub(crate) use trial::{Faults, Trial};
 
 /// Longest virtual time of a test's own run.
 const RUN_MAX: Duration = Duration::from_secs(3_600);
+
+/// Each run with this problem takes half a minute.
+const STALLED: Kind = Kind::Aborted(AbortReason::Stalled);
 
 /// The runs of one test.
 pub(crate) struct Test {
@@ -68,11 +71,12 @@ impl Test {
     fn examine(&self, trial: &Trial, detail: Detail) -> (Vec<String>, Option<Finding>) {
         let mut outcome = trial.run(&self.application, detail);
         // A copy of the process hangs if another test held a lock while it was made. That seldom happens twice.
-        if outcome
-            .problem
-            .as_ref()
-            .is_some_and(|found| matches!(found.kind, Kind::Aborted(_) | Kind::NoRecovery))
-        {
+        let kind = outcome.problem.as_ref().map(|found| &found.kind);
+        if kind == Some(&STALLED) {
+            self.name
+                .say(format_args!("seed {} makes no progress. Trying it once more.", trial.seed));
+        }
+        if matches!(kind, Some(Kind::Aborted(_) | Kind::NoRecovery)) {
             outcome = trial.run(&self.application, detail);
         }
         let Outcome { problem, refusal, events, store_calls, output, .. } = outcome;
@@ -169,14 +173,16 @@ impl Test {
         let (headline, limit) =
             (self.failure(&finding).headline(), self.application.setup().shortening.as_secs());
         self.name.say(headline);
-        if limit > 0 {
+        let searches = finding.problem.kind != STALLED;
+        if searches && limit > 0 {
             self.name.say(format_args!(
                 "Looking for the faults that matter, for about {limit} s at most."
             ));
         }
-        let heading = match self.shorten(&mut finding) {
-            true => "Minimal faults that reproduce it".to_owned(),
-            false => {
+        let heading = match searches.then(|| self.shorten(&mut finding)) {
+            None => "Faults that reproduce it".to_owned(),
+            Some(true) => "Minimal faults that reproduce it".to_owned(),
+            Some(false) => {
                 format!("Faults that reproduce it (the search for fewer ended after {limit} s)")
             }
         };

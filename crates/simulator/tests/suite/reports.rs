@@ -113,9 +113,8 @@ fn a_report_names_the_faults_that_it_takes() {
     let report = report(Variant::AcknowledgedBeforeKept);
     assert!(report.contains("Minimal faults that reproduce it:"), "{report}");
     assert!(report.contains("crash "), "{report}");
-    // The tests of other versions of OpenRaft have no folder `tests`.
     let command = "cargo test --test suite reports::a_report_names_the_faults_that_it_takes";
-    assert_eq!(report.contains(command), std::path::Path::new("tests").exists(), "{report}");
+    assert!(report.contains(command), "{report}");
 }
 
 /// Given a run of more than 8 s, when it fails at its end, then the page still has its first messages.

@@ -58,25 +58,40 @@ fn a_power_loss_leaves_what_was_flushed() -> io::Result<()> {
 fn a_power_loss_takes_back_any_change() -> io::Result<()> {
     let mut rng = Runtime::new(1, WakeOrder::Fifo).rng("changes", &[]);
     let (host, folder) = node(true);
-    let path = folder.path().join("file");
+    let [path, other] = ["file", "other"].map(|name| folder.path().join(name));
     for round in 0..300 {
         let open = || File::options().write(true).create(true).truncate(false).open(&path);
         let (mut file, mut flushed) = (open()?, fs::read(&path)?);
         for _ in 0..rng.below(12) {
             let bytes = vec![1 + rng.below(255) as u8; rng.index(6_000)];
-            match rng.below(7) {
+            fs::write(&other, &bytes)?;
+            match rng.below(9) {
                 0 => file.write_all(&bytes)?,
                 1 => file.write_all_at(&bytes, rng.below(40_000))?,
                 2 => drop(file.write_vectored(&[IoSlice::new(&bytes), IoSlice::new(b"end")])?),
                 3 => file.set_len(rng.below(40_000))?,
                 4 => fs::write(&path, &bytes)?,
                 5 => File::options().append(true).open(&path)?.write_all(&bytes)?,
+                6 => drop(fs::copy(&other, &path)?),
+                7 => drop(io::copy(&mut File::open(&other)?, &mut file)?),
                 _ => (file.sync_data()?, flushed = fs::read(&path)?).0,
             }
         }
         crash(&host);
         assert!(fs::read(&path)? == flushed, "round {round}");
     }
+    Ok(())
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_copy_is_cut_off_on_a_full_disk() -> io::Result<()> {
+    let (host, folder) = node(false);
+    let [from, to] = ["from", "to"].map(|name| folder.path().join(name));
+    fs::write(&from, "snapshot")?;
+    host.files.set_room(Some(4));
+    assert_eq!(fs::copy(&from, &to).map_err(|error| error.kind()), Err(io::ErrorKind::StorageFull));
+    assert_eq!(fs::read_to_string(&to)?, "snap");
     Ok(())
 }
 

@@ -9,6 +9,7 @@ use super::{
     writing_parts,
 };
 use crate::system::bypass;
+use crate::system::replace::fail;
 
 replace! {
     fn pread64(file: c_int, buffer: *mut c_void, size: usize, at: off_t) -> isize, with original {
@@ -37,6 +38,19 @@ replace! {
 
     fn fallocate64(file: c_int, mode: c_int, at: off_t, size: off_t) -> c_int, with original {
         allocating(file, mode, || original(file, mode, at, size))
+    }
+
+    // `fs::copy` and `io::copy` try these. When they are refused, the callers read and write instead.
+    fn copy_file_range(from: c_int, from_at: *mut off_t, to: c_int, to_at: *mut off_t, size: usize, flags: c_uint) -> isize, with original {
+        refusing(to, libc::EXDEV, || original(from, from_at, to, to_at, size, flags))
+    }
+
+    fn sendfile(to: c_int, from: c_int, from_at: *mut off_t, size: usize) -> isize, with original {
+        refusing(to, libc::EINVAL, || original(to, from, from_at, size))
+    }
+
+    fn sendfile64(to: c_int, from: c_int, from_at: *mut off_t, size: usize) -> isize, with original {
+        refusing(to, libc::EINVAL, || original(to, from, from_at, size))
     }
 
     fn sync_file_range(file: c_int, at: off_t, size: off_t, flags: c_uint) -> c_int, with original {
@@ -74,6 +88,11 @@ replace! {
         mapping(file, access, flags);
         original(address, size, access, flags, file, at)
     }
+}
+
+/// Fails with this error if the file is a node's.
+fn refusing(file: c_int, error: c_int, run: impl FnOnce() -> isize) -> isize {
+    if node_file(|| path_of(file)).is_some() { fail(error) } else { run() }
 }
 
 fn allocating(file: c_int, mode: c_int, allocate: impl FnOnce() -> c_int) -> c_int {
