@@ -98,7 +98,11 @@ test('one crashes the leader of an application, goes back, and tries something e
   const node = await power.getAttribute('data-power');
   await power.click();
   await expect(page.locator('#branches li')).toHaveCount(2);
-  await expect(page.locator('#headline')).toContainText(new RegExp(`n${node}\\b.* down`));
+  // The headline may be about an outage that the seed's own faults have caused.
+  await openTab(page, 'Events');
+  await expect(page.locator('#events')).toContainText(
+    new RegExp(`3\\.000\\d*\\D*n${node} crashed`),
+  );
 });
 
 test('the page stops playing when its test ends, and says why', async ({ browser }) => {
