@@ -105,6 +105,26 @@ test('one crashes the leader of an application, goes back, and tries something e
   );
 });
 
+test('a branch that plays states no outcome, because that would be out of date', async ({
+  browser,
+}) => {
+  const page = await show(browser, '2', 'stores::the_usual_stores_pass');
+  const goBack = async () => {
+    await page.locator('#cursor').fill('500000000');
+    await expect.poll(() => time(page)).toBe(0.5);
+  };
+  await goBack();
+  await page.getByRole('button', { name: 'Crash n2' }).click();
+  await expect(page.locator('#branches li')).toHaveCount(2);
+  await expect.poll(() => time(page)).toBeGreaterThan(0.5);
+  await goBack();
+  const outcome = page.locator('#branches li[aria-current] small');
+  await button(page, 'Play').click();
+  await expect(outcome).toHaveText('playing');
+  await button(page, 'Pause').click();
+  await expect(outcome).toContainText(/unavailable|no outage/);
+});
+
 test('the page stops playing when its test ends, and says why', async ({ browser }) => {
   const page = await show(browser, '2', 'stores::the_usual_stores_pass');
   await button(page, 'Play').click();

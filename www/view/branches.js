@@ -27,17 +27,17 @@ export class Branches {
 
   /** @param {State} state */
   update(state) {
-    const { branches, view } = state;
+    const { branches, view, playing } = state;
     if (!view) return;
     this.root.hidden = branches.length < 2;
     if (this.root.hidden) return;
     const scale = scaleOf(state, view.timeNs, this.width);
-    const drawn = [scale.from, scale.to, this.width].join();
+    const drawn = [scale.from, scale.to, this.width, playing].join();
     if (branches === this.seen && drawn === this.drawn) return;
     [this.seen, this.drawn] = [branches, drawn];
     const id = (/** @type {Branch} */ branch) => branch.id;
     render(
-      repeat(branches, id, (branch) => this.#drawBranch(branch, scale)),
+      repeat(branches, id, (branch) => this.#drawBranch(branch, scale, playing)),
       this.root,
     );
   }
@@ -45,8 +45,9 @@ export class Branches {
   /**
    * @param {Branch} branch
    * @param {Scale} scale
+   * @param {boolean} playing
    */
-  #drawBranch({ id, name, current, result, parent, fromNs, headNs, gaps }, { x, width }) {
+  #drawBranch({ id, name, current, result, parent, fromNs, headNs, gaps }, { x, width }, playing) {
     const beginNs = parent === null ? 0 : fromNs;
     const box = (/** @type {number} */ from, /** @type {number} */ to) => {
       const [left, right] = [Math.max(0, x(Math.max(from, beginNs))), x(to)];
@@ -56,7 +57,8 @@ export class Branches {
     const change = current
       ? { sign: '✎', label: `Rename ${name}`, act: () => this.#rename(id, name) }
       : { sign: '×', label: `Delete ${name}`, act: () => this.session.removeBranch(id) };
-    const outcome = describeOutcome(result);
+    // The engine reports outcomes only when the run pauses.
+    const outcome = current && playing ? 'playing' : describeOutcome(result);
     return html`<li aria-current=${current ? 'true' : nothing}>
       <span>
         <button type="button" class="visit" title=${outcome} @click=${visit}><b>${name}</b> <small>${outcome}</small></button>
