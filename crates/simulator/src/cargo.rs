@@ -1,4 +1,4 @@
-//! The command that runs this test program again. With other options, cargo would build everything anew.
+//! Builds the `cargo test` command that reruns this test binary. Other options would trigger a full rebuild.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! Which calls of the stores a check has never made. That it passes says nothing about these.
+//! Tracks which store calls a check has made, and warns about those that it has not tested.
 
 use std::collections::BTreeSet;
 use std::sync::Mutex;

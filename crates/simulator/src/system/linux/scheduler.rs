@@ -261,8 +261,8 @@ impl Scheduler {
         }
     }
 
-    /// Gives a turn to the thread of another process that sleeps the shortest. A destructor may wait for its end, or it may have
-    /// taken work from a global queue. Returns whether there is one.
+    /// Runs the thread of another process that is due first. A destructor may be joining it, or it may hold work from a global
+    /// queue. Returns whether there is such a thread.
     fn wake_sleeper(&self, context: &Context, limit_ns: u64) -> bool {
         let sleeps = |thread: &&Thread| thread.due_ns().is_some_and(|due| due < limit_ns);
         let first = self.others.borrow().iter().copied().filter(sleeps).min_by_key(|t| t.due_ns());
