@@ -133,7 +133,7 @@ impl Failure {
             writeln!(f, "To keep them as a test: {}", repeat_call(self.seed, &self.faults))?;
         }
         if let Some(page) = &self.page {
-            writeln!(f, "To send it to others, as a page of its own: file://{}", page.display())?;
+            writeln!(f, "To send it to others, as a standalone page: file://{}", page.display())?;
         }
         Ok(())
     }

@@ -16,22 +16,13 @@ pub(crate) struct Problem {
     pub(crate) text: String,
 }
 
-impl Problem {
-    /// Whether this is the same failure, perhaps on another node or with another entry. Each rule has its own first words.
-    pub(crate) fn resembles(&self, other: &Self) -> bool {
-        let start = |problem: &Self| -> String {
-            let words = problem.text.split(' ').take(4);
-            words.flat_map(str::chars).filter(|letter| !letter.is_ascii_digit()).collect()
-        };
-        self.kind == other.kind && (self.kind != Kind::Application || start(self) == start(other))
-    }
-}
-
-/// What was observed. Only the first kind says whose fault it is.
+/// What was observed. Only the first kind says whose fault it is. Problems of equal kinds are the same failure, perhaps on another
+/// node or with another entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Kind {
-    /// The application has broken a rule of OpenRaft's traits, returned an error, panicked, or failed a check of the test.
-    Application,
+    /// The application has broken a rule of OpenRaft's traits, returned an error, panicked, or failed a check of the test. The text
+    /// tells these apart, and is not shown: it is the rule, the name of the call or check, or the place of the panic.
+    Application(String),
     /// OpenRaft has panicked at this place.
     RaftPanic(String),
     /// OpenRaft has stopped or not started, although no store returned an error.
@@ -57,7 +48,7 @@ impl From<&Panic> for Kind {
         };
         match folders.windows(2).any(|pair| is_openraft(&pair[0]) && pair[1] == "src") {
             true => Self::RaftPanic(panic.location.clone()),
-            false => Self::Application,
+            false => Self::Application(panic.location.clone()),
         }
     }
 }
@@ -67,19 +58,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_problems_with_the_same_rule_resemble_each_other() {
-        let problem =
-            |text: &str| Problem { time: Time::ZERO, kind: Kind::Application, text: text.into() };
-        let lost = problem("n3 lost entry T1-N1.586 (c0 += 77) in a restart");
-        assert!(lost.resembles(&problem("n1 lost entry T12-N2.9 in a restart")));
-        assert!(!lost.resembles(&problem("n3 forgot its vote in a restart")));
+    fn panics_at_two_places_are_two_problems() {
+        let at = |location: &str, text: &str| {
+            Kind::from(&Panic { location: location.into(), text: text.into() })
+        };
+        assert_eq!(at("src/log.rs:1:2", "no entry 5"), at("src/log.rs:1:2", "entry 7 is missing"));
+        assert_ne!(at("src/log.rs:1:2", "no entry 5"), at("src/log.rs:9:2", "no entry 5"));
     }
 
     #[test]
     fn a_panic_belongs_to_openraft_only_if_it_is_in_its_source() {
         let is_openraft = |location: &str| {
-            Kind::from(&Panic { location: location.into(), ..Panic::default() })
-                != Kind::Application
+            let panic = Panic { location: location.into(), ..Panic::default() };
+            matches!(Kind::from(&panic), Kind::RaftPanic(_))
         };
         assert!(is_openraft("/registry/openraft-0.9.26/src/engine/mod.rs:1:2"));
         assert!(is_openraft("/checkouts/openraft-1f2e/9a94c08/openraft/src/lib.rs:1:2"));

@@ -169,7 +169,8 @@ pub(super) fn recorder(&Context { project, .. }: &Context<'_>) -> Result<Tally> 
 /// Runs the simulator's own tests.
 pub(super) fn simulator(&Context { project, .. }: &Context<'_>) -> Result<Tally> {
     for_each_version(project, "simulator", simulator_manifest, |version, cargo| {
-        let chosen: &[&str] = if version.is_tested_fully { &[] } else { &SIMULATOR_TESTS };
+        let chosen: &[&str] =
+            if version.is_tested_fully { &["--include-ignored"] } else { &SIMULATOR_TESTS };
         Ok(cargo(&[&["test", "--quiet", "--"], chosen].concat()))
     })
 }

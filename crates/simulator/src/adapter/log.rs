@@ -126,11 +126,12 @@ impl<C: SimulatedTypes, R: RaftLogReader<C>> SimulatedReader<C, R> {
         let index_of = |entry: &C::Entry| version::id_of::<C>(entry).index;
         let entries = read(range.clone()).await;
         let indices: BTreeSet<u64> = entries.iter().map(index_of).collect();
-        if let Some(index) = range.clone().find(|index| !indices.contains(index))
+        let known_end = stores.log.borrow().end();
+        if let Some(index) = (range.start..known_end).find(|index| !indices.contains(index))
             && let Some(entry) =
                 read(index..index + 1).await.iter().find(|entry| index_of(entry) == index)
         {
-            stores.report(format_args!(
+            stores.report("reads after a restart are whole", format_args!(
                 "'s {NAME} did not return {} for the range {range:?} after a restart, although it does for {index}..{}",
                 names.entry(entry, stores.has_reader()),
                 index + 1
@@ -154,7 +155,7 @@ pub(super) async fn checked_read<C: SimulatedTypes, E: Display>(
     let missed = stores.log.borrow().missed_by(expected, ids).map(ToString::to_string);
     if let Some(missed) = missed {
         let count = found.len();
-        stores.report(format_args!("'s {name} did not return {missed} when OpenRaft read {needed:?}. It returned {count} entries"));
+        stores.report("reads are whole", format_args!("'s {name} did not return {missed} when OpenRaft read {needed:?}. It returned {count} entries"));
     }
     found
 }

@@ -106,11 +106,14 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
         let taken = self.call("`apply`", apply).await;
         stores.end(begun).await;
         if taken != entries.len() {
-            stores.report(format_args!(
-                "'s `apply` got {} entries, but it {} {taken}",
-                entries.len(),
-                super::version::TAKES
-            ));
+            stores.report(
+                "a batch is applied whole",
+                format_args!(
+                    "'s `apply` got {} entries, but it {} {taken}",
+                    entries.len(),
+                    super::version::TAKES
+                ),
+            );
         }
         let found = self.node.names.last(self.applied().await.0.as_ref());
         stores.applied(entries, found, self.state().await.as_ref());
@@ -169,7 +172,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
             self.run("an invariant", async |machine| checks.violated(machine).await).await
         {
             stores.observer.report(
-                Kind::Application,
+                Kind::Application(name.to_string()),
                 format!("\"{name}\" is false on {} after {done}", stores.node),
             );
         }

@@ -113,7 +113,7 @@ impl<C: SimulatedTypes> Calls<C> {
     /// The network layer has ended a snapshot with `StreamingError::Closed`.
     pub(super) fn check_closed(&self, was_cancelled: &AtomicBool) {
         if !was_cancelled.load(Ordering::Relaxed) {
-            self.node.stores.report(format_args!(
+            self.node.stores.report("only a cancelled snapshot is closed", format_args!(
                 "'s network returned `StreamingError::Closed` for a snapshot to n{}, which OpenRaft had not cancelled. After this \
                  error, OpenRaft does not send it again",
                 self.to

@@ -26,7 +26,7 @@ pub(super) enum Blame {
 impl Blame {
     pub(super) fn without_reference(version: &str, problem: &Problem) -> Self {
         match (&problem.kind, known_defect(version, problem)) {
-            (Kind::Application | Kind::Timeout | Kind::Aborted(_), _) => Self::Application,
+            (Kind::Application(_) | Kind::Timeout | Kind::Aborted(_), _) => Self::Application,
             (_, Some(defect)) => Self::KnownDefect(defect),
             _ => Self::Unknown { has_reference: false },
         }

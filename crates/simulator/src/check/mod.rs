@@ -132,7 +132,7 @@ impl Test {
         }
         let Outcome { problem, film, .. } =
             finding.trial.run(&self.application, Detail::Film(finding.problem.time));
-        let Some(problem) = problem.filter(|problem| problem.resembles(&finding.problem)) else {
+        let Some(problem) = problem.filter(|problem| problem.kind == finding.problem.kind) else {
             let failure = self.failure(&finding);
             let text = "A second run with the same seed and faults did not fail like this, so something in the application does \
                         not follow from the seed";
@@ -160,7 +160,7 @@ impl Test {
                 let trial = Trial { seed, faults: Faults::Plan(fewer) };
                 let problem = trial.run(&self.application, Detail::None).problem;
                 (finding.problem, finding.trial) =
-                    (problem.filter(|found| found.resembles(&finding.problem))?, trial);
+                    (problem.filter(|found| found.kind == finding.problem.kind)?, trial);
                 (faults, is_minimal) = (self.failure(finding).faults, false);
                 Some(faults.len())
             });

@@ -121,8 +121,12 @@ impl Trial {
     }
 }
 
-fn problem_of(Aborted { time, node, reason }: Aborted, output: &str) -> Problem {
-    let who = if node == 0 { "the test or a client".to_owned() } else { format!("n{node}") };
+fn problem_of(Aborted { time, node, call, reason }: Aborted, output: &str) -> Problem {
+    let who = match (node, call) {
+        (0, _) => "the test or a client".to_owned(),
+        (_, Some(call)) => format!("n{node}, in {call},"),
+        (_, None) => format!("n{node}"),
+    };
     let text = match &reason {
         AbortReason::Stalled => format!(
             "{who} made no progress for {} s of real time. It is in an endless loop, or it waits for something that is not \

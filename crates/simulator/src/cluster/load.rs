@@ -123,8 +123,9 @@ impl Load {
             nodes.join("; ")
         );
         // Then OpenRaft waits for the application, and not the other way round.
-        let hangs = group.nodes().any(|(_, state)| state.stores.hanging_call().is_some());
-        group.observer().report(if hangs { Kind::Application } else { Kind::NoRecovery }, text);
+        let call = group.nodes().find_map(|(_, state)| state.stores.hanging_call());
+        let kind = call.map_or(Kind::NoRecovery, |call| Kind::Application(format!("{call} ends")));
+        group.observer().report(kind, text);
     }
 
     /// How far a node is, in a few words.

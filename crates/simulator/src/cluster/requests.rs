@@ -39,7 +39,7 @@ impl Group {
                 "{from} sent a request for {} to {address:?}, which {owner}",
                 NodeId(target)
             );
-            self.observer().report(Kind::Application, text);
+            self.observer().report(Kind::Application("requests go to their node".into()), text);
         }
         let Some(to) = to.filter(|to| self.node(*to).replica().is_some()) else {
             self.sleep(REFUSAL).await;

@@ -157,7 +157,7 @@ impl Observer {
         match model.check_request(last_answered, request, answer) {
             Ok(Some(index)) => self.answered.set(self.answered.get().max(index)),
             Ok(None) => {}
-            Err(wrong) => self.report(Kind::Application, wrong),
+            Err(wrong) => self.report(Kind::Application("answers follow the model".into()), wrong),
         }
     }
 
@@ -182,7 +182,7 @@ impl Observer {
         if let Some(model) = &mut *self.model.borrow_mut()
             && let Err(wrong) = model.check(index, answer)
         {
-            self.report(Kind::Application, wrong);
+            self.report(Kind::Application("answers follow the model".into()), wrong);
         }
     }
 }

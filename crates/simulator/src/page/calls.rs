@@ -140,7 +140,7 @@ shardscope_engine::declare_calls! {
             self.session.compare_branches(branch, with)?
         }
 
-        /// The run so far as a page of its own.
+        /// The run so far as a standalone page.
         fn page(&mut self) -> String {
             let title = format!("Seed {}", self.simulation().options().seed());
             film_page(&title, &self.parts, self.simulation().log().time())

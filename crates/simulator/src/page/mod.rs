@@ -26,7 +26,7 @@ fn page_folder() -> Option<PathBuf> {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../www").canonicalize().ok()
 }
 
-/// A film as a page of its own, which opens shortly before `end`. `None` if the page's files are missing.
+/// A film as a standalone page, which opens shortly before `end`. `None` if the page's files are missing.
 pub(crate) fn film_page(title: &str, parts: &[String], end: Time) -> Option<String> {
     let files = PageFiles::read(&page_folder()?).ok()?;
     let opens_at = end.as_nanos().saturating_sub(nanos(BEFORE_FAILURE));

@@ -56,7 +56,7 @@ impl Routes {
         }
     }
 
-    /// The run so far as a page of its own.
+    /// The run so far as a standalone page.
     fn page_with_run(&self) -> Option<String> {
         let answer: Value = serde_json::from_str(&self.call(r#"["page"]"#.into())).ok()?;
         answer["value"].as_str().map(ToOwned::to_owned)

@@ -13,7 +13,7 @@ use shardscope_runtime::runtime::Time;
 
 use super::NodeStores;
 use crate::fault::{Fault, StoreCall};
-use crate::system::complete;
+use crate::system::{complete, in_call};
 
 /// One of so many file operations fails while a snapshot is installed.
 const INSTALL_OPERATIONS: u64 = 8;
@@ -66,8 +66,11 @@ impl NodeStores {
         let (files, _open) = (&self.host.files, OpenCall::new(self, name));
         let mut call = pin!(complete(call));
         let result = poll_fn(|context| {
-            let poll =
-                if self.host.is_stopping() { Poll::Pending } else { call.as_mut().poll(context) };
+            let poll = if self.host.is_stopping() {
+                Poll::Pending
+            } else {
+                in_call(name, || call.as_mut().poll(context))
+            };
             if poll.is_pending() && !files.exist() {
                 files.count_step();
             }
@@ -84,7 +87,7 @@ impl NodeStores {
 
     fn failed(&self, name: &str, error: &dyn Display) {
         if !self.host.files.has_failed() {
-            self.report(format_args!("got an error from {name}, although no file operation had failed since it started: {error}"));
+            self.report(name, format_args!("got an error from {name}, although no file operation had failed since it started: {error}"));
         }
         self.host.files.crash();
     }

@@ -111,7 +111,7 @@ impl NodeStores {
     pub(crate) fn check_truncated(&self, from: u64, last: Option<LogId>) {
         let allowed_end = from.max(next_index(self.log.borrow().purged));
         if let Some(last) = last.filter(|last| last.index >= allowed_end) {
-            self.report(format_args!(
+            self.report("a truncation takes effect", format_args!(
                 "'s `get_log_state` still returns entry {last} after it had to remove all entries from {allowed_end} on"
             ));
         }

@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::ops::{Bound, Range, RangeBounds};
 
+use super::Breach;
 use crate::raft::{Entry, LogId, Vote, entry_text, next_index};
 
 /// What one log store has, and what it may have after a crash.
@@ -197,20 +198,23 @@ impl LogModel {
     }
 
     /// Compares what the store has after a restart with what it must have. It may have purged by itself up to `covered`, the end
-    /// of its snapshot or of its state machine. The error says what is wrong.
+    /// of its snapshot or of its state machine.
     pub(super) fn check_restart(
         &self,
         found: &FoundLog,
         covered: Option<LogId>,
-    ) -> Result<(), String> {
+    ) -> Result<(), Breach> {
         self.check_vote(found.vote)?;
         let FoundLog { purged, last, entries, .. } = found;
         let first = next_index(*purged);
         if first > next_index(self.purged).max(next_index(covered)) {
-            return Err(format!(
-                "has purged its log up to {} after a restart, but `purge` was called only up to {}",
-                entry_text(*purged),
-                entry_text(self.purged),
+            return Err((
+                "only what is covered is purged",
+                format!(
+                    "has purged its log up to {} after a restart, but `purge` was called only up to {}",
+                    entry_text(*purged),
+                    entry_text(self.purged),
+                ),
             ));
         }
         let found: BTreeMap<u64, &Entry> =
@@ -220,10 +224,13 @@ impl LogModel {
         if let Some(hole) =
             last_found.and_then(|last| (first..last).find(|at| !found.contains_key(at)))
         {
-            return Err(format!(
-                "has no entry {hole} after a restart, but later ones, and `get_log_state` says that it has purged its log up \
+            return Err((
+                "a log has no hole",
+                format!(
+                    "has no entry {hole} after a restart, but later ones, and `get_log_state` says that it has purged its log up \
                  to {}: its log has a hole",
-                entry_text(*purged)
+                    entry_text(*purged)
+                ),
             ));
         }
         let end = found.values().next_back().map(|entry| entry.id).filter(|id| id.index >= first);
@@ -232,15 +239,18 @@ impl LogModel {
                 (None, Some(purged)) => format!("is purged up to entry {purged}"),
                 _ => format!("ends with {}", entry_text(end)),
             };
-            return Err(format!(
-                "has a log that {log} after a restart, but `get_log_state` returns {} as the last one",
-                entry_text(*last)
+            return Err((
+                "the log state has the last entry",
+                format!(
+                    "has a log that {log} after a restart, but `get_log_state` returns {} as the last one",
+                    entry_text(*last)
+                ),
             ));
         }
         Ok(())
     }
 
-    fn check_vote(&self, found: Option<Vote>) -> Result<(), String> {
+    fn check_vote(&self, found: Option<Vote>) -> Result<(), Breach> {
         // Nobody campaigns in term 0, so such a vote is as good as none.
         let real = |vote: Option<Vote>| vote.filter(|vote| vote.number > 0);
         let (found, saved) = (real(found), real(self.vote));
@@ -248,25 +258,31 @@ impl LogModel {
             return Ok(());
         }
         let text = |vote: Option<Vote>| vote.map_or("none".to_owned(), |vote| vote.to_string());
-        Err(format!(
-            "forgot its vote in a restart: `save_vote` had saved {}, and `read_vote` returns {}. So it may vote for two nodes \
+        Err((
+            "the vote is kept",
+            format!(
+                "forgot its vote in a restart: `save_vote` had saved {}, and `read_vote` returns {}. So it may vote for two nodes \
              in one term",
-            text(saved),
-            text(found)
+                text(saved),
+                text(found)
+            ),
         ))
     }
 
     /// Checks the entries from the index `first` on.
-    fn check_entries(&self, first: u64, found: &BTreeMap<u64, &Entry>) -> Result<(), String> {
+    fn check_entries(&self, first: u64, found: &BTreeMap<u64, &Entry>) -> Result<(), Breach> {
         let acknowledged =
             self.entries.range(first..).filter(|(_, known)| known.call <= self.acknowledged_call);
         for (index, KnownEntry { entry, .. }) in acknowledged {
             if found.get(index).is_none_or(|found| found.id != entry.id) {
                 let instead =
                     found.get(index).map(|found| format!(". It has {found} in its place"));
-                return Err(format!(
-                    "lost {entry} in a restart, which its log store had acknowledged{}",
-                    instead.unwrap_or_default()
+                return Err((
+                    "acknowledged entries are kept",
+                    format!(
+                        "lost {entry} in a restart, which its log store had acknowledged{}",
+                        instead.unwrap_or_default()
+                    ),
                 ));
             }
         }
@@ -277,12 +293,18 @@ impl LogModel {
             match candidates.find(|known| known.entry.id == entry.id).map(|known| &known.entry) {
                 Some(known) if known.digest == entry.digest => {}
                 Some(known) => {
-                    return Err(format!("has {entry} after a restart, but had appended {known}"));
+                    return Err((
+                        "entries stay the same",
+                        format!("has {entry} after a restart, but had appended {known}"),
+                    ));
                 }
                 None => {
-                    return Err(format!(
-                        "has {entry} after a restart, which its log store should have removed: it had truncated its log, and \
+                    return Err((
+                        "truncated entries stay removed",
+                        format!(
+                            "has {entry} after a restart, which its log store should have removed: it had truncated its log, and \
                          has acknowledged later entries"
+                        ),
                     ));
                 }
             }

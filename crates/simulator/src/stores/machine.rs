@@ -31,16 +31,19 @@ impl NodeStores {
         let Some((last, before)) = entries.split_last() else { return };
         if before.iter().any(|entry| Some(entry.id) == found) {
             let found = entry_text(found);
-            self.report(format_args!(
-                "has applied the entries up to {}, but `applied_state` returns {found}",
-                last.id
-            ));
+            self.report(
+                "the last entry is applied",
+                format_args!(
+                    "has applied the entries up to {}, but `applied_state` returns {found}",
+                    last.id
+                ),
+            );
         }
         before.iter().for_each(|entry| self.record_applied(entry, None));
         self.record_applied(last, state);
         let state = state.filter(|_| last.id.index > 0 && self.knows_state(last.id.index));
         if let Some(difference) = self.difference(last.id.index, state) {
-            self.report(format_args!(
+            self.report("states are equal", format_args!(
                 "'s state machine has a different state from the others after it has applied {last}{difference}"
             ));
         }
@@ -71,7 +74,7 @@ impl NodeStores {
     pub(crate) fn snapshot_built(&self, built: &Applied, current: Option<&Applied>) {
         let expected = self.observer.membership_at(built.last);
         if next_index(built.membership) < next_index(expected) {
-            self.report(format_args!(
+            self.report("a snapshot has the membership", format_args!(
                 "built a snapshot with the membership of {}, but the last membership up to its end is in {}",
                 entry_text(built.membership),
                 entry_text(expected)
@@ -94,11 +97,14 @@ impl NodeStores {
         let last = entry_text(snapshot.last);
         if found.last != snapshot.last {
             let found = entry_text(found.last);
-            self.report(format_args!(
-                "has installed a snapshot up to {last}, but `applied_state` returns {found}"
-            ));
+            self.report(
+                "a snapshot is installed",
+                format_args!(
+                    "has installed a snapshot up to {last}, but `applied_state` returns {found}"
+                ),
+            );
         } else if found != snapshot {
-            self.report(format_args!(
+            self.report("its membership is installed", format_args!(
                 "has installed a snapshot up to {last}, but `applied_state` returns another membership than the snapshot has"
             ));
         }
@@ -121,7 +127,7 @@ impl NodeStores {
         };
         self.observer.trace.record(installed);
         if let Some(difference) = self.difference(index, state) {
-            self.report(format_args!(
+            self.report("an installed state is equal", format_args!(
                 "has a different state from the others after `install_snapshot` with a snapshot up to entry {index}{difference}"
             ));
         }
@@ -132,7 +138,7 @@ impl NodeStores {
         self.has_snapshot(Some(stored));
         self.has_snapshot(current);
         if next_index(self.snapshot.get()) < next_index(stored.last) {
-            self.report(format_args!(
+            self.report("a snapshot is stored", format_args!(
                 "'s `get_current_snapshot` returns {} right after `{call}` with a snapshot up to {}",
                 snapshot_text(self.snapshot.get()),
                 entry_text(stored.last)
@@ -160,7 +166,7 @@ impl NodeStores {
     pub(super) fn check_snapshot_covers_purged(&self) {
         let (purged, current) = (self.log.borrow().purged, self.snapshot.get());
         if next_index(current) < next_index(purged) {
-            self.report(format_args!(
+            self.report("a snapshot covers what is purged", format_args!(
                 "had a snapshot up to {}, and has purged its log up to {}. But now `get_current_snapshot` returns {}",
                 entry_text(self.newest_snapshot.get()),
                 entry_text(purged),

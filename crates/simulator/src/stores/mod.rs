@@ -36,6 +36,9 @@ pub(crate) use undropped::{Crashed, Undropped};
 /// The checkers know ranges of keys. An application has one.
 const RANGE: KeyRange = KeyRange { start: Key(1), end: Key(2) };
 
+/// A rule that a store has broken, and a text for [`NodeStores::report`].
+type Breach = (&'static str, String);
+
 /// What one node's stores have done. Outlives its crashes.
 pub(crate) struct NodeStores {
     pub(crate) observer: Rc<Observer>,
@@ -119,12 +122,13 @@ impl NodeStores {
         self.observer.record.has_reader
     }
 
-    /// Reports that the application has done something wrong on this node. The text follows the node's name.
-    pub(crate) fn report(&self, problem: impl Display) {
+    /// Reports that the application has broken a rule on this node. The text follows the node's name.
+    pub(crate) fn report(&self, rule: &str, problem: impl Display) {
         let problem = problem.to_string();
         let space = if problem.starts_with("'s") { "" } else { " " };
         let remarks = self.host.files.remarks();
-        self.observer.report(Kind::Application, format!("{}{space}{problem}{remarks}", self.node));
+        let text = format!("{}{space}{problem}{remarks}", self.node);
+        self.observer.report(Kind::Application(rule.into()), text);
     }
 
     /// The node sends a reply that promises this.

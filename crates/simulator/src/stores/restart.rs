@@ -4,7 +4,7 @@ use shardscope_runtime::id::ReplicaAddress;
 use shardscope_runtime::probe::RowFact;
 
 use super::machine::snapshot_text;
-use super::{FoundLog, NodeStores};
+use super::{Breach, FoundLog, NodeStores};
 use crate::raft::{Applied, LogId, entry_text, next_index};
 
 /// What both stores have.
@@ -33,8 +33,10 @@ impl NodeStores {
     pub(crate) fn check_restart(&self, found: &Found, loads_snapshot: bool) {
         let covered = found.machine.last.max(found.snapshot_end());
         let of_log = self.log.borrow().check_restart(&found.log, covered);
-        if let Err(problem) = of_log.and_then(|()| self.check_machine(found, loads_snapshot)) {
-            self.report(problem);
+        if let Err((rule, problem)) =
+            of_log.and_then(|()| self.check_machine(found, loads_snapshot))
+        {
+            self.report(rule, problem);
         }
         self.log.borrow_mut().restart(&found.log);
         self.write_durably(self.rows_of(found));
@@ -58,34 +60,43 @@ impl NodeStores {
         rows
     }
 
-    fn check_installed(&self, found: &Found) -> Result<(), String> {
+    fn check_installed(&self, found: &Found) -> Result<(), Breach> {
         let installed = self.installed.get();
         if found.machine.last.max(found.snapshot_end()).max(found.log.last) >= installed {
             return Ok(());
         }
-        Err(format!(
-            "lost {} in a restart, although `install_snapshot` had returned. So the leader may count on entries that it does not have",
-            snapshot_text(installed)
+        Err((
+            "an installed snapshot is kept",
+            format!(
+                "lost {} in a restart, although `install_snapshot` had returned. So the leader may count on entries that it does not have",
+                snapshot_text(installed)
+            ),
         ))
     }
 
-    fn check_machine(&self, found: &Found, loads_snapshot: bool) -> Result<(), String> {
+    fn check_machine(&self, found: &Found, loads_snapshot: bool) -> Result<(), Breach> {
         let (applied, snapshot, purged) =
             (found.machine.last, found.snapshot_end(), found.log.purged);
         if let Some(applied) = applied.filter(|applied| applied.index > self.given.get()) {
-            return Err(format!(
-                "says after a restart that it has applied entry {applied}, but it got only the entries up to {}",
-                self.given.get()
+            return Err((
+                "only given entries are applied",
+                format!(
+                    "says after a restart that it has applied entry {applied}, but it got only the entries up to {}",
+                    self.given.get()
+                ),
             ));
         }
         let expected = self.observer.membership_at(applied);
         if next_index(found.machine.membership) < next_index(expected) {
-            return Err(format!(
-                "has forgotten its membership in a restart: `applied_state` returns {} with the membership of {}, but the last \
+            return Err((
+                "the membership is kept",
+                format!(
+                    "has forgotten its membership in a restart: `applied_state` returns {} with the membership of {}, but the last \
                  membership up to there is in {}",
-                entry_text(applied),
-                entry_text(found.machine.membership),
-                entry_text(expected)
+                    entry_text(applied),
+                    entry_text(found.machine.membership),
+                    entry_text(expected)
+                ),
             ));
         }
         let consequence = match [applied, snapshot, purged].map(next_index) {
@@ -103,10 +114,13 @@ impl NodeStores {
         };
         let purged = purged
             .map_or("is not purged".to_owned(), |last| format!("is purged up to entry {last}"));
-        Err(format!(
-            "restarts with a log that {purged}, while `applied_state` returns {} and `get_current_snapshot` returns {}. {consequence}",
-            entry_text(applied),
-            snapshot_text(snapshot)
+        Err((
+            consequence,
+            format!(
+                "restarts with a log that {purged}, while `applied_state` returns {} and `get_current_snapshot` returns {}. {consequence}",
+                entry_text(applied),
+                snapshot_text(snapshot)
+            ),
         ))
     }
 }

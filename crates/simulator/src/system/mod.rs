@@ -39,7 +39,7 @@ use shardscope_runtime::runtime::Time;
 pub(crate) use host::Host;
 pub(crate) use panics::{Panic, catch_panic};
 pub(crate) use platform::{
-    Processes, RunThread, SIMULATES_TOKIO, complete, isolated, with_real_names,
+    Processes, RunThread, SIMULATES_TOKIO, complete, in_call, isolated, with_real_names,
 };
 pub(crate) use watchdog::STEP_MAX;
 
@@ -72,6 +72,8 @@ pub(crate) struct Aborted {
     pub(crate) time: Time,
     /// The node whose code ran last; 0 for the clients.
     pub(crate) node: u16,
+    /// The call of a store that was running, such as "`append`".
+    pub(crate) call: Option<String>,
     pub(crate) reason: AbortReason,
 }
 

@@ -6,7 +6,7 @@ use crate::report_of;
 #[test]
 fn a_store_that_ends_its_run_is_named() {
     for (variant, text) in [
-        (Variant::Deadlocks, "blocks the thread of its runtime"),
+        (Variant::Deadlocks, ", in `append`, blocks the thread of its runtime"),
         (Variant::Aborts, "It had printed:\n  out of counters"),
         (Variant::PanicsInTask, "panicked: out of counters ("),
         (Variant::NeverAcknowledges, "waits for `append`"),
@@ -14,6 +14,14 @@ fn a_store_that_ends_its_run_is_named() {
         let report = counters(variant).repeat(1, &[]).expect_err("it cannot go on").to_string();
         assert!(report.contains(text) && !report.contains("OpenRaft"), "{variant:?}: {report}");
     }
+}
+
+#[test]
+#[ignore = "longest: runs with `cargo xtask test --all`"]
+fn a_store_that_waits_for_a_pipe_is_named_without_a_search_for_fewer_faults() {
+    let report = report_of(|| counters(Variant::WaitsForPipe).check(1));
+    assert!(report.contains(", in `append`, made no progress for 30 s of real time"), "{report}");
+    assert!(report.contains("\nFaults that reproduce it:"), "{report}");
 }
 
 /// With this setting, OpenRaft 0.10.0-alpha.37 fails after a power loss: `docs/findings/leader-restore.md`.

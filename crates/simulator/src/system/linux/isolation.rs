@@ -10,7 +10,7 @@ use std::os::fd::{AsRawFd, FromRawFd};
 use std::os::unix::process::ExitStatusExt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::ExitStatus;
-use std::sync::atomic::{AtomicBool, AtomicPtr, AtomicU16, AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicPtr, AtomicU8, AtomicU16, AtomicU64, Ordering::Relaxed};
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -25,6 +25,7 @@ const START_MAX_S: u32 = 5;
 /// The end of what a run has printed is kept, up to this size.
 const OUTPUT_BYTES_MAX: u64 = 4 << 20;
 
+const CALL_BYTES_MAX: usize = 48;
 const MILLISECOND_NS: u64 = 1_000_000;
 
 /// Null except in a copy.
@@ -34,6 +35,8 @@ static PROGRESS: AtomicPtr<Progress> = AtomicPtr::new(std::ptr::null_mut());
 struct Progress {
     time_ns: AtomicU64,
     node: AtomicU16,
+    /// The name of the store's call that is being polled, up to the first zero.
+    call: [AtomicU8; CALL_BYTES_MAX],
     is_deadlocked: AtomicBool,
 }
 
@@ -58,6 +61,22 @@ pub(super) fn note_step(time: Time) {
 
 pub(super) fn note_node(node: u16) {
     progress().inspect(|progress| progress.node.store(node, Relaxed));
+}
+
+/// Runs a part of the call with this name. If the run ends meanwhile, [`Aborted`] has the name.
+pub(crate) fn in_call<T>(name: &str, poll: impl FnOnce() -> T) -> T {
+    struct Leave(&'static Progress);
+    impl Drop for Leave {
+        fn drop(&mut self) {
+            self.0.call[0].store(0, Relaxed);
+        }
+    }
+    let _leave = progress().map(|progress| {
+        let bytes = name.bytes().chain([0]);
+        progress.call.iter().zip(bytes).for_each(|(to, byte)| to.store(byte, Relaxed));
+        Leave(progress)
+    });
+    poll()
 }
 
 /// Ends this process if it is a copy.
@@ -222,13 +241,20 @@ impl Shared {
 
     fn aborted(&self, status: ExitStatus) -> Aborted {
         // SAFETY: it is mapped, and zeros are valid for all fields.
-        let Progress { time_ns, node, is_deadlocked } = unsafe { &*self.0 };
+        let Progress { time_ns, node, call, is_deadlocked } = unsafe { &*self.0 };
         let reason = match status.signal() {
             _ if is_deadlocked.load(Relaxed) => AbortReason::Deadlock,
             Some(libc::SIGALRM) => AbortReason::Stalled,
             _ => AbortReason::Exited(status.to_string()),
         };
-        Aborted { time: Time::from_nanos(time_ns.load(Relaxed)), node: node.load(Relaxed), reason }
+        let call = call.iter().map(|byte| char::from(byte.load(Relaxed)));
+        let call = Some(call.take_while(|letter| *letter != '\0').collect::<String>());
+        Aborted {
+            time: Time::from_nanos(time_ns.load(Relaxed)),
+            node: node.load(Relaxed),
+            call: call.filter(|name| !name.is_empty()),
+            reason,
+        }
     }
 }
 

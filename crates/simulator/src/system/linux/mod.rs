@@ -25,7 +25,7 @@ use std::sync::Arc;
 use super::Host;
 use scheduler::{Key, Simulated};
 
-pub(crate) use isolation::isolated;
+pub(crate) use isolation::{in_call, isolated};
 pub(crate) use processes::Processes;
 pub(crate) use run_thread::RunThread;
 

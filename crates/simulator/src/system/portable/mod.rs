@@ -47,6 +47,11 @@ pub(crate) fn with_real_names<T>(_protects_run: bool, make: impl FnOnce() -> T) 
     make()
 }
 
+/// A run in this process cannot be aborted, so nothing needs the name.
+pub(crate) fn in_call<T>(_name: &str, poll: impl FnOnce() -> T) -> T {
+    poll()
+}
+
 /// Calls `run` in this process.
 pub(crate) fn isolated<T>(
     run: impl FnOnce(&mut dyn FnMut(T)),

@@ -82,6 +82,7 @@ pub(crate) enum Variant {
 
     // These end a run, at the entry `FATAL_INDEX`.
     Deadlocks,
+    WaitsForPipe,
     Aborts,
     PanicsInTask,
     NeverAcknowledges,
@@ -355,6 +356,10 @@ impl Backend for InMemory {
                     });
                 }
                 Variant::Deadlocks if is_fatal => drop((self.memory(), self.memory())),
+                Variant::WaitsForPipe if is_fatal => {
+                    let (reader, _writer) = std::io::pipe().expect("there is a pipe");
+                    drop(std::io::read_to_string(reader));
+                }
                 Variant::Aborts if is_fatal => {
                     drop(std::io::Write::write_all(&mut std::io::stderr(), b"out of counters\n"));
                     std::process::abort();
