@@ -141,21 +141,45 @@ impl<C: SimulatedTypes, R: RaftLogReader<C>> SimulatedReader<C, R> {
     }
 }
 
-/// Runs a read of the log, and checks that it returns the entries in `needed` that the log has.
+/// How much of its range a read must return.
+#[derive(Clone, Copy)]
+pub(super) enum Needed {
+    All,
+    FirstEntry,
+}
+
+/// Runs a read of the log, and checks that it returns the needed entries that the log has.
 pub(super) async fn checked_read<C: SimulatedTypes, E: Display>(
     node: &OnNode<C>,
     name: &'static str,
-    needed: impl RangeBounds<u64> + Debug,
+    (range, needed): (impl RangeBounds<u64> + Debug, Needed),
     read: impl Future<Output = Result<Vec<C::Entry>, E>>,
 ) -> Vec<C::Entry> {
     let (stores, names) = (&node.stores, &node.names);
-    let expected = stores.log.borrow().begin_read(&needed);
+    let count = match needed {
+        Needed::All => u64::MAX,
+        Needed::FirstEntry => 1,
+    };
+    let expected = stores.log.borrow().begin_read(&range, count);
     let found = stores.call(name, read).await;
-    let ids = found.iter().map(|entry| names.log_id(&version::id_of::<C>(entry)));
-    let missed = stores.log.borrow().missed_by(expected, ids).map(ToString::to_string);
+    let ids = || found.iter().map(|entry| names.log_id(&version::id_of::<C>(entry)));
+    let missed = stores.log.borrow().missed_by(expected, ids()).cloned();
     if let Some(missed) = missed {
-        let count = found.len();
-        stores.report("reads are whole", format_args!("'s {name} did not return {missed} when OpenRaft read {needed:?}. It returned {count} entries"));
+        let (rule, text) = match ids().position(|id| id == missed.id) {
+            Some(at) => (
+                "reads are in order",
+                format!("returned {missed} out of order, as number {},", at + 1),
+            ),
+            None => ("reads are whole", format!("did not return {missed}")),
+        };
+        let count = match found.len() {
+            1 => "1 entry".to_owned(),
+            count => format!("{count} entries"),
+        };
+        stores.report(
+            rule,
+            format_args!("'s {name} {text} when OpenRaft read {range:?}. It returned {count}"),
+        );
     }
     found
 }

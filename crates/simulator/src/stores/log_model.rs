@@ -4,7 +4,7 @@
 //! their order. So when the store acknowledges an append, everything before it is durable too. A truncation without a
 //! later acknowledgement may be lost: the entries that it removed may be there again.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Bound, Range, RangeBounds};
 
 use super::Breach;
@@ -22,6 +22,8 @@ pub(crate) struct LogModel {
     entries: BTreeMap<u64, KnownEntry>,
     /// Entries that a truncation has removed, and that may still be on the disk.
     removed: Vec<KnownEntry>,
+    /// All entries that truncations have removed since the last restart.
+    truncated: BTreeSet<LogId>,
     /// The last entry that a call of `purge` has named.
     pub(crate) purged: Option<LogId>,
     vote: Option<Vote>,
@@ -121,8 +123,9 @@ impl LogModel {
     pub(super) fn truncate(&mut self, from: u64) -> u64 {
         self.last_call += 1;
         self.removals += 1;
-        let (removed, call) = (self.entries.split_off(&from).into_values(), self.last_call);
-        self.removed.extend(removed.map(|known| KnownEntry { call, ..known }));
+        let (removed, call) = (self.entries.split_off(&from), self.last_call);
+        self.truncated.extend(removed.values().map(|known| known.entry.id));
+        self.removed.extend(removed.into_values().map(|known| KnownEntry { call, ..known }));
         self.readable_end = self.readable_end.min(from);
         call
     }
@@ -147,8 +150,8 @@ impl LogModel {
         self.vote
     }
 
-    /// A read of this range begins.
-    pub(crate) fn begin_read(&self, range: &impl RangeBounds<u64>) -> Read {
+    /// A read begins that must return the first `count` entries of this range.
+    pub(crate) fn begin_read(&self, range: &impl RangeBounds<u64>, count: u64) -> Read {
         let from = match range.start_bound() {
             Bound::Included(from) => *from,
             Bound::Excluded(before) => before + 1,
@@ -159,6 +162,7 @@ impl LogModel {
             Bound::Excluded(to) => *to,
             Bound::Unbounded => u64::MAX,
         };
+        let to = to.min(from.saturating_add(count));
         let first = self.entries.keys().next().copied().unwrap_or(u64::MAX);
         let expected = from.max(first).max(next_index(self.purged))..to.min(self.readable_end);
         Read { removals: self.removals, expected }
@@ -208,14 +212,15 @@ impl LogModel {
         let FoundLog { purged, last, entries, .. } = found;
         let first = next_index(*purged);
         if first > next_index(self.purged).max(next_index(covered)) {
-            return Err((
-                "only what is covered is purged",
-                format!(
-                    "has purged its log up to {} after a restart, but `purge` was called only up to {}",
-                    entry_text(*purged),
-                    entry_text(self.purged),
-                ),
-            ));
+            let calls = match self.purged {
+                Some(last) => format!("`purge` was called only up to entry {last}"),
+                None => "`purge` was not called".to_owned(),
+            };
+            let text = format!(
+                "has purged its log up to {} after a restart, but {calls}",
+                entry_text(*purged)
+            );
+            return Err(("only what is covered is purged", text));
         }
         let found: BTreeMap<u64, &Entry> =
             entries.iter().map(|entry| (entry.id.index, entry)).collect();
@@ -224,14 +229,16 @@ impl LogModel {
         if let Some(hole) =
             last_found.and_then(|last| (first..last).find(|at| !found.contains_key(at)))
         {
-            return Err((
-                "a log has no hole",
-                format!(
-                    "has no entry {hole} after a restart, but later ones, and `get_log_state` says that it has purged its log up \
-                 to {}: its log has a hole",
-                    entry_text(*purged)
-                ),
-            ));
+            let up_to = |last| format!("up to entry {last}");
+            let says = purged.map_or("nothing".to_owned(), up_to);
+            let called = self.purged.filter(|_| self.purged > *purged).map(up_to);
+            let called = called.map(|last| format!(". `purge` had been called {last}"));
+            let text = format!(
+                "has no entry {hole} after a restart, but later ones, and `get_log_state` says that it has purged {says}: its \
+                 log has a hole{}",
+                called.unwrap_or_default()
+            );
+            return Err(("a log has no hole", text));
         }
         let end = found.values().next_back().map(|entry| entry.id).filter(|id| id.index >= first);
         if next_index(*last) != next_index(end.or(*purged)) {
@@ -258,13 +265,22 @@ impl LogModel {
             return Ok(());
         }
         let text = |vote: Option<Vote>| vote.map_or("none".to_owned(), |vote| vote.to_string());
+        let votes = format!(
+            "`save_vote` had saved {}, and `read_vote` returns {}",
+            text(saved),
+            text(found)
+        );
+        let number = |vote: Option<Vote>| vote.map(|vote| vote.number);
+        if number(found) >= number(saved) {
+            return Err((
+                "the vote stays the same",
+                format!("has another vote after a restart: {votes}"),
+            ));
+        }
         Err((
             "the vote is kept",
             format!(
-                "forgot its vote in a restart: `save_vote` had saved {}, and `read_vote` returns {}. So it may vote for two nodes \
-             in one term",
-                text(saved),
-                text(found)
+                "forgot its vote in a restart: {votes}. So it may accept a leader that it has to reject"
             ),
         ))
     }
@@ -297,6 +313,11 @@ impl LogModel {
                         "entries stay the same",
                         format!("has {entry} after a restart, but had appended {known}"),
                     ));
+                }
+                None if !self.truncated.contains(&entry.id) => {
+                    let text =
+                        format!("has {entry} after a restart, which was not in its log before");
+                    return Err(("no entry is added", text));
                 }
                 None => {
                     return Err((

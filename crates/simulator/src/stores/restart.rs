@@ -108,7 +108,7 @@ impl NodeStores {
             }
             // Without any snapshot, OpenRaft builds one.
             [_, snapshot, purged] if (1..purged).contains(&snapshot) => {
-                "So it has lost the snapshot for which it purged"
+                "So its snapshot lacks entries that it has purged"
             }
             _ => return self.check_installed(found),
         };

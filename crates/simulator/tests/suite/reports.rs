@@ -356,7 +356,7 @@ fn printed_by(test: &str, variables: &[(&str, &str)]) -> String {
 fn a_failure_is_printed_at_once() {
     let printed = printed_by("stores::a_forgotten_vote_is_found", &[]);
     assert!(printed.starts_with("stores::a_forgotten_vote_is_found: seed "), "{printed}");
-    assert!(printed.contains("two nodes in one term."), "{printed}");
+    assert!(printed.contains("a leader that it has to reject."), "{printed}");
 }
 
 /// `a_check_says_what_it_has_not_tested` reads what this prints.

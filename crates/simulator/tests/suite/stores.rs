@@ -95,6 +95,29 @@ fn a_forgotten_vote_is_found() {
 }
 
 #[test]
+fn a_vote_that_keeps_its_candidate_is_not_called_forgotten() {
+    let report = found_in!(counters(Variant::UncommittedVote));
+    assert!(
+        report.contains("has another vote after a restart") && !report.contains("So it"),
+        "{report}"
+    );
+}
+
+#[test]
+fn a_read_in_the_wrong_order_is_named_with_its_range() {
+    let report = found_in!(counters(Variant::ReversedReads));
+    let number_after = |text: &str| -> u64 {
+        let rest = report.split_once(text).unwrap_or_else(|| panic!("no {text:?} in {report}")).1;
+        let digits = rest.split(|letter: char| !letter.is_ascii_digit()).next();
+        digits.unwrap_or_default().parse().expect("a number follows")
+    };
+    let start = number_after("when OpenRaft read ");
+    let end = number_after(&format!("when OpenRaft read {start}.."));
+    assert_eq!(number_after("It returned "), end - start, "{report}");
+    assert_eq!(number_after("out of order, as number "), end - start, "{report}");
+}
+
+#[test]
 fn a_log_that_is_purged_too_far_is_found() {
     // The entry is missed when it is read, or after a restart, whichever comes first.
     let missed = ["when OpenRaft read", "in a restart, which its log store had acknowledged"];

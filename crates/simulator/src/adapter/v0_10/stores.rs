@@ -12,7 +12,7 @@ use openraft::{OptionalSend, RaftLogReader, RaftSnapshotBuilder};
 use shardscope_runtime::runtime::on_thread;
 
 use super::{DataOf, LogIdOf, MembershipOf, MetaOf, SimulatedTypes, SnapshotOf, VoteOf};
-use crate::adapter::log::{SimulatedLog, SimulatedReader, checked_read};
+use crate::adapter::log::{Needed, SimulatedLog, SimulatedReader, checked_read};
 use crate::adapter::machine::{SimulatedBuilder, SimulatedMachine};
 
 impl<C: SimulatedTypes, L: RaftLogStorage<C>> RaftLogStorage<C> for SimulatedLog<C, L> {
@@ -97,7 +97,7 @@ impl<C: SimulatedTypes, R: RaftLogReader<C>> RaftLogReader<C> for SimulatedReade
     where
         B: RangeBounds<u64> + Clone + Debug + OptionalSend,
     {
-        let needed = range.clone();
+        let needed = (range.clone(), Needed::All);
         let read = async { self.reader.entries_stream(range).await.try_collect().await };
         let entries = on_thread(checked_read(&self.node, "`entries_stream`", needed, read)).await;
         stream::iter(entries).map(Ok)
@@ -107,14 +107,13 @@ impl<C: SimulatedTypes, R: RaftLogReader<C>> RaftLogReader<C> for SimulatedReade
     where
         B: RangeBounds<u64> + Clone + Debug + OptionalSend,
     {
-        let (needed, read) =
-            (range.clone(), async { self.reader.try_get_log_entries(range).await });
+        let needed = (range.clone(), Needed::All);
+        let read = async { self.reader.try_get_log_entries(range).await };
         Ok(on_thread(checked_read(&self.node, "`try_get_log_entries`", needed, read)).await)
     }
 
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> Result<Vec<C::Entry>> {
-        // It may return fewer, but at least one.
-        let needed = start..end.min(start + 1);
+        let needed = (start..end, Needed::FirstEntry);
         let read = async { self.reader.limited_get_log_entries(start, end).await };
         Ok(on_thread(checked_read(&self.node, "`limited_get_log_entries`", needed, read)).await)
     }

@@ -9,7 +9,7 @@ use openraft::{OptionalSend, RaftLogReader, RaftSnapshotBuilder, Snapshot};
 use shardscope_runtime::runtime::on_thread;
 
 use super::{LogIdOf, SimulatedTypes, Stored, VoteOf};
-use crate::adapter::log::{SimulatedLog, SimulatedReader, checked_read};
+use crate::adapter::log::{Needed, SimulatedLog, SimulatedReader, checked_read};
 use crate::adapter::machine::{SimulatedBuilder, SimulatedMachine};
 
 impl<C: SimulatedTypes, L: RaftLogStorage<C>> SimulatedLog<C, L> {
@@ -62,8 +62,8 @@ macro_rules! reader {
             where
                 B: RangeBounds<u64> + Clone + Debug + OptionalSend,
             {
-                let (needed, read) =
-                    (range.clone(), async { self.$field.try_get_log_entries(range).await });
+                let needed = (range.clone(), Needed::All);
+                let read = async { self.$field.try_get_log_entries(range).await };
                 Ok(on_thread(checked_read(&self.node, "`try_get_log_entries`", needed, read)).await)
             }
 
@@ -72,8 +72,7 @@ macro_rules! reader {
                 start: u64,
                 end: u64,
             ) -> Stored<Vec<C::Entry>, C> {
-                // It may return fewer, but at least one.
-                let needed = start..end.min(start + 1);
+                let needed = (start..end, Needed::FirstEntry);
                 let read = async { self.$field.limited_get_log_entries(start, end).await };
                 Ok(on_thread(checked_read(&self.node, "`limited_get_log_entries`", needed, read))
                     .await)

@@ -30,7 +30,11 @@ impl Remarks {
             Error::DiskFull => "a full disk (ENOSPC)",
             Error::Device => "an I/O error (EIO)",
         };
-        self.error = Some(format!("{action} `{}` had failed with {reason}", path.display()));
+        let name = match path.as_os_str().is_empty() {
+            true => "its folder".to_owned(),
+            false => format!("`{}`", path.display()),
+        };
+        self.error = Some(format!("{action} {name} had failed with {reason}"));
     }
 
     #[cfg(all(target_os = "linux", target_pointer_width = "64"))]

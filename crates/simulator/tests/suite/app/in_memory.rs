@@ -54,6 +54,8 @@ pub(crate) enum Variant {
     /// The same, but the destructor writes the rest.
     KeptByDestructor,
     ForgottenVote,
+    /// A vote is stored as not committed.
+    UncommittedVote,
     PurgedTooMuch,
     /// Entries are removed one by one, beginning with the first.
     TruncatedInSteps,
@@ -63,6 +65,8 @@ pub(crate) enum Variant {
     TruncatedInMemory,
     /// A read returns fewer entries while the log is long.
     ShortReads,
+    /// A read returns its entries from the last to the first.
+    ReversedReads,
 
     // Bugs of the state machine.
     SnapshotWithoutMembership,
@@ -312,6 +316,8 @@ impl Backend for InMemory {
     fn save_vote(&self, vote: Vote) -> Call<'_, ()> {
         self.memory().vote = Some(vote);
         let is_kept = self.variant != Variant::ForgottenVote;
+        let vote =
+            Vote { committed: vote.committed && self.variant != Variant::UncommittedVote, ..vote };
         self.log
             .change(self.variant, move |files| files.vote = is_kept.then_some(vote))
             .map(Ok)
@@ -330,6 +336,9 @@ impl Backend for InMemory {
         let mut entries = self.entries(range);
         if self.variant == Variant::ShortReads && entries.len() > 3 {
             entries.pop();
+        }
+        if self.variant == Variant::ReversedReads {
+            entries.reverse();
         }
         entries
     }
