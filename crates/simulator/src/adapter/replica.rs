@@ -58,7 +58,7 @@ pub(crate) async fn start<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateM
             machine: node.names.applied(applied.as_ref(), &membership),
             snapshot: machine.snapshot_end().await,
         };
-        stores.check_restart(&found, version::LOADS_SNAPSHOT_AT_START);
+        stores.check_restart(&found, version::REPAIRS);
         if found.needs_snapshot() {
             machine.builder().await.build().await;
         }

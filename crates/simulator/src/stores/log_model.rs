@@ -202,11 +202,12 @@ impl LogModel {
     }
 
     /// Compares what the store has after a restart with what it must have. It may have purged by itself up to `covered`, the end
-    /// of its snapshot or of its state machine.
+    /// of its snapshot or of its state machine. With `repairs_end`, its last entry may be one that it says it has purged.
     pub(super) fn check_restart(
         &self,
         found: &FoundLog,
         covered: Option<LogId>,
+        repairs_end: bool,
     ) -> Result<(), Breach> {
         self.check_vote(found.vote)?;
         let FoundLog { purged, last, entries, .. } = found;
@@ -241,7 +242,8 @@ impl LogModel {
             return Err(("a log has no hole", text));
         }
         let end = found.values().next_back().map(|entry| entry.id).filter(|id| id.index >= first);
-        if next_index(*last) != next_index(end.or(*purged)) {
+        let is_repaired = repairs_end && end.is_none() && last < purged;
+        if next_index(*last) != next_index(end.or(*purged)) && !is_repaired {
             let log = match (end, purged) {
                 (None, Some(purged)) => format!("is purged up to entry {purged}"),
                 _ => format!("ends with {}", entry_text(end)),

@@ -30,7 +30,7 @@ pub(crate) use calls::CallFaults;
 pub(crate) use disk::{Disk, FLUSH};
 pub(crate) use log::Append;
 pub(crate) use log_model::{FoundLog, LogModel};
-pub(crate) use restart::Found;
+pub(crate) use restart::{Found, Repairs};
 pub(crate) use undropped::{Crashed, Undropped};
 
 /// The checkers know ranges of keys. An application has one.

@@ -14,6 +14,15 @@ pub(crate) struct Found {
     pub(crate) snapshot: Option<Applied>,
 }
 
+/// What a version of OpenRaft puts right when it starts.
+#[derive(Clone, Copy)]
+pub(crate) struct Repairs {
+    /// It loads a snapshot into a state machine that is behind it.
+    pub(crate) loads_snapshot: bool,
+    /// It takes a log whose last entry comes before the purged one, if the state machine has applied that.
+    pub(crate) takes_early_end: bool,
+}
+
 impl Found {
     fn snapshot_end(&self) -> Option<LogId> {
         self.snapshot.as_ref()?.last
@@ -28,11 +37,12 @@ impl Found {
 }
 
 impl NodeStores {
-    /// Compares what the stores have with what they must have. `loads_snapshot` is whether OpenRaft loads a snapshot into a state
-    /// machine that is behind it.
-    pub(crate) fn check_restart(&self, found: &Found, loads_snapshot: bool) {
+    /// Compares what the stores have with what they must have.
+    pub(crate) fn check_restart(&self, found: &Found, repairs: Repairs) {
+        let Repairs { loads_snapshot, takes_early_end } = repairs;
+        let repairs_end = takes_early_end && found.machine.last >= found.log.purged;
         let covered = found.machine.last.max(found.snapshot_end());
-        let of_log = self.log.borrow().check_restart(&found.log, covered);
+        let of_log = self.log.borrow().check_restart(&found.log, covered, repairs_end);
         if let Err((rule, problem)) =
             of_log.and_then(|()| self.check_machine(found, loads_snapshot))
         {

@@ -1,6 +1,7 @@
 //! Right stores pass, and bugs in stores are found.
 
 use openraft::BasicNode;
+use openraft_simulator::{Fault, StoreCall};
 
 use crate::app::in_memory::{Variant, counters};
 use crate::app::model;
@@ -80,6 +81,19 @@ fn a_slow_build_may_leave_a_newer_snapshot_alone() {
 #[test]
 fn a_log_may_start_after_its_snapshot() {
     passes(Variant::PurgedWhenOpened);
+}
+
+#[test]
+fn a_log_may_end_before_its_start_only_where_openraft_repairs_that() {
+    let crash = Fault::CrashIn(StoreCall::InstallSnapshot, 100);
+    let faults = [(1_000, Fault::Crash(5)), (3_000, crash), (3_000, Fault::Restart(5))];
+    let result = counters(Variant::PurgedOnlyInName).repeat(1, &faults);
+    if cfg!(feature = "alpha-25") {
+        let report = result.expect_err("OpenRaft would not start").to_string();
+        assert!(report.contains("n5 has a log that is purged up to"), "{report}");
+    } else {
+        assert_eq!(result, Ok(()));
+    }
 }
 
 #[test]

@@ -18,6 +18,7 @@ use openraft::{Config, Instant, Membership, Raft, RaftLogReader, RaftMetrics, Ra
 
 use super::machine::SimulatedMachine;
 use super::replica::Parts;
+use crate::stores::Repairs;
 
 pub(crate) use alias::{
     CommittedLeaderIdOf as LeaderOf, EntryPayloadOf as PayloadOf, LogIdOf,
@@ -44,7 +45,7 @@ pub(crate) const NAME: &str = std::cfg_select! {
     _ => { "0.10.0-alpha.25" }
 };
 pub(crate) const CAN_TRANSFER_LEADER: bool = true;
-pub(super) const LOADS_SNAPSHOT_AT_START: bool = true;
+pub(super) const REPAIRS: Repairs = Repairs { loads_snapshot: true, takes_early_end: false };
 pub(super) const TRUNCATE: &str = "`truncate_after`";
 /// What `apply` does with each entry.
 pub(super) const TAKES: &str = "read only";

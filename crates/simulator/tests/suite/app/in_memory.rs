@@ -48,6 +48,8 @@ pub(crate) enum Variant {
     SlowBuild,
     /// After a restart, the log starts after the snapshot.
     PurgedWhenOpened,
+    /// The same, but the entries stay, so the log can end before it starts. Only OpenRaft 0.9 takes that.
+    PurgedOnlyInName,
 
     // Bugs of the log store.
     AcknowledgedBeforeKept,
@@ -133,10 +135,12 @@ impl Disk {
         };
         let (snapshot, applied) =
             ({ snapshots.files().snapshot.clone() }, machine.counters_applied());
-        if variant == Variant::PurgedWhenOpened {
+        if matches!(variant, Variant::PurgedWhenOpened | Variant::PurgedOnlyInName) {
             let (mut files, last) =
                 (self.files(), snapshot.as_ref().and_then(|snapshot| snapshot.applied));
-            files.log.retain(|index, _| last.is_none_or(|last| *index > last.index));
+            if variant == Variant::PurgedWhenOpened {
+                files.log.retain(|index, _| last.is_none_or(|last| *index > last.index));
+            }
             files.purged = last;
         }
         // OpenRaft 0.10 does this itself.
