@@ -102,7 +102,7 @@ impl TestName {
 
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.write_report(f, "Faults that reproduce it")
+        self.write_report(f, "Faults that reproduce it", true)
     }
 }
 
@@ -112,8 +112,13 @@ impl Failure {
         format!("seed {}, after {}: {}.", self.seed, self.time, self.problem.trim_end_matches('.'))
     }
 
-    /// `heading` stands above the faults.
-    pub(crate) fn write_report(&self, f: &mut dyn fmt::Write, heading: &str) -> fmt::Result {
+    /// `heading` stands above the faults. `can_show` is whether `SHOW` works for this run.
+    pub(crate) fn write_report(
+        &self,
+        f: &mut dyn fmt::Write,
+        heading: &str,
+        can_show: bool,
+    ) -> fmt::Result {
         writeln!(f, "{}", self.headline())?;
         if !self.faults.is_empty() {
             writeln!(f, "\n{heading}:")?;
@@ -127,7 +132,13 @@ impl Failure {
             let thread = thread::current();
             let test = thread.name().filter(|name| *name != "main").unwrap_or_default();
             let command = |name: &str| format!("{name}={} {} {test}", self.seed, cargo_test());
-            writeln!(f, "To see it, and to change what happens: {}", command("SHOW").trim_end())?;
+            if can_show {
+                writeln!(
+                    f,
+                    "To see it, and to change what happens: {}",
+                    command("SHOW").trim_end()
+                )?;
+            }
             writeln!(f, "To run it alone: {}", command("SEED").trim_end())?;
             writeln!(f, "To repeat just these faults: replay({:?}).unwrap()", file.display())?;
             writeln!(f, "To keep them as a test: {}", repeat_call(self.seed, &self.faults))?;

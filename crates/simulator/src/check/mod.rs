@@ -53,6 +53,13 @@ struct Finding {
     blame: Blame,
 }
 
+impl Finding {
+    /// A run that hangs or ends its process has no film.
+    fn can_be_shown(&self) -> bool {
+        !matches!(self.problem.kind, Kind::Aborted(_))
+    }
+}
+
 impl Test {
     #[track_caller]
     pub(crate) fn new(application: Arc<dyn Application>) -> Self {
@@ -127,7 +134,7 @@ impl Test {
 
     /// Repeats a failed run with a film, which takes longer than the run. Only this run quotes entries and states.
     fn filmed(&self, mut finding: Finding, page: &str) -> Failure {
-        if matches!(finding.problem.kind, Kind::Aborted(_)) {
+        if !finding.can_be_shown() {
             return self.failure(&finding);
         }
         let Outcome { problem, film, .. } =
@@ -186,10 +193,13 @@ impl Test {
                 format!("Faults that reproduce it (the search for fewer ended after {limit} s)")
             }
         };
+        let can_show = finding.can_be_shown();
         let mut failure = self.filmed(finding, "seed");
         failure.save(&self.name);
         let mut report = String::new();
-        failure.write_report(&mut report, &heading).expect("writing to a String cannot fail");
+        failure
+            .write_report(&mut report, &heading, can_show)
+            .expect("writing to a String cannot fail");
         report
     }
 
@@ -203,8 +213,11 @@ impl Test {
             }
         };
         let failure = self.examine(&trial, Detail::None).1.map(|mut finding| {
-            let is_aborted = matches!(finding.problem.kind, Kind::Aborted(_));
-            assert!(!is_aborted, "this run cannot be shown: {}", self.failure(&finding).headline());
+            assert!(
+                finding.can_be_shown(),
+                "this run cannot be shown: {}",
+                self.failure(&finding).headline()
+            );
             if !is_shortened {
                 self.name.say("This seed fails. Looking for the faults that matter.");
                 self.shorten(&mut finding);

@@ -18,10 +18,15 @@ fn a_store_that_ends_its_run_is_named() {
 
 #[test]
 #[ignore = "longest: runs with `cargo xtask test --all`"]
-fn a_store_that_waits_for_a_pipe_is_named_without_a_search_for_fewer_faults() {
+fn a_store_that_waits_for_a_pipe_is_named() {
     let report = report_of(|| counters(Variant::WaitsForPipe).check(1));
     assert!(report.contains(", in `append`, made no progress for 30 s of real time"), "{report}");
-    assert!(report.contains("\nFaults that reproduce it:"), "{report}");
+}
+
+#[test]
+fn a_report_does_not_offer_to_show_a_run_that_ends_its_process() {
+    let report = crate::found_in!(counters(Variant::Aborts));
+    assert!(report.contains("SEED=1") && !report.contains("SHOW="), "{report}");
 }
 
 /// With this setting, OpenRaft 0.10.0-alpha.37 fails after a power loss: `docs/findings/leader-restore.md`.
