@@ -123,7 +123,7 @@ impl Trial {
 
 fn problem_of(Aborted { time, node, call, reason }: Aborted, output: &str) -> Problem {
     let who = match (node, call) {
-        (0, _) => "the test or a client".to_owned(),
+        (0, _) => "the test, a client or the simulator".to_owned(),
         (_, Some(call)) => format!("n{node}, in {call},"),
         (_, None) => format!("n{node}"),
     };

@@ -29,6 +29,14 @@ fn a_report_does_not_offer_to_show_a_run_that_ends_its_process() {
     assert!(report.contains("SEED=1") && !report.contains("SHOW="), "{report}");
 }
 
+#[test]
+fn a_check_may_follow_other_tests_with_tokio() {
+    let runtime = tokio::runtime::Runtime::new().expect("it starts");
+    let _entered = runtime.enter();
+    counters(Variant::Usual).run(1, async |cluster| cluster.leader().await).expect("one leads");
+    counters(Variant::Usual).check(1);
+}
+
 /// With this setting, OpenRaft 0.10.0-alpha.37 fails after a power loss: `docs/findings/leader-restore.md`.
 #[cfg(feature = "alpha-37")]
 #[test]

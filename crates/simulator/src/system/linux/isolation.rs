@@ -7,6 +7,8 @@ use std::ffi::{c_int, c_void};
 use std::fs::{self, File};
 use std::io::{self, Read, Seek, Write};
 use std::os::fd::{AsRawFd, FromRawFd};
+use std::os::unix::fs::FileTypeExt;
+use std::os::unix::net::UnixDatagram;
 use std::os::unix::process::ExitStatusExt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::ExitStatus;
@@ -161,7 +163,14 @@ fn prepare_copy(result: &File, output: &File) {
 /// Replaces an inherited file. Otherwise the copy would keep the locks, pipes and sockets of other tests open.
 fn detach(file: c_int) -> io::Result<()> {
     let path = format!("/proc/self/fd/{file}");
-    let is_regular = fs::metadata(&path)?.is_file();
+    let kind = fs::metadata(&path)?.file_type();
+    if kind.is_socket() {
+        // tokio keeps one socket for signals, and each new runtime must be able to wait for it.
+        let own = UnixDatagram::unbound()?;
+        own.set_nonblocking(true)?;
+        // SAFETY: it takes no pointer.
+        return checked(unsafe { libc::dup2(own.as_raw_fd(), file) }).map(drop);
+    }
     // SAFETY: these calls take no pointer.
     unsafe {
         let flags = checked(libc::fcntl(file, libc::F_GETFL))?;
@@ -169,7 +178,7 @@ fn detach(file: c_int) -> io::Result<()> {
         options.read(flags & libc::O_ACCMODE != libc::O_WRONLY);
         // It may be a log that all runs write to.
         options.append(flags & libc::O_ACCMODE != libc::O_RDONLY);
-        let own = options.open(if is_regular { &path } else { "/dev/null" })?;
+        let own = options.open(if kind.is_file() { &path } else { "/dev/null" })?;
         libc::lseek(own.as_raw_fd(), libc::lseek(file, 0, libc::SEEK_CUR).max(0), libc::SEEK_SET);
         checked(libc::dup2(own.as_raw_fd(), file)).map(drop)
     }
