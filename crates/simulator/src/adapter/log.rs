@@ -164,22 +164,24 @@ pub(super) async fn checked_read<C: SimulatedTypes, E: Display>(
     let found = stores.call(name, read).await;
     let ids = || found.iter().map(|entry| names.log_id(&version::id_of::<C>(entry)));
     let missed = stores.log.borrow().missed_by(expected, ids()).cloned();
-    if let Some(missed) = missed {
-        let (rule, text) = match ids().position(|id| id == missed.id) {
+    let (rule, text) = match (missed, ids().find(|id| !range.contains(&id.index))) {
+        (Some(missed), _) => match ids().position(|id| id == missed.id) {
             Some(at) => (
                 "reads are in order",
                 format!("returned {missed} out of order, as number {},", at + 1),
             ),
             None => ("reads are whole", format!("did not return {missed}")),
-        };
-        let count = match found.len() {
-            1 => "1 entry".to_owned(),
-            count => format!("{count} entries"),
-        };
-        stores.report(
-            rule,
-            format_args!("'s {name} {text} when OpenRaft read {range:?}. It returned {count}"),
-        );
-    }
+        },
+        (None, Some(outside)) => ("reads stay in their range", format!("returned entry {outside}")),
+        (None, None) => return found,
+    };
+    let count = match found.len() {
+        1 => "1 entry".to_owned(),
+        count => format!("{count} entries"),
+    };
+    stores.report(
+        rule,
+        format_args!("'s {name} {text} when OpenRaft read {range:?}. It returned {count}"),
+    );
     found
 }

@@ -20,7 +20,7 @@ use crate::raft::{Entry, LogId, Request, entry_text};
 use crate::record::Record;
 
 pub(crate) use model::{Model, Replay};
-pub(crate) use states::{State, States};
+pub(crate) use states::{Difference, State, States};
 pub(crate) use terms::Terms;
 
 /// Number of events after which the checkers run.

@@ -120,16 +120,31 @@ impl Hasher for Values {
 pub(crate) struct States(RefCell<BTreeMap<u64, (NodeId, State)>>);
 
 impl States {
-    /// Compares the state of `node` after the entry at `index` with the first one there. Returns the difference.
-    pub(crate) fn compare(&self, index: u64, node: NodeId, state: &State) -> Option<String> {
+    /// Compares the state of `node` after the entry at `index` with the first one there.
+    pub(crate) fn compare(&self, index: u64, node: NodeId, state: &State) -> Option<Difference> {
         let mut states = self.0.borrow_mut();
         let (first_node, first) = states.entry(index).or_insert_with(|| (node, state.clone()));
-        (first.digest != state.digest).then(|| difference((*first_node, first), (node, state)))
+        (first.digest != state.digest).then(|| {
+            let (from, label) = match *first_node == node {
+                true => ("the one that it had there before".to_owned(), format!("{node} before")),
+                false => (format!("that of {first_node}"), first_node.to_string()),
+            };
+            Difference { from, values: difference((&label, first), (&node.to_string(), state)) }
+        })
     }
 }
 
+/// How a state differs from the first one after the same entry.
+#[derive(Debug, PartialEq)]
+pub(crate) struct Difference {
+    /// The first one, such as "that of n1".
+    pub(crate) from: String,
+    /// A new line for each of the two.
+    pub(crate) values: String,
+}
+
 /// Shows both states, without most of what is equal. It is empty if nobody will read it.
-fn difference(one: (NodeId, &State), other: (NodeId, &State)) -> String {
+fn difference(one: (&str, &State), other: (&str, &State)) -> String {
     let (a, b) = (&one.1.values, &other.1.values);
     if a.is_empty() && b.is_empty() {
         return String::new();
@@ -165,6 +180,9 @@ mod tests {
         assert_eq!(states.compare(5, NodeId(2), &state(7)), None);
         let difference = states.compare(5, NodeId(3), &state(70)).expect("they differ");
         let expected = "\n  n1: … 6 \"c7\" 7 \"c8\" 8 …\n  n3: … 6 \"c7\" 70 \"c8\" 8 …";
-        assert_eq!(difference, expected);
+        assert_eq!((&*difference.from, &*difference.values), ("that of n1", expected));
+        let own = states.compare(5, NodeId(1), &state(70)).expect("they differ");
+        assert_eq!(own.from, "the one that it had there before");
+        assert!(own.values.starts_with("\n  n1 before: "), "{own:?}");
     }
 }

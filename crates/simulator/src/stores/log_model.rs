@@ -298,7 +298,7 @@ impl LogModel {
                 return Err((
                     "acknowledged entries are kept",
                     format!(
-                        "lost {entry} in a restart, which its log store had acknowledged{}",
+                        "restarts without {entry}, which its log store had acknowledged{}",
                         instead.unwrap_or_default()
                     ),
                 ));

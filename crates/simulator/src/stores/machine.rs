@@ -6,7 +6,7 @@ use shardscope_runtime::key::Epoch;
 use shardscope_runtime::probe::{Fact, LogPoint, RowFact, SnapshotFact};
 
 use super::{NodeStores, RANGE};
-use crate::observer::State;
+use crate::observer::{Difference, State};
 use crate::raft::{Applied, Entry, LogId, entry_text, next_index};
 
 impl NodeStores {
@@ -42,10 +42,13 @@ impl NodeStores {
         before.iter().for_each(|entry| self.record_applied(entry, None));
         self.record_applied(last, state);
         let state = state.filter(|_| last.id.index > 0 && self.knows_state(last.id.index));
-        if let Some(difference) = self.difference(last.id.index, state) {
-            self.report("states are equal", format_args!(
-                "'s state machine has a different state from the others after it has applied {last}{difference}"
-            ));
+        if let Some(Difference { from, values }) = self.difference(last.id.index, state) {
+            self.report(
+                "states are equal",
+                format_args!(
+                    "has a different state from {from}, after it has applied {last}{values}"
+                ),
+            );
         }
     }
 
@@ -66,7 +69,7 @@ impl NodeStores {
         });
     }
 
-    fn difference(&self, index: u64, state: Option<&State>) -> Option<String> {
+    fn difference(&self, index: u64, state: Option<&State>) -> Option<Difference> {
         self.observer.states.compare(index, self.node, state?)
     }
 
@@ -126,9 +129,9 @@ impl NodeStores {
             digest,
         };
         self.observer.trace.record(installed);
-        if let Some(difference) = self.difference(index, state) {
+        if let Some(Difference { from, values }) = self.difference(index, state) {
             self.report("an installed state is equal", format_args!(
-                "has a different state from the others after `install_snapshot` with a snapshot up to entry {index}{difference}"
+                "has a different state from {from}, after `install_snapshot` with a snapshot up to entry {index}{values}"
             ));
         }
     }

@@ -127,7 +127,8 @@ impl NodeStores {
         let problem = problem.to_string();
         let space = if problem.starts_with("'s") { "" } else { " " };
         let remarks = self.host.files.remarks();
-        let text = format!("{}{space}{problem}{remarks}", self.node);
+        let (sentence, lines) = problem.split_at(problem.find('\n').unwrap_or(problem.len()));
+        let text = format!("{}{space}{sentence}{remarks}{lines}", self.node);
         self.observer.report(Kind::Application(rule.into()), text);
     }
 

@@ -78,8 +78,12 @@ impl NodeStores {
         Err((
             "an installed snapshot is kept",
             format!(
-                "lost {} in a restart, although `install_snapshot` had returned. So the leader may count on entries that it does not have",
-                snapshot_text(installed)
+                "restarts behind the snapshot that it has installed: `install_snapshot` had returned for {}, but \
+                 `get_current_snapshot` returns {}, `applied_state` returns {}, and its log ends with {}",
+                snapshot_text(installed),
+                snapshot_text(found.snapshot_end()),
+                entry_text(found.machine.last),
+                entry_text(found.log.last)
             ),
         ))
     }

@@ -98,7 +98,7 @@ fn a_log_may_end_before_its_start_only_where_openraft_repairs_that() {
 
 #[test]
 fn an_acknowledged_entry_that_is_lost_is_found() {
-    let lost = ["in a restart, which its log store had acknowledged"];
+    let lost = [", which its log store had acknowledged"];
     is_found(Variant::AcknowledgedBeforeKept, &lost);
     is_found(Variant::KeptByDestructor, &lost);
 }
@@ -134,7 +134,7 @@ fn a_read_in_the_wrong_order_is_named_with_its_range() {
 #[test]
 fn a_log_that_is_purged_too_far_is_found() {
     // The entry is missed when it is read, or after a restart, whichever comes first.
-    let missed = ["when OpenRaft read", "in a restart, which its log store had acknowledged"];
+    let missed = ["when OpenRaft read", ", which its log store had acknowledged"];
     is_found(Variant::PurgedTooMuch, &missed);
 }
 
@@ -159,6 +159,11 @@ fn a_read_with_too_few_entries_is_found() {
 }
 
 #[test]
+fn a_read_with_too_many_entries_is_found() {
+    is_found(Variant::LongReads, &["` returned entry"]);
+}
+
+#[test]
 fn a_snapshot_without_its_membership_is_found() {
     is_found(Variant::SnapshotWithoutMembership, &["built a snapshot with"]);
 }
@@ -170,12 +175,12 @@ fn a_membership_that_is_not_stored_is_found() {
 
 #[test]
 fn a_state_that_is_written_before_its_index_is_found() {
-    is_found(Variant::MachineWithoutItsIndex, &["has a different state from the others"]);
+    is_found(Variant::MachineWithoutItsIndex, &["has a different state from"]);
 }
 
 #[test]
 fn a_state_that_depends_on_the_order_of_a_map_is_found() {
-    is_found(Variant::OrderOfAMap, &["has a different state from the others"]);
+    is_found(Variant::OrderOfAMap, &["has a different state from"]);
 }
 
 #[test]

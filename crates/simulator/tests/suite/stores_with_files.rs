@@ -91,7 +91,7 @@ fn a_report_says_that_writing_back_is_no_flush() {
 #[test]
 fn a_snapshot_that_is_installed_in_two_steps_is_found() {
     let report = report(Files::SnapshotInTwoSteps, false);
-    assert!(report.contains("has a different state from the others"), "{report}");
+    assert!(report.contains("has a different state from"), "{report}");
 }
 
 #[test]
@@ -102,5 +102,5 @@ fn a_crash_may_take_a_built_snapshot_together_with_its_purge() {
 #[test]
 fn an_installed_snapshot_that_is_lost_is_found() {
     let report = report(Files::InstalledLater, false);
-    assert!(report.contains("although `install_snapshot` had returned"), "{report}");
+    assert!(report.contains("restarts behind the snapshot that it has installed"), "{report}");
 }

@@ -1,7 +1,7 @@
 //! The counters on a disk in memory. Each [`Variant`] is a right way to write its stores, or a bug.
 
 use std::collections::{BTreeMap, HashMap};
-use std::ops::RangeBounds;
+use std::ops::{Bound, RangeBounds};
 use std::sync::{Arc, LazyLock, Mutex, MutexGuard, mpsc};
 use std::thread;
 use std::time::{Duration, UNIX_EPOCH};
@@ -69,6 +69,8 @@ pub(crate) enum Variant {
     ShortReads,
     /// A read returns its entries from the last to the first.
     ReversedReads,
+    /// A read returns the rest of the log too.
+    LongReads,
 
     // Bugs of the state machine.
     SnapshotWithoutMembership,
@@ -337,7 +339,8 @@ impl Backend for InMemory {
     }
 
     fn read(&self, range: Range) -> Vec<Entry> {
-        let mut entries = self.entries(range);
+        let end = if self.variant == Variant::LongReads { Bound::Unbounded } else { range.1 };
+        let mut entries = self.entries((range.0, end));
         if self.variant == Variant::ShortReads && entries.len() > 3 {
             entries.pop();
         }
