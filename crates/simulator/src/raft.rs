@@ -134,6 +134,9 @@ pub(crate) struct Entry {
     pub(crate) digest: u64,
     pub(crate) kind: LogEntryKind,
     pub(crate) members: Option<Members>,
+    /// Of its membership, as [`Applied::digest`]; 0 without one.
+    pub(crate) members_digest: u64,
+
     /// Its request or membership in the application's words. Empty if nobody will read it.
     pub(crate) text: String,
 }

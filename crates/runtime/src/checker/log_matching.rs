@@ -58,8 +58,8 @@ impl Property for LogMatching {
             return Ok(());
         }
         Err(format!(
-            "{shard} has two different entries at index {index}: first term {}, digest {:016x}; on \
-             {node}, {replica} applied term {term}, digest {digest:016x}",
+            "{shard} has two different entries at index {index}: one of term {} (digest {:016x}) was seen \
+             first, and {replica} on {node} has applied one of term {term} (digest {digest:016x})",
             first.0, first.1
         ))
     }

@@ -9,7 +9,7 @@ use openraft::storage::{LogState, RaftLogStorage};
 
 use super::OnNode;
 use super::version::{self, LogIdOf, SimulatedTypes, VoteOf};
-use crate::raft::next_index;
+use crate::raft::{LogId, next_index};
 use crate::stores::{Append, FoundLog, Undropped};
 
 /// The application's log store on a simulated disk.
@@ -44,7 +44,7 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>> SimulatedLog<C, L> {
 
     pub(super) async fn store_committed(&mut self, committed: Option<LogIdOf<C>>) {
         let stores = &self.node.stores;
-        stores.committed.set(committed.as_ref().map_or(0, |committed| committed.index));
+        stores.save_committed(committed.as_ref().map_or(0, |committed| committed.index));
         stores.call("`save_committed`", async { self.store.save_committed(committed).await }).await;
     }
 
@@ -53,6 +53,7 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>> SimulatedLog<C, L> {
     pub(super) async fn committed(&mut self) -> Option<LogIdOf<C>> {
         let read = async { self.store.read_committed().await };
         let committed = self.node.stores.call("`read_committed`", read).await;
+        self.node.stores.check_committed(self.node.names.last(committed.as_ref()));
         committed.min(self.state().await.last_log_id)
     }
 
@@ -164,6 +165,12 @@ pub(super) async fn checked_read<C: SimulatedTypes, E: Display>(
     let found = stores.call(name, read).await;
     let ids = || found.iter().map(|entry| names.log_id(&version::id_of::<C>(entry)));
     let missed = stores.log.borrow().missed_by(expected, ids()).cloned();
+    let purged = stores.log.borrow().purged;
+    let follows_purge =
+        |purged: &LogId| missed.as_ref().is_some_and(|missed| missed.id.index == purged.index + 1);
+    let purge = purged
+        .filter(follows_purge)
+        .map(|last| format!(". `purge` was called only up to entry {last}"));
     let (rule, text) = match (missed, ids().find(|id| !range.contains(&id.index))) {
         (Some(missed), _) => match ids().position(|id| id == missed.id) {
             Some(at) => (
@@ -173,7 +180,21 @@ pub(super) async fn checked_read<C: SimulatedTypes, E: Display>(
             None => ("reads are whole", format!("did not return {missed}")),
         },
         (None, Some(outside)) => ("reads stay in their range", format!("returned entry {outside}")),
-        (None, None) => return found,
+        (None, None) => {
+            let read = found.iter().map(|entry| names.entry(entry, stores.has_reader()));
+            let changed = stores.log.borrow().first_changed(read);
+            let Some((read, appended)) = changed else { return found };
+            let read = if read.text == appended.text {
+                "it with another content".to_owned()
+            } else {
+                read.to_string()
+            };
+            stores.report(
+                "entries stay the same",
+                format_args!("had appended {appended}, but its {name} returned {read}"),
+            );
+            return found;
+        }
     };
     let count = match found.len() {
         1 => "1 entry".to_owned(),
@@ -181,7 +202,10 @@ pub(super) async fn checked_read<C: SimulatedTypes, E: Display>(
     };
     stores.report(
         rule,
-        format_args!("'s {name} {text} when OpenRaft read {range:?}. It returned {count}"),
+        format_args!(
+            "'s {name} {text} when OpenRaft read {range:?}. It returned {count}{}",
+            purge.unwrap_or_default()
+        ),
     );
     found
 }

@@ -115,8 +115,11 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
                 ),
             );
         }
-        let found = self.node.names.last(self.applied().await.0.as_ref());
-        stores.applied(entries, found, self.state().await.as_ref());
+        let (names, (found, membership)) = (&self.node.names, self.applied().await);
+        if entries.iter().any(|entry| entry.members.is_some()) {
+            stores.check_applied("`applied_state`", &names.applied(found.as_ref(), &membership));
+        }
+        stores.applied(entries, names.last(found.as_ref()), self.state().await.as_ref());
         if stores.knows_state(last.id.index) {
             self.check_invariants(last).await;
         }

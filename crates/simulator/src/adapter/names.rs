@@ -109,8 +109,9 @@ impl<C: SimulatedTypes> Names<C> {
 
     /// It has a text only if it `has_reader`.
     pub(super) fn entry(&self, entry: &C::Entry, has_reader: bool) -> Entry {
-        let members =
-            version::membership_of::<C>(entry).map(|membership| self.members(&membership));
+        let membership = version::membership_of::<C>(entry);
+        let members = membership.as_ref().map(|membership| self.members(membership));
+        let members_digest = membership.as_ref().map_or(0, debug_digest);
         let payload = version::payload_of::<C>(entry);
         let (kind, digest) = match payload {
             // OpenRaft 0.9 leaves the request out of an entry's text.
@@ -126,7 +127,14 @@ impl<C: SimulatedTypes> Names<C> {
             (Some(_), _) => String::new(),
             (None, _) => entry.to_string(),
         };
-        Entry { id: self.log_id(&version::id_of::<C>(entry)), digest, kind, members, text }
+        Entry {
+            id: self.log_id(&version::id_of::<C>(entry)),
+            digest,
+            kind,
+            members,
+            members_digest,
+            text,
+        }
     }
 
     /// `None` if the entry has no request, or is of a type of the application's own.

@@ -44,7 +44,7 @@ pub(crate) struct Observer {
     /// The entries that some node has begun to apply, by index.
     applied: RefCell<BTreeMap<u64, LogId>>,
     /// Those of them with a membership.
-    memberships: RefCell<Vec<LogId>>,
+    memberships: RefCell<Vec<Entry>>,
     model: RefCell<Option<Box<dyn Model>>>,
     /// The last entry that a client has got an answer to.
     answered: Cell<u64>,
@@ -123,7 +123,7 @@ impl Observer {
     pub(crate) fn begin_apply(&self, entry: &Entry, request: impl FnOnce() -> Option<Request>) {
         if let btree_map::Entry::Vacant(first) = self.applied.borrow_mut().entry(entry.id.index) {
             first.insert(entry.id);
-            self.memberships.borrow_mut().extend(entry.members.as_ref().map(|_| entry.id));
+            self.memberships.borrow_mut().extend(entry.members.as_ref().map(|_| entry.clone()));
             if let Some(model) = &mut *self.model.borrow_mut()
                 && let Some(request) = request()
             {
@@ -135,7 +135,17 @@ impl Observer {
     /// The last entry with a membership, up to this one.
     pub(crate) fn membership_at(&self, last: Option<LogId>) -> Option<LogId> {
         let last = last?.index;
-        self.memberships.borrow().iter().rfind(|entry| entry.index <= last).copied()
+        self.memberships.borrow().iter().rfind(|entry| entry.id.index <= last).map(|entry| entry.id)
+    }
+
+    /// The applied entry with this id, if it has a membership.
+    pub(crate) fn membership_in(&self, id: LogId) -> Option<Entry> {
+        self.memberships.borrow().iter().find(|entry| entry.id == id).cloned()
+    }
+
+    /// The entry at this index, if some node has begun to apply it.
+    pub(crate) fn applied_at(&self, index: u64) -> Option<LogId> {
+        self.applied.borrow().get(&index).copied()
     }
 
     /// The last entry that a client has got an answer to.
@@ -165,7 +175,7 @@ impl Observer {
     pub(crate) fn answered(&self, last_answered: u64, id: LogId, answer: &dyn Any) {
         let index = id.index;
         self.answered.set(self.answered.get().max(index));
-        let applied = self.applied.borrow().get(&index).copied();
+        let applied = self.applied_at(index);
         if applied != Some(id) {
             let text = format!(
                 "a client got the answer to entry {id}, but the nodes applied {} there",

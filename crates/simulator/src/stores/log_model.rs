@@ -184,6 +184,18 @@ impl LogModel {
             .find_map(|(known, id)| known.filter(|known| Some(known.id) != id))
     }
 
+    /// The first of these entries that was appended with another content, and that one.
+    pub(crate) fn first_changed(
+        &self,
+        mut read: impl Iterator<Item = Entry>,
+    ) -> Option<(Entry, Entry)> {
+        read.find_map(|read| {
+            let appended = &self.entries.get(&read.id.index)?.entry;
+            (appended.id == read.id && appended.digest != read.digest)
+                .then(|| (read, appended.clone()))
+        })
+    }
+
     /// From now on, the store has what was found after a restart.
     pub(super) fn restart(&mut self, found: &FoundLog) {
         let call = self.last_call + 1;
@@ -243,7 +255,8 @@ impl LogModel {
         }
         let end = found.values().next_back().map(|entry| entry.id).filter(|id| id.index >= first);
         let is_repaired = repairs_end && end.is_none() && last < purged;
-        if next_index(*last) != next_index(end.or(*purged)) && !is_repaired {
+        let is_right = end.map_or(next_index(*last) == first, |end| *last == Some(end));
+        if !is_right && !is_repaired {
             let log = match (end, purged) {
                 (None, Some(purged)) => format!("is purged up to entry {purged}"),
                 _ => format!("ends with {}", entry_text(end)),

@@ -39,6 +39,7 @@ impl NodeStores {
                 ),
             );
         }
+        self.check_id("`applied_state`", "its last entry", found);
         before.iter().for_each(|entry| self.record_applied(entry, None));
         self.record_applied(last, state);
         let state = state.filter(|_| last.id.index > 0 && self.knows_state(last.id.index));
@@ -83,6 +84,7 @@ impl NodeStores {
                 entry_text(expected)
             ));
         }
+        self.check_applied("`build_snapshot`", built);
         self.has_current_snapshot("build_snapshot", built, current);
         let ReplicaAddress { node, shard, replica } = self.address();
         let index = built.last.map_or(0, |last| last.index);
@@ -152,6 +154,7 @@ impl NodeStores {
 
     /// The state machine has this snapshot now.
     pub(crate) fn has_snapshot(&self, snapshot: Option<&Applied>) {
+        snapshot.inspect(|snapshot| self.check_applied("`get_current_snapshot`", snapshot));
         self.snapshot.set(snapshot.and_then(|snapshot| snapshot.last));
         let is_newer = next_index(self.snapshot.get()) > next_index(self.newest_snapshot.get());
         if let Some(row) = snapshot.filter(|_| is_newer).and_then(|one| self.snapshot_row(one)) {

@@ -7,6 +7,7 @@ mod log;
 mod log_model;
 mod machine;
 mod restart;
+mod returned;
 mod undropped;
 
 use std::cell::{Cell, RefCell};
@@ -49,6 +50,8 @@ pub(crate) struct NodeStores {
     pub(crate) log: RefCell<LogModel>,
     /// The last entry that OpenRaft has called committed.
     pub(crate) committed: Cell<u64>,
+    /// The highest such entry, also before the last restart.
+    committed_max: Cell<u64>,
     faults: Rc<CallFaults>,
     /// The calls that have not returned, with their starts, oldest first.
     open_calls: RefCell<Vec<(&'static str, Time)>>,
@@ -91,6 +94,7 @@ impl NodeStores {
             open_calls: RefCell::default(),
             log: RefCell::default(),
             committed: Cell::default(),
+            committed_max: Cell::default(),
             crashes_after_append: Cell::default(),
             waiting: RefCell::default(),
             unflushed: RefCell::default(),

@@ -48,6 +48,8 @@ impl NodeStores {
         {
             self.report(rule, problem);
         }
+        self.check_id("`get_log_state`", "the last purged entry", found.log.purged);
+        self.check_applied("`applied_state`", &found.machine);
         self.log.borrow_mut().restart(&found.log);
         self.write_durably(self.rows_of(found));
         self.newest_snapshot.set(None);

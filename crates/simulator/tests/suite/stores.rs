@@ -164,6 +164,34 @@ fn a_read_with_too_many_entries_is_found() {
 }
 
 #[test]
+fn a_read_that_changes_an_entry_is_found() {
+    is_found(Variant::ChangedReads, &["` returned entry T1-N1.50 (", "` returned entry T1.50 ("]);
+}
+
+#[test]
+fn a_wrong_id_of_the_purged_entry_is_found() {
+    is_found(Variant::PurgedWithoutLeader, &["as the last purged entry, but the committed entry"]);
+}
+
+#[test]
+fn a_commit_index_that_is_too_high_is_found() {
+    is_found(Variant::AllCommitted, &["`read_committed` returns entry"]);
+}
+
+/// `RaftStorage` has no callback.
+#[cfg(any(feature = "storage-v2", feature = "alpha-25"))]
+#[test]
+fn a_dropped_callback_is_named() {
+    is_found(Variant::DropsCallback, &["without calling it"]);
+}
+
+#[test]
+fn a_changed_membership_is_found() {
+    is_found(Variant::HalfOfJoint, &["with changes: it has voters"]);
+    is_found(Variant::SnapshotWithOtherNodes, &["but other `Node` values"]);
+}
+
+#[test]
 fn a_snapshot_without_its_membership_is_found() {
     is_found(Variant::SnapshotWithoutMembership, &["built a snapshot with"]);
 }

@@ -72,7 +72,7 @@ fn a_write_that_fails_on_a_full_disk_and_counts_as_done_is_found() {
 fn a_read_error_that_looks_like_an_empty_log_is_found() {
     let report = report(Files::ErrorsAsEmptyLog, false);
     assert!(report.contains("which its log store had acknowledged"), "{report}");
-    assert!(report.contains("Since it last started, a read of `log` had failed"), "{report}");
+    assert!(report.contains("since it last started, a read of `log` had failed"), "{report}");
 }
 
 #[test]

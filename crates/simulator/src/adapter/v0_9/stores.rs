@@ -1,9 +1,10 @@
 //! What both interfaces for stores have in common.
 
-use std::fmt::Debug;
+use std::fmt::{Debug, Display};
 use std::ops::RangeBounds;
 use std::rc::Rc;
 
+use futures::TryFutureExt;
 use openraft::storage::{RaftLogStorage, RaftLogStorageExt, RaftStateMachine};
 use openraft::{OptionalSend, RaftLogReader, RaftSnapshotBuilder, Snapshot};
 use shardscope_runtime::runtime::on_thread;
@@ -11,6 +12,21 @@ use shardscope_runtime::runtime::on_thread;
 use super::{LogIdOf, SimulatedTypes, Stored, VoteOf};
 use crate::adapter::log::{Needed, SimulatedLog, SimulatedReader, checked_read};
 use crate::adapter::machine::{SimulatedBuilder, SimulatedMachine};
+
+/// This version returns the results of both as one.
+const APPEND: &str =
+    if cfg!(feature = "storage-v2") { "`append` or its callback" } else { "`append_to_log`" };
+
+/// OpenRaft's text is all that tells a dropped callback from other errors.
+fn explain_append_error(error: impl Display) -> String {
+    let text = error.to_string();
+    match text.ends_with("channel closed") && cfg!(feature = "storage-v2") {
+        true => {
+            format!("{text}. OpenRaft says this if a store drops the callback without calling it")
+        }
+        false => text,
+    }
+}
 
 impl<C: SimulatedTypes, L: RaftLogStorage<C>> SimulatedLog<C, L> {
     pub(super) async fn vote(&mut self) -> Option<VoteOf<C>> {
@@ -21,7 +37,8 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>> SimulatedLog<C, L> {
     pub(super) async fn append_durably(&mut self, entries: Vec<C::Entry>) {
         let ((entries, append), stores) =
             (self.begin_append(entries), Rc::clone(&self.node.stores));
-        stores.call("`append`", self.store.blocking_append(entries)).await;
+        let append_durably = self.store.blocking_append(entries).map_err(explain_append_error);
+        stores.call(APPEND, append_durably).await;
         stores.appended(&append);
         stores.acknowledged(append).await;
     }

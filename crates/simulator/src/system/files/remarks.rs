@@ -54,8 +54,8 @@ impl Remarks {
     /// Sentences, each after a full stop.
     pub(super) fn text(&self) -> String {
         let error = match (&self.error, &self.earlier_error) {
-            (Some(error), _) => format!(". Since it last started, {error}"),
-            (None, Some(error)) => format!(". Before its last crash, {error}"),
+            (Some(error), _) => format!(". This may be related: since it last started, {error}"),
+            (None, Some(error)) => format!(". This may be related: before its last crash, {error}"),
             (None, None) => String::new(),
         };
         let lost = self.lost.as_ref().map(|path| {

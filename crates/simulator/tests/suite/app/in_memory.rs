@@ -1,6 +1,6 @@
 //! The counters on a disk in memory. Each [`Variant`] is a right way to write its stores, or a bug.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::{Bound, RangeBounds};
 use std::sync::{Arc, LazyLock, Mutex, MutexGuard, mpsc};
 use std::thread;
@@ -12,7 +12,9 @@ use futures::future::ready;
 use openraft::{BasicNode, EntryPayload};
 use openraft_simulator::Simulation;
 
-use super::version::{Entry, LogId, Membership, Opened, Types, Vote, sleep, spawn, split, values};
+use super::version::{
+    Entry, LogId, Membership, Opened, Types, Vote, members, sleep, spawn, split, values,
+};
 use super::{Add, Backend, Call, Callback, Counters, Range, Store};
 
 const FATAL_INDEX: u64 = 50;
@@ -71,10 +73,21 @@ pub(crate) enum Variant {
     ReversedReads,
     /// A read returns the rest of the log too.
     LongReads,
+    /// A read returns a request with another content.
+    ChangedReads,
+    /// The last purged entry is stored with the leader of the first one.
+    PurgedWithoutLeader,
+    /// The last entry of the log counts as committed.
+    AllCommitted,
+    DropsCallback,
 
     // Bugs of the state machine.
     SnapshotWithoutMembership,
     MembershipInMemory,
+    /// Of a joint configuration, only the newer half is stored.
+    HalfOfJoint,
+    /// A snapshot has other addresses.
+    SnapshotWithOtherNodes,
     MachineWithoutItsIndex,
     OrderOfAMap,
     AnswersFromOldCopy,
@@ -202,6 +215,17 @@ impl Disk {
     }
 }
 
+fn change_membership(
+    counters: &mut Counters,
+    change: impl FnOnce(&mut Vec<BTreeSet<u64>>, &mut BTreeMap<u64, BasicNode>),
+) {
+    let old = counters.membership.membership();
+    let mut voters = old.get_joint_config().clone();
+    let mut nodes = old.nodes().map(|(id, node)| (*id, node.clone())).collect();
+    change(&mut voters, &mut nodes);
+    counters.membership = Membership::new(*counters.membership.log_id(), members(voters, nodes));
+}
+
 /// Waits until a thread that the first caller has started has done this.
 fn in_pool(work: impl FnOnce() + Send + 'static) {
     type Work = Box<dyn FnOnce() + Send>;
@@ -281,7 +305,11 @@ impl InMemory {
     fn apply_one(&self, entry: &Entry) -> u64 {
         let machine = &mut self.machine.files().machine;
         let EntryPayload::Normal(Add { counter, labels, .. }) = &entry.payload else {
-            return machine.apply(entry);
+            machine.apply(entry);
+            if self.variant == Variant::HalfOfJoint {
+                change_membership(machine, |voters, _| drop(voters.drain(..voters.len() - 1)));
+            }
+            return 0;
         };
         let id = labels
             .get("id")
@@ -334,6 +362,10 @@ impl Backend for InMemory {
         self.log.files().purged
     }
 
+    fn committed(&self) -> Option<LogId> {
+        self.last().filter(|_| self.variant == Variant::AllCommitted)
+    }
+
     fn last(&self) -> Option<LogId> {
         self.entries(super::owned(&..)).last().map(|entry| entry.log_id)
     }
@@ -346,6 +378,13 @@ impl Backend for InMemory {
         }
         if self.variant == Variant::ReversedReads {
             entries.reverse();
+        }
+        for entry in entries.iter_mut().filter(|entry| entry.log_id.index == FATAL_INDEX) {
+            if let (Variant::ChangedReads, EntryPayload::Normal(add)) =
+                (self.variant, &mut entry.payload)
+            {
+                add.counter.push('!');
+            }
         }
         entries
     }
@@ -384,6 +423,7 @@ impl Backend for InMemory {
                     spawn(async { panic!("out of counters") });
                     std::mem::forget(done);
                 }
+                Variant::DropsCallback if is_fatal => drop(done),
                 Variant::NeverAcknowledges if is_fatal => std::future::pending().await,
                 _ => {
                     let rest = std::mem::take(&mut self.memory().unwritten).into_iter();
@@ -422,8 +462,10 @@ impl Backend for InMemory {
     fn purge(&self, last: LogId) -> Call<'_, ()> {
         self.write_rest();
         let more = if self.variant == Variant::PurgedTooMuch { 2 } else { 0 };
+        let is_wrong = self.variant == Variant::PurgedWithoutLeader;
         let purge = move |files: &mut Files| {
-            files.purged = Some(last);
+            let old = files.purged.filter(|_| is_wrong);
+            files.purged = Some(LogId { index: last.index, ..old.unwrap_or(last) });
             files.log.retain(|index, _| *index > last.index + more);
         };
         self.log.change(self.variant, purge).map(Ok).boxed()
@@ -462,6 +504,11 @@ impl Backend for InMemory {
         let (mut snapshot, variant) = (self.counters(), self.variant);
         if variant == Variant::SnapshotWithoutMembership {
             snapshot.membership = Membership::default();
+        }
+        if variant == Variant::SnapshotWithOtherNodes {
+            change_membership(&mut snapshot, |_, nodes| {
+                nodes.values_mut().for_each(|node| node.addr.push('!'))
+            });
         }
         let saved = snapshot.clone();
         let save = move |files: &mut Files| {

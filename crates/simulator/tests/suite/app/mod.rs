@@ -86,6 +86,9 @@ trait Backend: Send + Sync {
     fn vote(&self) -> Option<Vote>;
     fn save_vote(&self, vote: Vote) -> Call<'_, ()>;
     fn purged(&self) -> Option<LogId>;
+    fn committed(&self) -> Option<LogId> {
+        None
+    }
     fn last(&self) -> Option<LogId>;
     fn read(&self, range: Range) -> Vec<Entry>;
     fn append(&self, entries: Vec<Entry>, done: Callback) -> Call<'_, ()>;

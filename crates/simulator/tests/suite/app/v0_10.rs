@@ -1,6 +1,6 @@
 //! The traits of OpenRaft 0.10 on a [`Store`].
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{Cursor, Result};
 use std::ops::RangeBounds;
 use std::pin::Pin;
@@ -10,7 +10,7 @@ use std::time::Duration;
 use futures::{Stream, TryStreamExt};
 use openraft::storage::{EntryResponder, IOFlushed, LogState, RaftLogStorage, RaftStateMachine};
 use openraft::type_config::{TypeConfigExt, alias};
-use openraft::{RaftLogReader, RaftSnapshotBuilder, RaftTypeConfig};
+use openraft::{BasicNode, RaftLogReader, RaftSnapshotBuilder, RaftTypeConfig};
 
 use super::super::Runtime;
 use super::{Add, Counters, Store, owned};
@@ -57,6 +57,13 @@ pub(crate) async fn sleep(duration: Duration) {
     Sendable(Box::pin(async move { Types::sleep(duration).await })).await;
 }
 
+pub(crate) fn members(
+    voters: Vec<BTreeSet<u64>>,
+    nodes: BTreeMap<u64, BasicNode>,
+) -> openraft::Membership<u64, BasicNode> {
+    openraft::Membership::new(voters, nodes).expect("all voters have a node")
+}
+
 pub(crate) fn spawn(task: impl Future<Output = ()> + Send + 'static) {
     drop(Types::spawn(task));
 }
@@ -93,6 +100,10 @@ impl RaftLogStorage<Types> for Store {
 
     async fn get_log_reader(&mut self) -> Self {
         self.clone()
+    }
+
+    async fn read_committed(&mut self) -> Result<Option<LogId>> {
+        Ok(self.0.committed())
     }
 
     async fn save_vote(&mut self, vote: &Vote) -> Result<()> {

@@ -1,6 +1,6 @@
 //! The traits of OpenRaft 0.9 on a [`Store`].
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Cursor};
 use std::ops::RangeBounds;
 
@@ -21,6 +21,13 @@ type Meta = openraft::SnapshotMeta<u64, BasicNode>;
 type Snapshot = openraft::Snapshot<Types>;
 type Bytes = Box<Cursor<Vec<u8>>>;
 type Stored<T> = Result<T, StorageError<u64>>;
+
+pub(crate) fn members(
+    voters: Vec<BTreeSet<u64>>,
+    nodes: BTreeMap<u64, BasicNode>,
+) -> openraft::Membership<u64, BasicNode> {
+    openraft::Membership::new(voters, nodes)
+}
 
 pub(crate) fn spawn(task: impl Future<Output = ()> + Send + 'static) {
     tokio::spawn(task);
@@ -70,6 +77,10 @@ macro_rules! log_methods {
 
         async fn save_vote(&mut self, vote: &Vote) -> Stored<()> {
             stored(self.0.save_vote(*vote).await)
+        }
+
+        async fn read_committed(&mut self) -> Stored<Option<LogId>> {
+            Ok(self.0.committed())
         }
 
         async fn read_vote(&mut self) -> Stored<Option<Vote>> {

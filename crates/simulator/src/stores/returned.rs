@@ -1,0 +1,57 @@
+//! Compares the ids and memberships that the stores of a node return with those that they were given.
+
+use super::NodeStores;
+use crate::raft::{Applied, LogId};
+
+impl NodeStores {
+    /// `call` has returned `id` as that of a committed entry, described by `role`.
+    pub(crate) fn check_id(&self, call: &str, role: &str, id: Option<LogId>) {
+        let Some(id) = id else { return };
+        if let Some(real) = self.observer.applied_at(id.index).filter(|real| *real != id) {
+            self.report(
+                "ids stay the same",
+                format_args!("'s {call} returns {id} as {role}, but the committed entry at that index is {real}"),
+            );
+        }
+    }
+
+    /// `call` has returned how far the state machine or a snapshot is.
+    pub(crate) fn check_applied(&self, call: &str, found: &Applied) {
+        self.check_id(call, "its last entry", found.last);
+        self.check_id(call, "the entry of its membership", found.membership);
+        let given = found.membership.and_then(|id| self.observer.membership_in(id));
+        let Some(given) = given.filter(|given| given.members_digest != found.digest) else {
+            return;
+        };
+        let difference = match given.members.filter(|members| *members != found.members) {
+            Some(members) => format!("it has {}, but that entry has {members}", found.members),
+            None => {
+                "it has the same members, but other `Node` values, such as addresses".to_owned()
+            }
+        };
+        self.report(
+            "memberships stay the same",
+            format_args!(
+                "'s {call} returns the membership of entry {} with changes: {difference}",
+                given.id
+            ),
+        );
+    }
+
+    /// `read_committed` has returned this. It may be lower than what was saved, and a store may take it from its state machine.
+    pub(crate) fn check_committed(&self, found: Option<LogId>) {
+        let known = self.committed_max.get().max(self.given.get());
+        match found.filter(|found| found.index > known) {
+            Some(found) => self.report("only committed entries are called so", format_args!(
+                "'s `read_committed` returns entry {found}, but OpenRaft had told this node only that the entries up to {known} are committed"
+            )),
+            None => self.check_id("`read_committed`", "the last committed entry", found),
+        }
+    }
+
+    /// OpenRaft saves that the entries up to this index are committed.
+    pub(crate) fn save_committed(&self, index: u64) {
+        self.committed.set(index);
+        self.committed_max.set(self.committed_max.get().max(index));
+    }
+}
