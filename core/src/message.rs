@@ -82,6 +82,8 @@ pub enum Message {
     },
     /// A follower woke up and asks its leader to wake up too.
     Wake,
+    /// A node tells placement that it has started again.
+    Restarted,
 }
 
 /// A request to put one replica to sleep, valid only if the replica's state matches.
@@ -221,7 +223,7 @@ pub enum PlacementOrder {
         /// The learners to promote.
         replicas: Vec<ReplicaId>,
     },
-    /// Transfer leadership.
+    /// Transfer leadership. A follower that is to lead passes this on to its leader.
     Transfer {
         /// The replica that shall lead.
         to: ReplicaId,
@@ -305,7 +307,8 @@ pub struct LedShard {
     pub term: u64,
     /// The load since the last heartbeat.
     pub load: ShardLoad,
-    /// The nodes of members that have not answered the leader for an election timeout.
+    /// The nodes of members that have not answered the leader for an election timeout, or only slowly while a quorum
+    /// is fast.
     pub silent: Vec<NodeId>,
 }
 
@@ -356,6 +359,7 @@ impl Payload for Message {
             Self::Order(_)
             | Self::OrderReply(_)
             | Self::Heartbeat(_)
+            | Self::Restarted
             | Self::Join
             | Self::JoinReply(_)
             | Self::DestroyReplicas(_)
@@ -417,6 +421,7 @@ impl Payload for Message {
             }
             Self::OrderReply(r) => format!("{r:?}"),
             Self::Heartbeat(h) => format!("{} replicas, leads {}", h.holds.len(), h.leads.len()),
+            Self::Restarted => "this node has restarted".into(),
             Self::Join => "my disk is empty: what is the first replica id?".into(),
             Self::JoinReply(first) => format!("first replica id is {first}"),
             Self::Locate(key) => format!("where is {key}?"),

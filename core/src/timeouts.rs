@@ -32,6 +32,16 @@ impl Timeouts {
         Self { answer, serve }
     }
 
+    /// No round trip between two nodes takes longer, unless a fault slows it down.
+    pub(crate) fn usual_round_trip_max(&self) -> Duration {
+        self.serve * 2 / ONE_WAY_TRIPS
+    }
+
+    /// Beyond this round trip to a quorum, a leader is too slow: a write can take two of them.
+    pub(crate) fn slow_round_trip(&self) -> Duration {
+        self.serve / 2
+    }
+
     /// How long a node waits for the leader after forwarding a request to it. Longer than `answer`, because
     /// the node still hears from the leader: the leader is slow, not down.
     pub fn forwarded(&self) -> Duration {

@@ -38,9 +38,9 @@ fn answered(simulation: &Simulation) -> u64 {
 #[test]
 fn a_node_serves_its_capacity_and_rejects_requests_that_would_wait_too_long() {
     let mut simulation = under_load(100);
-    wait(&mut simulation, 2_000);
     let (mut busy, mut longest) = (false, 0);
-    for _ in 0..200 {
+    // The queue is full at first. Later, some of its places are kept for clients that were turned away.
+    for _ in 0..400 {
         wait(&mut simulation, 10);
         let view = simulation.view();
         busy |= view.messages.iter().any(|m| m.summary == "busy, retry");

@@ -31,7 +31,7 @@ const EXCERPTS: &[Excerpt] = &[
     ("caught-up", "placement/plan.rs", "has_caught_up", &[("/// Whether a replica is close", "\n}\n")]),
     ("promote", "raft/handle.rs", "promote", &[("/// Makes learners voters", END)]),
     ("leave-joint", "raft/handle.rs", "change", &[("async fn change(", END)]),
-    ("transfer", "replica/orders.rs", "execute_order", &[("async fn execute_order", "async fn execute_order"), ("PlacementOrder::Transfer", "raft.transfer("), ("}", "}")]),
+    ("transfer", "replica/orders.rs", "execute_order", &[("async fn execute_order", "async fn execute_order"), ("PlacementOrder::Transfer { to } =>", "self.start_transfer("), ("}", "}")]),
     ("remove", "raft/handle.rs", "remove", &[("pub async fn remove", ") -> Result"), ("let change = if", END)]),
     ("destroy", "node/catalog.rs", "destroy", &[("pub(super) fn destroy(", "fn destroy("), ("if needs_tombstone {", "batch.delete_range(replica"), ("let record = Record", END)]),
     ("won-back", "client/attempt.rs", "choose_target", &[("/// Chooses the shard and node", "} else {"), ("let (shard, version)", END)]),

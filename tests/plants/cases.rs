@@ -94,10 +94,12 @@ cases! {
     DeposedLeaderBelieved, "deposed-leader", ["T4"];
     FarLatencyNotChecked, "far-nodes", ["T1"];
     StalledLeaderStays, "stuck-leader", ["T1"];
+    SlowLeaderStays, "slow-leader", ["T1"];
     RetriedWithoutPause, "stalled-change", ["T3"];
     StuckChangeAwaited, "blocked-move", ["T6"];
     LagCountedInEntries, "far-learner", ["T4"];
     LostVotersStay, "lost-node", ["T5"];
+    UnreachableLeaderStays, "unreachable-leader", ["T4"];
     FollowerLoadIgnored, "hot-reads", ["T7"];
     SnapshotNotOffered, "late-split", ["S23"];
     StaleRouteNeverRepaired, "split-without-placement", ["T1"];

@@ -44,9 +44,13 @@ impl Node {
                 stalled: self.is_stalled(),
                 damaged: self.damaged(),
             };
-            let from = Endpoint::Node(context.node);
-            let to = Endpoint::Placement;
-            context.network.send(Envelope::new(from, to, None, Message::Heartbeat(heartbeat)));
+            self.send_to_placement(Message::Heartbeat(heartbeat));
         }
+    }
+
+    pub(super) fn send_to_placement(&self, message: Message) {
+        let context = &self.0.context;
+        let (from, to) = (Endpoint::Node(context.node), Endpoint::Placement);
+        context.network.send(Envelope::new(from, to, None, message));
     }
 }

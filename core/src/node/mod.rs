@@ -24,6 +24,7 @@ pub mod status;
 mod test_cluster;
 #[cfg(test)]
 mod tests;
+mod turns;
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -203,6 +204,9 @@ impl Node {
         context.network.attach(Endpoint::Node(context.node), Rc::new(move |e| node.receive(e)));
         if rows::min_replica_id(&context.disk).is_none() {
             context.spawn(self.clone().join());
+        }
+        if origin == Origin::Restart {
+            self.send_to_placement(Message::Restarted);
         }
         context.spawn(self.clone().send_heartbeats());
         context.spawn(self.clone().check_quorums());

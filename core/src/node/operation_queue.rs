@@ -9,9 +9,11 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use super::Node;
+use super::turns::Turns;
 use crate::id::ShardId;
 use crate::message::{Message, Reply, Request};
 use crate::network::ReplyTo;
+use crate::runtime::Time;
 use crate::traffic::Endpoint;
 
 /// Maximum number of operations in a node's queue. A client waits for one operation at a time, but operations
@@ -29,6 +31,7 @@ pub(super) struct OperationQueue {
     /// Maximum time that an operation may wait in the queue.
     wait_max: Duration,
     queue: RefCell<VecDeque<Queued>>,
+    turns: RefCell<Turns>,
     /// Whether the task that serves the queue is running.
     serving: Cell<bool>,
     /// Number of operations that are being served.
@@ -69,6 +72,7 @@ impl OperationQueue {
             service_time: Duration::from_nanos(service_time),
             wait_max,
             queue: RefCell::default(),
+            turns: RefCell::default(),
             serving: Cell::default(),
             in_progress: Cell::default(),
         }
@@ -83,6 +87,7 @@ impl OperationQueue {
     /// Clears the queue after a crash. The crash has also ended the task that serves it.
     pub(super) fn clear(&self) {
         self.queue.borrow_mut().clear();
+        self.turns.take();
         self.serving.set(false);
     }
 
@@ -90,10 +95,15 @@ impl OperationQueue {
         self.queue.borrow().len()
     }
 
-    /// Whether there is no room for another operation.
-    fn is_full(&self) -> bool {
-        let is_queued = !self.service_time.is_zero();
-        self.in_progress.get() >= SERVING_MAX || (is_queued && self.queued() >= self.queue_limit())
+    /// Whether there is room for an operation of `client`. If not, the client gets a turn for its next attempts.
+    fn admit(&self, client: Endpoint, now: Time) -> bool {
+        if self.in_progress.get() >= SERVING_MAX {
+            return false;
+        }
+        let room = (self.queue_limit().saturating_sub(self.queued()), !self.serving.get());
+        // A client may try the other voters before it returns.
+        let patience = self.wait_max * 3;
+        self.service_time.is_zero() || self.turns.borrow_mut().admit(client, room, now, patience)
     }
 }
 
@@ -102,9 +112,18 @@ impl Node {
     pub(super) fn enqueue(&self, reply_to: ReplyTo, shard: ShardId, request: Request) {
         let operations = &self.0.operations;
         let context = &self.0.context;
-        if operations.is_full() {
+        let refuse = |reply| {
             let write = matches!(request, Request::Write(_));
-            return context.network.reply(&reply_to, Message::Reply { write, reply: Reply::Busy });
+            context.network.reply(&reply_to, Message::Reply { write, reply });
+        };
+        // The clients of a busy leader also try its followers. If they waited there, they would lose their turns.
+        let crowded =
+            self.replica(shard).filter(|_| operations.queued() * 2 > operations.queue_limit());
+        if let Some(leader) = crowded.and_then(|replica| replica.redirection(&request)) {
+            return refuse(Reply::NotLeader(Some(leader)));
+        }
+        if !operations.admit(reply_to.requester(), context.runtime.now()) {
+            return refuse(Reply::Busy);
         }
         if operations.service_time.is_zero() {
             return self.start_serving(Queued { reply_to, shard, request });

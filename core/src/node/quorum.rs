@@ -1,11 +1,11 @@
-//! Regular checks of all replicas: leaders without a quorum step down, and followers without a leader campaign.
+//! Regular checks of all replicas: leaders without a quorum step down, sick ones hand over, and followers without a leader campaign.
 
 use std::time::Duration;
 
 use super::Node;
 use crate::event::{EventKind, Origin};
 use crate::id::ReplicaAddress;
-use crate::replica::Start;
+use crate::replica::{Replica, Start};
 
 impl Node {
     /// Checks all replicas once a heartbeat interval, for ever.
@@ -23,6 +23,7 @@ impl Node {
             was_spared = is_late && !was_spared;
             if !was_spared {
                 self.depose_leaders_without_quorum();
+                self.replicas().iter().for_each(Replica::hand_over_if_slow);
             }
             self.hand_over_if_stalled();
             self.campaign_where_leaderless(interval);

@@ -77,7 +77,8 @@ impl Node {
             Admission::NotNow => return refuse(RaftReply::NotNow { kind }),
         }
         let Some(replica) = self.replica(shard) else { return };
-        let is_from_leader = !matches!(rpc, Rpc::Vote(_) | Rpc::PreVote(_));
+        let is_from_leader =
+            !matches!(rpc, Rpc::Vote(_) | Rpc::PreVote(_) | Rpc::Ping | Rpc::RequestTransfer);
         let reason = if is_from_leader { WakeReason::LeaderMessage } else { WakeReason::Needed };
         self.wake(&replica, reason);
         match rpc {

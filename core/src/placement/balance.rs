@@ -3,8 +3,8 @@
 //! This combines three of PD's schedulers: `balance-hot-region`, `balance-leader` and
 //! `balance-region`. Load comes first, then the number of leaders, which spreads those of idle shards,
 //! and then the number of replicas. No move undoes what comes first, so balancing terminates. It makes
-//! one move at a time, and moves load only if the improvement exceeds a tolerance, so noise causes no
-//! moves.
+//! one move at a time, and moves load only if the improvement exceeds a tolerance. Once the nodes are
+//! balanced, it takes a greater difference to start again, so noise causes no moves.
 
 use std::collections::BTreeSet;
 
@@ -15,6 +15,24 @@ use crate::insertion_sort;
 /// the greater load. The load of a few clients varies that much from one second to the next.
 const TOLERANCE: u32 = 20;
 const TOLERANCE_PART: u32 = 5;
+
+/// Whether balancing is under way.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Activity {
+    Moving,
+    /// There has been no move for a while. Loads may then be just short of one, and vary by chance.
+    AtRest,
+}
+
+impl Activity {
+    /// The part of a node's `load` that counts as a reason to move some of it away.
+    fn discount(self, load: u32) -> u32 {
+        match self {
+            Self::Moving => load,
+            Self::AtRest => load - load / TOLERANCE_PART,
+        }
+    }
+}
 
 /// A shard's replicas and load.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -92,16 +110,17 @@ pub(crate) fn next_move(
     nodes: &[NodeId],
     impaired: &BTreeSet<NodeId>,
     shards: &[ShardPlacement],
+    activity: Activity,
 ) -> Option<Move> {
-    shift_leader(Measure::Load, nodes, impaired, shards)
-        .or_else(|| shift_leader(Measure::Leaders, nodes, impaired, shards))
+    shift_leader((Measure::Load, activity), nodes, impaired, shards)
+        .or_else(|| shift_leader((Measure::Leaders, activity), nodes, impaired, shards))
         .or_else(|| shift_replica(nodes, impaired, shards))
 }
 
 /// Moves a leader away from the node with the most of `measure` that has a useful move: by a leadership
 /// transfer if possible, else by moving a replica.
 fn shift_leader(
-    measure: Measure,
+    (measure, activity): (Measure, Activity),
     nodes: &[NodeId],
     impaired: &BTreeSet<NodeId>,
     shards: &[ShardPlacement],
@@ -114,7 +133,7 @@ fn shift_leader(
     // A shard without load can move anywhere.
     let keeps_load_even = |s: &ShardPlacement, to| {
         let load = s.operations_per_second;
-        load == 0 || number(&loads, to) + load <= number(&loads, s.leader)
+        load == 0 || number(&loads, to) + load <= activity.discount(number(&loads, s.leader))
     };
     sums.iter().rev().find_map(|&(most, from)| {
         let mut moves = Vec::new();
@@ -207,7 +226,7 @@ mod tests {
     /// Makes moves until the nodes are balanced. Returns their number.
     fn balance(nodes: &[NodeId], shards: &mut [ShardPlacement]) -> usize {
         for moves in 0..500 {
-            let Some(chosen) = next_move(nodes, &BTreeSet::new(), shards) else {
+            let Some(chosen) = next_move(nodes, &BTreeSet::new(), shards, Activity::Moving) else {
                 return moves;
             };
             execute_move(shards, chosen);
@@ -235,14 +254,18 @@ mod tests {
             &[(&[1, 2, 3], 0), (&[2, 1, 3], 0), (&[3, 1, 2], 0)],
         ];
         for (rows, n) in cases.into_iter().zip([5, 3, 5, 3]) {
-            assert_eq!(next_move(&nodes(n), &BTreeSet::new(), &table(rows)), None, "{rows:?}");
+            assert_eq!(
+                next_move(&nodes(n), &BTreeSet::new(), &table(rows), Activity::Moving),
+                None,
+                "{rows:?}"
+            );
         }
     }
 
     #[test]
     fn a_leadership_transfer_is_preferred_to_moving_data() {
         let shards = table(&[(&[1, 2, 3], 90), (&[1, 2, 3], 60)]);
-        let chosen = next_move(&nodes(3), &BTreeSet::new(), &shards);
+        let chosen = next_move(&nodes(3), &BTreeSet::new(), &shards, Activity::Moving);
         let to = NodeId(2);
         assert_eq!(chosen, Some(Move::Leader { shard: ShardId(2), from: NodeId(1), to }));
     }
@@ -252,8 +275,19 @@ mod tests {
         let mut shards = table(&[(&[1, 2, 3], 90), (&[1, 2, 3], 60), (&[1, 2, 3], 50)]);
         shards[1].movable = false;
         let (from, to) = (NodeId(1), NodeId(2));
-        let chosen = next_move(&nodes(3), &BTreeSet::new(), &shards);
+        let chosen = next_move(&nodes(3), &BTreeSet::new(), &shards, Activity::Moving);
         assert_eq!(chosen, Some(Move::Leader { shard: ShardId(1), from, to }));
+    }
+
+    #[test]
+    fn a_small_difference_does_not_end_the_rest() {
+        let next = |other, activity| {
+            let shards = table(&[(&[1, 2], 12), (&[1, 2], 40), (&[1, 2], 50), (&[2, 1], other)]);
+            next_move(&nodes(2), &BTreeSet::new(), &shards, activity)
+        };
+        assert!(next(85, Activity::Moving).is_some());
+        assert_eq!(next(85, Activity::AtRest), None);
+        assert!(next(60, Activity::AtRest).is_some());
     }
 
     #[test]

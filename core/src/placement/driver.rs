@@ -149,7 +149,7 @@ impl Placement {
         }
     }
 
-    fn record_step(&self, shard: ShardId, step: PlacementStep) {
+    pub(super) fn record_step(&self, shard: ShardId, step: PlacementStep) {
         self.set_note(shard, format!("{shard}: {step}"));
         self.0.trace.record(EventKind::PlacementStep { shard, step });
     }

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use litemap::LiteMap;
 
+use super::outages::Outages;
 use super::{OWNER, Placement};
 use crate::id::{NodeId, ReplicaId, ShardId};
 use crate::key::{Descriptor, Key, Member};
@@ -38,6 +39,7 @@ pub(super) struct HeartbeatState {
     stalled: BTreeSet<NodeId>,
     /// For each node, the nodes that do not answer the leaders on it.
     silent: LiteMap<NodeId, BTreeSet<NodeId>>,
+    outages: Outages,
 }
 
 impl HeartbeatState {
@@ -86,6 +88,19 @@ impl Placement {
         nodes.into_iter().collect()
     }
 
+    /// Whether the node has had several outages of late.
+    pub(super) fn is_unstable(&self, node: NodeId) -> bool {
+        self.0.heartbeats.borrow().outages.is_unstable(node, self.0.runtime.now())
+    }
+
+    /// Records that a node is back after an outage. A node that placement has not heard before may be new.
+    fn record_return(&self, node: NodeId) {
+        let mut heartbeats = self.0.heartbeats.borrow_mut();
+        if heartbeats.last_heartbeats.contains_key(&node) {
+            heartbeats.outages.record_return(node, self.0.runtime.now());
+        }
+    }
+
     /// Those of `nodes` that are down.
     pub(super) fn down_nodes(&self, nodes: impl Iterator<Item = NodeId>) -> BTreeSet<NodeId> {
         nodes.filter(|node| !self.is_live(*node)).collect()
@@ -124,6 +139,7 @@ impl Placement {
             (Message::Heartbeat(heartbeat), Endpoint::Node(node)) => {
                 self.handle_heartbeat(node, heartbeat);
             }
+            (Message::Restarted, Endpoint::Node(node)) => self.record_return(node),
             (Message::Locate(key), _) => {
                 let answer = Message::LocateReply(self.locate(*key));
                 self.0.network.reply(&ReplyTo::from(envelope), answer);
@@ -144,16 +160,21 @@ impl Placement {
 
     /// Updates placement's state, and replies with the replicas that the node must destroy.
     fn handle_heartbeat(&self, node: NodeId, heartbeat: &Heartbeat) {
+        if !self.is_live(node) {
+            self.record_return(node);
+        }
         self.record_health(node, heartbeat);
         self.record_min_replica_id(node, heartbeat.min_replica_id);
         self.record_follower_loads(node, &heartbeat.follows);
         for LedShard { descriptor, term, load, .. } in &heartbeat.leads {
             if self.update_shard(descriptor, node, *term) {
+                self.0.reports.borrow_mut().record(descriptor.shard, self.0.runtime.now());
                 self.report_leader(descriptor.shard);
                 self.record_load(descriptor, load);
             }
         }
         self.destroy_removed_replicas(node);
+        self.replace_unreachable_leaders();
         self.replace_lost_nodes();
         self.rebalance();
         let held = heartbeat.holds.iter().copied();

@@ -8,7 +8,7 @@ use std::time::Duration;
 use litemap::LiteMap;
 
 use super::Placement;
-use super::balance::{Move, ShardPlacement, next_move};
+use super::balance::{Activity, Move, ShardPlacement, next_move};
 use super::hot::{AutoSplit, HotStreak, best_split_key};
 use super::plan::Layout;
 use super::policy::Policy;
@@ -21,6 +21,17 @@ use crate::runtime::Time;
 /// Minimum time between a change by placement and the next balancing move: two heartbeat intervals,
 /// so that the reports show the effect.
 const MOVE_COOLDOWN: Duration = Duration::from_secs(1);
+
+/// How long balancing waits after placement has started. Until then it knows the leaders of only some sleeping shards,
+/// which report in turns over two seconds.
+const FIRST_MOVE_DELAY: Duration = Duration::from_millis(2_500);
+
+/// Balancing is at rest when it could have made a move for this long, and has made none.
+const AT_REST_AFTER: Duration = Duration::from_secs(5);
+
+/// A shard's load is the average of about so many reports, eight seconds' worth. Over a shorter time, chance would make
+/// one node seem busier than another again and again.
+const REPORTS_AVERAGED: u32 = 16;
 
 /// A follower's report counts for this long. Heartbeats arrive every half a second.
 const FOLLOWER_LOAD_TTL: Duration = Duration::from_millis(750);
@@ -40,11 +51,34 @@ struct ShardLoadTracker {
     /// The epoch version that `streak` belongs to. A split resets it.
     version: u64,
     streak: HotStreak,
-    /// A moving average; the last report counts for one half.
-    operations_per_second: u32,
+    average: AverageLoad,
     proposed: Option<Key>,
     /// The last report of each follower, and when it arrived.
     followers: LiteMap<NodeId, (Time, ShardLoad)>,
+}
+
+/// A moving average of a shard's operations per second.
+#[derive(Default)]
+struct AverageLoad {
+    /// The average, times `reports`.
+    sum: u32,
+    reports: u32,
+}
+
+impl AverageLoad {
+    fn add(&mut self, operations_per_second: u32) {
+        if self.reports < REPORTS_AVERAGED {
+            self.reports += 1;
+        } else {
+            self.sum -= self.get();
+        }
+        self.sum = self.sum.saturating_add(operations_per_second);
+    }
+
+    /// Rounds up, so that the average of an unused shard reaches zero.
+    fn get(&self) -> u32 {
+        self.sum.div_ceil(self.reports.max(1))
+    }
 }
 
 impl Placement {
@@ -78,8 +112,7 @@ impl Placement {
         }
         entry.followers.retain(|_, (at, _)| now.since(*at) <= FOLLOWER_LOAD_TTL);
         let load = &sum_loads(load, entry.followers.values().map(|(_, load)| load));
-        entry.operations_per_second =
-            (entry.operations_per_second + load.operations_per_second) / 2;
+        entry.average.add(load.operations_per_second);
         let samples = entry.streak.add(load, hot_operations_per_second);
         if !entry.streak.is_hot() {
             entry.proposed = None;
@@ -111,13 +144,19 @@ impl Placement {
         let now = self.0.runtime.now();
         let nodes = self.live_nodes();
         let placements = self.placements(&tracker, &nodes);
+        let next_move_at = tracker.next_move_at.get_or_insert(now + FIRST_MOVE_DELAY);
         // A shard may be stuck for ever, so it must not block the others.
         if placements.iter().any(|p| !self.is_reconciled(p.shard) && !self.is_stuck(p.shard)) {
-            tracker.next_move_at = Some(now + MOVE_COOLDOWN);
+            *next_move_at = (*next_move_at).max(now + MOVE_COOLDOWN);
         }
-        if now < *tracker.next_move_at.get_or_insert(now + MOVE_COOLDOWN) {
+        if now < *next_move_at {
             return;
         }
+        let activity = if now.since(*next_move_at) < AT_REST_AFTER {
+            Activity::Moving
+        } else {
+            Activity::AtRest
+        };
         if let Some((shard, from, to)) = tracker.last_transfer.take() {
             if self.leader(shard) == Some(from) {
                 self.record_node_failure(to);
@@ -125,7 +164,9 @@ impl Placement {
                 self.0.backoffs.borrow_mut().record_success(to);
             }
         }
-        let Some(chosen) = next_move(&nodes, &self.impaired_nodes(), &placements) else {
+        let mut avoided = self.impaired_nodes();
+        avoided.extend(nodes.iter().filter(|node| self.is_unstable(**node)));
+        let Some(chosen) = next_move(&nodes, &avoided, &placements, activity) else {
             return;
         };
         if let Move::Leader { shard, from, to } = chosen {
@@ -146,7 +187,7 @@ impl Placement {
                 members.map(|m| m.node).collect::<Vec<NodeId>>()
             };
             let operations_per_second =
-                tracker.shards.get(&d.shard).map_or(0, |entry| entry.operations_per_second);
+                tracker.shards.get(&d.shard).map_or(0, |entry| entry.average.get());
             let (shard, leader) = (d.shard, self.leader(d.shard)?);
             let (voters, learners) = (nodes(true), nodes(false));
             // While a node is down, its shards need all other voters, and the node may come back

@@ -13,6 +13,8 @@
 //! destroy     a task for each replica that must be destroyed
 //! load        splits hot shards and balances the nodes
 //! replace     replaces the replicas on nodes that stay down
+//! unreachable moves leaderships away from nodes that placement cannot reach
+//! outages     which nodes fail again and again
 //! backoffs    when to try nodes again that failed to take a replica or a leadership
 //! policy      what placement does by itself
 //! ```
@@ -24,11 +26,13 @@ mod driver;
 mod heartbeats;
 pub mod hot;
 mod load;
+mod outages;
 mod plan;
 mod policy;
 mod quorum;
 mod replace;
 mod store;
+mod unreachable;
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
@@ -88,6 +92,7 @@ struct Inner {
     load: RefCell<load::LoadTracker>,
     policy: Cell<Policy>,
     backoffs: RefCell<Backoffs>,
+    reports: RefCell<unreachable::Reports>,
     /// When placement next looks for nodes that stay down.
     next_replacement_at: Cell<Time>,
 }
@@ -128,6 +133,8 @@ impl Placement {
             load,
             policy,
             backoffs,
+            reports: RefCell::default(),
+
             next_replacement_at: Cell::default(),
         }));
         placement.start();
@@ -196,6 +203,7 @@ impl Placement {
         self.0.up.set(false);
         self.0.load.take();
         self.0.backoffs.take();
+        self.0.reports.take();
         let work = std::mem::take(&mut *self.0.active.borrow_mut());
         drop(work);
         self.0.trace.record(EventKind::PlacementCrashed { unflushed });

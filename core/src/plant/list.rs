@@ -200,6 +200,8 @@ plants! {
         "Options may place nodes so far apart that every answer comes too late.", ["T1"];
     StalledLeaderStays, "stalled-leader-stays",
         "A leader keeps its leadership although its disk or its apply loop is stuck.", ["T1"];
+    SlowLeaderStays, "slow-leader-stays",
+        "A leader keeps its leadership although its links are slow, and those of its followers are not.", ["T1"];
     RetriedWithoutPause, "retried-without-pause",
         "Placement repeats a futile step at once.", ["T3"];
     StuckChangeAwaited, "stuck-change-awaited",
@@ -210,6 +212,8 @@ plants! {
         ["T4"];
     LostVotersStay, "lost-voters-stay",
         "Replicas on nodes that stay down are never replaced.", ["T5"];
+    UnreachableLeaderStays, "unreachable-leader-stays",
+        "A leader keeps its leadership although placement cannot reach it.", ["T4"];
     FollowerLoadIgnored, "follower-load-ignored",
         "Reads from followers do not count towards the load of a shard.", ["T7"];
     SnapshotNotOffered, "snapshot-not-offered",

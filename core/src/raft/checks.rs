@@ -20,7 +20,7 @@ use openraft::{ServerState, metrics::RaftMetrics};
 use super::error::WriteError;
 use super::handle::RaftHandle;
 use super::message::C;
-use super::state::votes;
+use super::state::{has_quorum, votes};
 use super::types::LogId;
 use crate::event::Refusal;
 use crate::id::ReplicaId;
@@ -191,6 +191,19 @@ impl RaftHandle {
         let others = others.filter(|(replica, _)| **replica != self.address.replica);
         let silent = others.filter(|(_, at)| at.as_ref().is_none_or(|at| now - **at > timeout));
         silent.map(|(replica, _)| *replica).collect()
+    }
+
+    /// Whether another member has given this leader no prompt reply within the shortest election timeout.
+    pub(crate) fn is_slow(&self, member: ReplicaId) -> bool {
+        member != self.address.replica && self.prompt_replies.is_slow(member, self.role_since.get())
+    }
+
+    /// Whether the replica leads, and the members that answer promptly are no quorum.
+    pub(crate) fn is_slow_leader(&self) -> bool {
+        let metrics = self.raft.metrics();
+        let metrics = metrics.borrow_watched();
+        metrics.state == ServerState::Leader
+            && !has_quorum(metrics.membership_config.membership(), |member| !self.is_slow(member))
     }
 
     /// Whether the replica has started to transfer its leadership since it became leader.

@@ -21,6 +21,7 @@ use super::entry::{Applied, Proposal};
 use super::error::{ReadError, WriteError, read_error, stopped, write_error};
 use super::log_store::LogStore;
 use super::message::{C, RaftReply, Rpc};
+use super::prompt_replies::PromptReplies;
 use super::state::votes;
 use super::state_machine::StateMachine;
 use super::to_node::NotifyNode;
@@ -43,6 +44,7 @@ pub struct RaftHandle {
     pub(super) machine: StateMachine,
     log: LogStore,
     candidates: RecentCandidates,
+    pub(super) prompt_replies: PromptReplies,
     /// When the replica's role last changed, by its node's clock; `None` before it has a role.
     pub(super) role_since: Rc<Cell<Option<LocalInstant>>>,
     /// When the replica last started to transfer its leadership.
@@ -78,7 +80,8 @@ impl RaftHandle {
         let compaction = Compaction::new(config.max_in_snapshot_log_to_keep);
         let machine = StateMachine::new(address, disk, (trace, probe), notify, compaction);
         let candidates = RecentCandidates::new(&config);
-        let network = transport.for_replica(address.shard, machine.clone(), candidates.clone());
+        let prompt_replies = PromptReplies::new(&config, transport.slow_round_trip);
+        let network = transport.for_replica(address.shard, &machine, &candidates, &prompt_replies);
         let raft = Raft::new(address.replica, config, network, log.clone(), machine.clone())
             .await
             .map_err(|fatal| fatal.to_string())?;
@@ -88,6 +91,7 @@ impl RaftHandle {
             machine,
             log,
             candidates,
+            prompt_replies,
             role_since: Rc::default(),
             transfer_started: Rc::default(),
         };
@@ -192,6 +196,9 @@ impl RaftHandle {
                 self.wait_until_healthy().await;
                 RaftReply::Healthy
             }
+            Rpc::Ping => RaftReply::Healthy,
+            // These need messages to other replicas, which only a node's replica can send.
+            Rpc::SpeedCheck | Rpc::RequestTransfer => RaftReply::NotNow { kind },
             Rpc::Transfer(r) => self
                 .raft
                 .handle_transfer_leader(r)

@@ -74,6 +74,12 @@ pub enum Rpc {
     Transfer(TransferLeaderRequest<C>),
     /// Answer once you have flushed your disk, and could apply an entry.
     HealthCheck,
+    /// Answer at once. This measures the network alone.
+    Ping,
+    /// A slow leader asks a follower whether it reaches a quorum promptly, and is healthy.
+    SpeedCheck,
+    /// A follower asks its leader for the leadership. There is no answer.
+    RequestTransfer,
 }
 
 /// The answer to a [`RaftMessage`].
@@ -99,7 +105,7 @@ pub enum RaftReply {
     },
     /// Whether the target campaigns.
     Transfer(TransferLeaderResponse<C>),
-    /// The replica stores entries and applies them.
+    /// The replica has passed the check, or got the ping.
     Healthy,
     /// The replica was destroyed or replaced by a newer one.
     Gone {
@@ -172,6 +178,9 @@ impl RaftMessage {
                 format!("term {}, lead in my place", r.from_leader().leader_id.term)
             }
             Rpc::HealthCheck => "can you store and apply entries?".into(),
+            Rpc::Ping => "ping".into(),
+            Rpc::SpeedCheck => "do you reach a quorum faster?".into(),
+            Rpc::RequestTransfer => "let me lead in your place".into(),
         }
     }
 }
@@ -184,7 +193,9 @@ impl From<&Rpc> for MessageKind {
             Rpc::PreVote(_) => Self::PreVote,
             Rpc::Offer { .. } | Rpc::Snapshot { .. } => Self::Snapshot,
             Rpc::Transfer(_) => Self::Transfer,
-            Rpc::HealthCheck => Self::Heartbeat,
+            Rpc::HealthCheck | Rpc::Ping | Rpc::SpeedCheck | Rpc::RequestTransfer => {
+                Self::Heartbeat
+            }
         }
     }
 }
@@ -197,7 +208,7 @@ impl Rpc {
             Self::Vote(_) | Self::PreVote(_) | Self::Offer { .. } | Self::Transfer(_) => {
                 LOG_ID_BYTES
             }
-            Self::HealthCheck => 0,
+            Self::HealthCheck | Self::Ping | Self::SpeedCheck | Self::RequestTransfer => 0,
             Self::Snapshot { state, .. } => {
                 (state.data.len() + state.sessions.len()) as u64 * PAIR_BYTES
             }
@@ -217,7 +228,12 @@ impl Rpc {
             }
             Self::Offer { last, .. } => Some(Promise::Log(point(last.as_ref()))),
             Self::Snapshot { meta, .. } => Some(Promise::Log(point(meta.last_log_id.as_ref()))),
-            Self::PreVote(_) | Self::Transfer(_) | Self::HealthCheck => None,
+            Self::PreVote(_)
+            | Self::Transfer(_)
+            | Self::HealthCheck
+            | Self::Ping
+            | Self::SpeedCheck
+            | Self::RequestTransfer => None,
         }
     }
 

@@ -19,6 +19,7 @@ pub mod message;
 #[cfg(feature = "plants")]
 #[path = "../plant/in_raft.rs"]
 mod planted;
+mod prompt_replies;
 pub mod row_facts;
 pub mod rows;
 pub mod state;

@@ -356,7 +356,10 @@ impl<R: AsyncRuntime> RaftStateMachine<Types<R>> for StateMachine {
     }
 
     async fn try_create_snapshot_builder(&mut self, force: bool) -> Option<Self> {
-        (force || !self.0.compaction.must_wait(self.log().purged())).then(|| self.clone())
+        let compaction = &self.0.compaction;
+        let must_wait =
+            compaction.must_wait(self.log().purged()) || compaction.keeps_log(self.applied_index());
+        (force || !must_wait).then(|| self.clone())
     }
 
     async fn get_snapshot_builder(&mut self) -> Self {

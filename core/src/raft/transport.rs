@@ -23,6 +23,7 @@ use openraft_multi::{GroupNetworkAdapter, GroupRouter};
 
 use super::candidates::{Candidate, RecentCandidates};
 use super::message::{C, RaftMessage, RaftReply, Rpc};
+use super::prompt_replies::PromptReplies;
 use super::state::ShardState;
 use super::state_machine::StateMachine;
 use super::types::{ReplicaNode, Snapshot, Vote};
@@ -45,22 +46,36 @@ pub trait Carrier: Payload + From<RaftMessage> {
 pub struct Transport<P> {
     network: Network<P>,
     from: NodeId,
+    /// A follower that takes longer to answer is slow.
+    pub(super) slow_round_trip: Duration,
 }
 
 impl<P: Carrier> Transport<P> {
     /// Sends as the node `from`.
     pub fn new(network: Network<P>, from: NodeId) -> Self {
-        Self { network, from }
+        Self { network, from, slow_round_trip: Duration::MAX }
+    }
+
+    /// Takes a follower for slow if it needs more than `slow_round_trip` to answer.
+    pub(crate) fn with_slow_round_trip(self, slow_round_trip: Duration) -> Self {
+        Self { slow_round_trip, ..self }
     }
 
     /// Connects the replica of `shard` whose state is in `machine`.
     pub(super) fn for_replica(
         self,
         shard: ShardId,
-        machine: StateMachine,
-        candidates: RecentCandidates,
+        machine: &StateMachine,
+        candidates: &RecentCandidates,
+        prompt_replies: &PromptReplies,
     ) -> ReplicaTransport<P> {
-        ReplicaTransport { transport: self, shard, machine, candidates }
+        ReplicaTransport {
+            transport: self,
+            shard,
+            machine: machine.clone(),
+            candidates: candidates.clone(),
+            prompt_replies: prompt_replies.clone(),
+        }
     }
 }
 
@@ -70,6 +85,7 @@ pub struct ReplicaTransport<P> {
     shard: ShardId,
     machine: StateMachine,
     candidates: RecentCandidates,
+    prompt_replies: PromptReplies,
 }
 
 impl<P: Carrier> RaftNetworkFactory<C> for ReplicaTransport<P> {
@@ -80,6 +96,7 @@ impl<P: Carrier> RaftNetworkFactory<C> for ReplicaTransport<P> {
             transport: self.transport.clone(),
             machine: self.machine.clone(),
             candidates: self.candidates.clone(),
+            prompt_replies: self.prompt_replies.clone(),
             to: at.node,
             timeout_factor: Rc::new(Cell::new(TIMEOUT_FACTOR_MIN)),
         };
@@ -97,12 +114,17 @@ const TIMEOUT_FACTOR_MAX: u32 = 16;
 /// would be sent again and again.
 const SNAPSHOT_BYTES_PER_SECOND_MIN: u64 = 1 << 20;
 
+/// How long a leader keeps its log for a follower that has accepted a snapshot. The largest one takes that long at the
+/// lowest speed. This also covers attempts that time out although the snapshot arrives.
+const LOG_KEPT_FOR: Duration = Duration::from_secs(64);
+
 /// A replica's connection to another node.
 #[derive(Clone)]
 pub struct Connection<P> {
     pub(super) transport: Transport<P>,
     pub(super) machine: StateMachine,
     pub(super) candidates: RecentCandidates,
+    pub(super) prompt_replies: PromptReplies,
     pub(super) to: NodeId,
     pub(super) timeout_factor: Rc<Cell<u32>>,
 }
@@ -121,6 +143,8 @@ enum Failure {
     Expelled,
     #[error("the target replica cannot handle the request now")]
     NotNow,
+    #[error("the log no longer continues this snapshot")]
+    Outdated,
     #[error("the reply does not match the request")]
     WrongReply,
 }
@@ -133,7 +157,7 @@ impl<P: Carrier> Connection<P> {
         rpc: Rpc,
         timeout: Duration,
     ) -> RpcResult {
-        let Transport { network, from } = &self.transport;
+        let Transport { network, from, .. } = &self.transport;
         let message = P::from(RaftMessage { to, from: self.machine.as_sender(), rpc });
         let from = Endpoint::Node(*from);
         let to = Endpoint::Node(self.to);
@@ -181,16 +205,28 @@ impl<P: Carrier> Connection<P> {
         });
         let last = snapshot.meta.last_log_id;
         let range = snapshot.snapshot.range;
-        match self.ask(target, shard, Rpc::Offer { vote, last, range }, timeout).await? {
+        let compaction = self.machine.compaction();
+        let is_outdated = || compaction.is_purged_after(last.map_or(0, |id| id.index));
+        let response = match self
+            .ask(target, shard, Rpc::Offer { vote, last, range }, timeout)
+            .await?
+        {
             RaftReply::Offer(AppendEntriesResponse::Conflict) => {
-                self.send_snapshot(target, shard, vote, snapshot, timeout).await
+                compaction.keep_log_for(target, C::now() + LOG_KEPT_FOR);
+                if is_outdated() {
+                    // OpenRaft offers the newer one next.
+                    return Err(RPCError::Network(NetworkError::new(&Failure::Outdated)));
+                }
+                self.send_snapshot(target, shard, vote, snapshot, timeout).await?
             }
-            RaftReply::Offer(AppendEntriesResponse::HigherVote(vote)) => {
-                Ok(SnapshotResponse { vote })
-            }
-            RaftReply::Offer(_) => Ok(SnapshotResponse { vote }),
-            _ => Err(unreachable_peer(&Failure::WrongReply)),
+            RaftReply::Offer(AppendEntriesResponse::HigherVote(vote)) => SnapshotResponse { vote },
+            RaftReply::Offer(_) => SnapshotResponse { vote },
+            _ => return Err(unreachable_peer(&Failure::WrongReply)),
+        };
+        if !is_outdated() {
+            compaction.release_log(target);
         }
+        Ok(response)
     }
 
     async fn send_snapshot(
@@ -233,7 +269,10 @@ impl<P: Carrier> Connection<P> {
             self.timeout_factor.set(next.clamp(TIMEOUT_FACTOR_MIN, TIMEOUT_FACTOR_MAX));
         }
         match answer? {
-            RaftReply::Append(response) => Ok(response),
+            RaftReply::Append(response) => {
+                self.prompt_replies.record(target, sent);
+                Ok(response)
+            }
             _ => Err(unreachable_peer(&Failure::WrongReply)),
         }
     }

@@ -3,7 +3,6 @@
 //! Heartbeats do not show that. A replica with a stuck disk or a stuck apply loop still answers them.
 
 use std::cell::Cell;
-use std::cmp::Reverse;
 use std::time::Duration;
 
 use futures::StreamExt;
@@ -11,9 +10,8 @@ use futures::future::{Either, select};
 use futures::stream::FuturesUnordered;
 
 use super::Replica;
-use crate::event::{EventKind, Refusal};
+use crate::event::Refusal;
 use crate::id::ReplicaId;
-use crate::insertion_sort;
 use crate::key::Member;
 use crate::message::Message;
 use crate::raft::message::{RaftMessage, RaftReply, Rpc};
@@ -44,55 +42,100 @@ impl Replica {
         self.0.apply_stall.stalled_for(progress, self.0.context.runtime.now())
     }
 
-    /// Whether `member` stores and applies entries, and says so within `timeout_ms`.
-    async fn is_healthy(&self, raft: &RaftHandle, member: Member, timeout_ms: u64) -> bool {
+    /// Whether this replica stores and applies entries, and can tell within `timeout`.
+    pub(super) async fn is_healthy_here(&self, raft: &RaftHandle, timeout: Duration) -> bool {
+        let timer = std::pin::pin!(self.0.context.runtime.sleep(timeout));
+        let check = std::pin::pin!(raft.wait_until_healthy());
+        matches!(select(check, timer).await, Either::Left(_))
+    }
+
+    /// Whether `member` passes `check`, and says so within `timeout`. This replica sends itself no message.
+    async fn passes(
+        &self,
+        raft: &RaftHandle,
+        member: Member,
+        check: Rpc,
+        timeout: Duration,
+    ) -> bool {
         let context = &self.0.context;
-        let timeout = Duration::from_millis(timeout_ms);
         if member.replica == self.0.address.replica {
-            let timer = std::pin::pin!(context.runtime.sleep(timeout));
-            let check = std::pin::pin!(raft.wait_until_healthy());
-            return matches!(select(check, timer).await, Either::Left(_));
+            return matches!(check, Rpc::Ping) || self.is_healthy_here(raft, timeout).await;
         }
         let from = Endpoint::Node(context.node);
         let to = Endpoint::Node(member.node);
-        let rpc = Rpc::HealthCheck;
-        let check = RaftMessage { to: member.replica, from: raft.machine().as_sender(), rpc };
+        let check =
+            RaftMessage { to: member.replica, from: raft.machine().as_sender(), rpc: check };
         let shard = Some(self.0.address.shard);
         let answer = context.network.call(from, to, shard, Message::Raft(check), timeout).await;
         matches!(answer, Ok(Message::RaftReply(RaftReply::Healthy)))
+    }
+
+    /// Checks all `members` at once, until those that have passed are `enough`, or until all have answered or timed out.
+    /// Returns those that have passed.
+    pub(super) async fn check_members(
+        &self,
+        raft: &RaftHandle,
+        members: &[Member],
+        (check, timeout): (Rpc, Duration),
+        enough: &dyn Fn(&[ReplicaId]) -> bool,
+    ) -> Vec<ReplicaId> {
+        let checks = members.iter().map(async |member| {
+            self.passes(raft, *member, check.clone(), timeout).await.then_some(member.replica)
+        });
+        let mut checks: FuturesUnordered<_> = checks.collect();
+        let mut passed = Vec::new();
+        while !enough(&passed)
+            && let Some(member) = checks.next().await
+        {
+            passed.extend(member);
+        }
+        passed
+    }
+
+    /// Checks that a quorum of the shard passes `check` within `timeout`.
+    async fn check_quorum(
+        &self,
+        raft: &RaftHandle,
+        check: Rpc,
+        timeout: Duration,
+    ) -> Result<(), Refusal> {
+        let membership = raft.machine().membership();
+        let is_quorum =
+            |passed: &[ReplicaId]| has_quorum(membership.membership(), |r| passed.contains(&r));
+        let voters = raft.machine().descriptor().into_iter().flat_map(|shard| shard.members);
+        let voters: Vec<Member> = voters.filter(|member| member.voter).collect();
+        // Pings are over soon, and a reply for which nobody waits would show as a dropped message.
+        let waits_for_all = matches!(check, Rpc::Ping);
+        let is_enough = |passed: &[ReplicaId]| !waits_for_all && is_quorum(passed);
+        let passed = self.check_members(raft, &voters, (check, timeout), &is_enough).await;
+        let count = |n: usize| u16::try_from(n).unwrap_or(u16::MAX);
+        let refusal = Refusal::NoQuorum { live: count(passed.len()), voters: count(voters.len()) };
+        if is_quorum(&passed) { Ok(()) } else { Err(refusal) }
+    }
+
+    /// Whether a quorum of the shard answers this replica within `round_trip`.
+    pub(super) async fn reaches_quorum(&self, raft: &RaftHandle, round_trip: Duration) -> bool {
+        self.check_quorum(raft, Rpc::Ping, round_trip).await.is_ok()
     }
 
     /// Checks that a quorum of the shard stores and applies entries now. A split needs such a quorum, because
     /// each replica creates a replica of the new shard when it applies the split.
     pub(super) async fn check_working_quorum(&self, raft: &RaftHandle) -> Result<(), WriteError> {
         plant!(SplitWithoutQuorum => return Ok(()));
-        let membership = raft.machine().membership();
-        let membership = membership.membership();
-        let voters = raft.machine().descriptor().into_iter().flat_map(|shard| shard.members);
-        let voters: Vec<Member> = voters.filter(|member| member.voter).collect();
-        let timeout_ms = self.0.context.raft.election_timeout_max;
-        let checks = voters
-            .iter()
-            .map(async |member| (member, self.is_healthy(raft, *member, timeout_ms).await));
-        let mut checks: FuturesUnordered<_> = checks.collect();
-        let mut healthy: Vec<ReplicaId> = Vec::new();
-        while let Some((member, is_healthy)) = checks.next().await {
-            healthy.extend(is_healthy.then_some(member.replica));
-            if has_quorum(membership, |replica| healthy.contains(&replica)) {
-                return Ok(());
-            }
-        }
-        let count = |n: usize| u16::try_from(n).unwrap_or(u16::MAX);
-        let live = count(healthy.len());
-        let voters = count(voters.len());
-        Err(WriteError::Harmful(Refusal::NoQuorum { live, voters }))
+        let timeout = Duration::from_millis(self.0.context.raft.election_timeout_max);
+        self.check_quorum(raft, Rpc::HealthCheck, timeout).await.map_err(WriteError::Harmful)
     }
 
-    /// Checks that this leader can transfer its leadership to `to`.
+    /// How long the target of a transfer may take to flush its disk.
     ///
     /// A candidate stores its vote before it asks for others. If its disk needs more than half of the shortest
     /// election timeout for that, other replicas campaign before it has won, and the shard stays without a
     /// leader (PD: `evict-slow-store-scheduler`).
+    pub(super) fn vote_time_max(&self) -> Duration {
+        Duration::from_millis(self.0.context.raft.election_timeout_min / 2)
+    }
+
+    /// Checks that this leader can transfer its leadership to `to`.
     pub(super) async fn check_transfer_target(
         &self,
         raft: &RaftHandle,
@@ -101,10 +144,11 @@ impl Replica {
         let descriptor = raft.machine().descriptor();
         let members = descriptor.iter().flat_map(|shard| &shard.members);
         let member = members.copied().find(|member| member.replica == to);
-        let timeout_ms = self.0.context.raft.election_timeout_min / 2;
         let health = async {
             match member {
-                Some(member) => self.is_healthy(raft, member, timeout_ms).await,
+                Some(member) => {
+                    self.passes(raft, member, Rpc::HealthCheck, self.vote_time_max()).await
+                }
                 None => true,
             }
         };
@@ -112,26 +156,5 @@ impl Replica {
             futures::future::join(raft.check_transfer_target(to), health).await;
         can_take_over?;
         if is_healthy { Ok(()) } else { Err(Refusal::Stalled) }
-    }
-
-    /// Transfers the leadership to a healthy follower, because this leader is stuck.
-    pub(crate) async fn hand_over(&self) {
-        let Some(raft) = self.raft().filter(RaftHandle::is_leader) else { return };
-        let Some(descriptor) = raft.machine().descriptor() else { return };
-        let node = self.0.address.node;
-        let shard = self.0.address.shard;
-        // Tries the follower with the most entries first.
-        let mut matched = raft.status().matched;
-        insertion_sort::by_key(&mut matched, |(_, index)| Reverse(*index));
-        for (replica, _) in matched {
-            let member = descriptor.members.iter().find(|m| m.replica == replica && m.voter);
-            let Some(to) = member.map(|member| member.node) else { continue };
-            if self.check_transfer_target(&raft, replica).await.is_ok() {
-                self.0.context.trace.record(EventKind::TransferStarted { node, shard, to });
-                // Fails only if the replica has stopped meanwhile.
-                drop(raft.transfer(replica).await);
-                return;
-            }
-        }
     }
 }

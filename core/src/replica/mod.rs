@@ -4,6 +4,7 @@
 //! only its own shard. Its node creates it, routes messages to it and destroys it.
 
 mod faults;
+mod hand_over;
 mod health;
 mod orders;
 #[cfg(feature = "plants")]
@@ -31,7 +32,7 @@ use wake::GrantedLease;
 
 use crate::event::{EventKind, Origin, Role};
 use crate::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
-use crate::key::{Descriptor, Epoch, Key, KeyRange};
+use crate::key::{Descriptor, Epoch, Key, KeyRange, Member};
 use crate::message::{Message, ShardLocation};
 use crate::network::{Envelope, Network};
 use crate::probe::Probe;
@@ -112,6 +113,8 @@ struct ReplicaState {
     installing: RefCell<LiteMap<u64, KeyRange>>,
     /// Detects that the replica no longer applies committed entries.
     apply_stall: StallDetector,
+    /// When a slow leader may next look for a faster one.
+    next_speed_check: Cell<Time>,
 }
 
 /// Whether a replica's raft is running.
@@ -162,6 +165,7 @@ impl Replica {
             vote_requests: RefCell::default(),
             installing: RefCell::default(),
             apply_stall: StallDetector::default(),
+            next_speed_check: Cell::default(),
         }))
     }
 
@@ -172,7 +176,8 @@ impl Replica {
         let parts = RaftParts {
             config: if start.leads { of_woken_leader(&context.raft) } else { context.raft.clone() },
             disk: context.disk.clone(),
-            transport: Transport::new(context.network.clone(), context.node),
+            transport: Transport::new(context.network.clone(), context.node)
+                .with_slow_round_trip(context.timeouts.slow_round_trip()),
             trace: context.trace.clone(),
             probe: context.probe.clone(),
             notify: Rc::clone(&context.notify),
@@ -338,10 +343,14 @@ impl Replica {
         Some((raft.machine().descriptor()?, raft.status().term))
     }
 
-    /// For a leader: the nodes of the members that have not answered it for an election timeout.
+    /// For a leader: the nodes of the members that have not answered it for an election timeout, or only slowly.
+    /// A leader that is slow itself blames no member for that.
     pub(crate) fn silent_nodes(&self, descriptor: &Descriptor) -> Vec<NodeId> {
-        let silent = self.raft().map(|raft| raft.silent()).unwrap_or_default();
-        silent.into_iter().filter_map(|replica| node_of(descriptor, replica)).collect()
+        let Some(raft) = self.raft() else { return Vec::new() };
+        let (silent, is_fast) = (raft.silent(), !raft.is_slow_leader());
+        let fails =
+            |m: &&Member| silent.contains(&m.replica) || (is_fast && raft.is_slow(m.replica));
+        descriptor.members.iter().filter(fails).map(|member| member.node).collect()
     }
 
     /// Whether the replica is running and believes that it leads.

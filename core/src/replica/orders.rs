@@ -20,6 +20,11 @@ impl Replica {
         let Some(raft) = self.raft() else { return OrderReply::NotLeader(None) };
         let Some(before) = report(&raft) else { return OrderReply::NotLeader(None) };
         if !raft.can_execute_orders() {
+            if order == (PlacementOrder::Transfer { to: self.0.address.replica })
+                && !raft.is_leader()
+            {
+                self.request_leadership(&raft);
+            }
             let leader = raft.status().leader.filter(|leader| *leader != self.0.address.replica);
             return OrderReply::NotLeader(leader.and_then(|leader| member_node(&raft, leader)));
         }
@@ -36,13 +41,7 @@ impl Replica {
                 if let Err(why) = self.check_transfer_target(&raft, to).await {
                     return OrderReply::Refused(why);
                 }
-                if let Some(to) = member_node(&raft, to) {
-                    let node = self.0.address.node;
-                    let shard = self.0.address.shard;
-                    let trace = &self.0.context.trace;
-                    trace.record(EventKind::TransferStarted { node, shard, to });
-                }
-                raft.transfer(to).await
+                self.start_transfer(&raft, to).await
             }
             PlacementOrder::Remove { epoch, replicas } => raft.remove(epoch, set(replicas)).await,
             PlacementOrder::LeaveJoint { epoch } => raft.leave_joint(epoch).await,

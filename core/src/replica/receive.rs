@@ -50,6 +50,12 @@ impl Replica {
             let from = from.map(|sender| sender.replica);
             Fact::MessageRouted { address, shard, to, from }
         });
+        if matches!(rpc, Rpc::RequestTransfer) {
+            if let Some(follower) = from {
+                self.spawn(self.clone().grant_leadership(raft, follower.replica));
+            }
+            return;
+        }
         let installation = match rpc {
             Rpc::Snapshot { state, .. } => Some(Installation::new(self, id, state.range)),
             _ => None,
@@ -63,7 +69,9 @@ impl Replica {
             let _until_answered = installation;
             let Message::Raft(RaftMessage { rpc, .. }) = envelope.payload else { return };
             let asked = rpc.asks_to_promise();
-            let reply = raft.answer(kind, rpc).await;
+            let is_faster =
+                matches!(rpc, Rpc::SpeedCheck) && replica.could_lead_promptly(&raft).await;
+            let reply = if is_faster { RaftReply::Healthy } else { raft.answer(kind, rpc).await };
             if let Some(promise) = asked.filter(|asked| reply.promises(asked)) {
                 probe.record(|| Fact::ReplySent { address, promise });
             }

@@ -125,6 +125,16 @@ impl Replica {
         member_node(&raft, raft.status().leader?)
     }
 
+    /// The node of the leader, if only the leader may serve `request`, and this replica follows it.
+    pub(crate) fn redirection(&self, request: &Request) -> Option<NodeId> {
+        let needs_leader = match request {
+            Request::Write(_) => true,
+            Request::Read { mode, .. } | Request::Scan { mode, .. } => !mode.allow_follower,
+        };
+        let leader = self.leader_node().filter(|node| *node != self.0.address.node);
+        leader.filter(|_| needs_leader && self.hears_from_leader())
+    }
+
     /// Whether a message of a leader arrived within the shortest election timeout. If not, the replica may
     /// soon have another leader.
     fn hears_from_leader(&self) -> bool {

@@ -105,7 +105,6 @@ impl Property for SleepingShardFailover {
     }
 
     fn check_event(&mut self, event: &Event, compared: &mut u64) -> Result<(), String> {
-        self.servable.on_event(event);
         match event.kind {
             EventKind::ReplicaStarted { shard, range: Some(range), .. } => {
                 let key = range.start;

@@ -7,6 +7,7 @@
 //! reasonable time and reaches clients. A disk that is too slow for an election does no harm while the shard
 //! has a leader. Everything is computed again only after an event that may change it.
 
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -22,15 +23,24 @@ use shardscope_core::node::status::shards;
 use shardscope_core::raft::state::has_quorum;
 use shardscope_core::raft::types::LogId;
 use shardscope_core::replica::ReplicaStatus;
-use shardscope_core::traffic::ExternalPeer;
+use shardscope_core::traffic::{Endpoint, ExternalPeer};
+
+/// How many delayed messages are remembered.
+const DELAYED_MAX: usize = 1 << 10;
 
 /// The ranges that the cluster can serve.
 pub(crate) struct ServableRanges {
     served: Rc<Vec<KeyRange>>,
     leaders: LiteMap<ShardId, NodeId>,
-    /// Shards whose leader has just been deposed by an operator, or hit by a fault. They count as unavailable until the
-    /// next update: each time, clients may have to wait for another election.
+    /// Shards whose leader has just been deposed by an operator or hit by a fault, or of which a delayed message has
+    /// arrived. That may be a heartbeat of a leader that is gone. They count as unavailable until the next update: each
+    /// time, clients may have to wait for another election.
     disturbed: Vec<ShardId>,
+    /// Nodes whose clock has just been set, or that have got a delayed message about all their sleeping shards. All
+    /// shards with a replica there are disturbed.
+    disturbed_nodes: Vec<NodeId>,
+    /// The delayed messages that are still in flight.
+    delayed: BTreeSet<u64>,
     is_outdated: bool,
 }
 
@@ -40,6 +50,8 @@ impl Default for ServableRanges {
             served: Rc::default(),
             leaders: LiteMap::new(),
             disturbed: Vec::new(),
+            disturbed_nodes: Vec::new(),
+            delayed: BTreeSet::new(),
             is_outdated: true,
         }
     }
@@ -51,6 +63,21 @@ impl ServableRanges {
             EventKind::ElectionForced { shard, .. } => self.disturbed.push(shard),
             EventKind::RoleChanged { node, shard, role: Role::Leader, .. } => {
                 self.leaders.insert(shard, node);
+            }
+            EventKind::ClockSet { node, .. } => self.disturbed_nodes.push(node),
+            EventKind::MessageDelayed { id, .. } => {
+                self.delayed.insert(id);
+                if self.delayed.len() > DELAYED_MAX {
+                    self.delayed.pop_first();
+                }
+            }
+            EventKind::MessageDelivered { id, shard, from, to, .. } if self.delayed.remove(&id) => {
+                self.is_outdated = true;
+                match (shard, from, to) {
+                    (Some(shard), ..) => self.disturbed.push(shard),
+                    (None, Endpoint::Node(_), Endpoint::Node(to)) => self.disturbed_nodes.push(to),
+                    (None, ..) => {}
+                }
             }
             _ => {}
         }
@@ -86,10 +113,13 @@ impl ServableRanges {
         if !std::mem::take(&mut self.is_outdated) {
             return None;
         }
-        let disturbed = std::mem::take(&mut self.disturbed);
-        self.is_outdated = !disturbed.is_empty();
         let replicas: Vec<ReplicaStatus> =
             cluster.nodes.iter().flat_map(Node::replica_statuses).collect();
+        let mut disturbed = std::mem::take(&mut self.disturbed);
+        let nodes = std::mem::take(&mut self.disturbed_nodes);
+        let on_nodes = replicas.iter().filter(|r| nodes.contains(&r.address.node));
+        disturbed.extend(on_nodes.map(|r| r.address.shard));
+        self.is_outdated = !disturbed.is_empty();
         let shards = shards(replicas.iter().filter_map(|r| r.descriptor.clone()));
         let shards = shards.into_iter().filter(|d| !disturbed.contains(&d.shard));
         let served = shards.filter(|d| {
@@ -155,5 +185,46 @@ impl<'a> Healthy<'a> {
     fn leads(&self, other: &Self) -> bool {
         let leader = other.status.raft.as_ref().and_then(|raft| raft.leader);
         self.status.leads() && leader == Some(self.status.address.replica)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use shardscope_core::runtime::Time;
+    use shardscope_core::traffic::MessageKind;
+
+    use super::*;
+    use crate::options::Options;
+
+    /// Given two shards on `n1` to `n3`: the first keys of those that can still be served after `events`.
+    fn servable_after(events: &[EventKind]) -> Vec<u64> {
+        let options = Options { initial_shards: 2, ..Options::seeded(1) };
+        let cluster = Cluster::new(&options, false).expect("the options are valid");
+        while cluster.runtime.fire_next(Time::from_nanos(500_000_000)).is_some() {}
+        let mut ranges = ServableRanges::default();
+        assert_eq!(ranges.update(&cluster).map(|served| served.len()), Some(2));
+        for kind in events {
+            ranges.note(&Event { seq: 0, time: cluster.runtime.now(), kind: kind.clone() });
+        }
+        ranges.update(&cluster);
+        ranges.served.iter().map(|range| range.start.0).collect()
+    }
+
+    #[test]
+    fn a_clock_change_disturbs_only_the_shards_on_its_node() {
+        let set = |node| EventKind::ClockSet { node: NodeId(node), offset_ns: 1, drift_ppm: 0 };
+        assert_eq!(servable_after(&[set(5)]), [1, 101]);
+        assert!(servable_after(&[set(3)]).is_empty());
+    }
+
+    #[test]
+    fn a_delayed_message_disturbs_only_its_shard() {
+        let delayed = EventKind::MessageDelayed { id: 7, by_ns: 3_000_000_000 };
+        let (from, to) = (Endpoint::Node(NodeId(1)), Endpoint::Node(NodeId(2)));
+        let (kind, shard) = (MessageKind::Heartbeat, Some(ShardId(1)));
+        let delivered =
+            |id| EventKind::MessageDelivered { id, kind, reply: false, shard, from, to };
+        assert_eq!(servable_after(&[delayed.clone(), delivered(8)]), [1, 101]);
+        assert_eq!(servable_after(&[delayed, delivered(7)]), [101]);
     }
 }

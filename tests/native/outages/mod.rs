@@ -170,7 +170,9 @@ fn without_writes_a_missing_leader_is_no_outage() {
 
 #[test]
 fn low_throughput_is_an_incident() {
-    let slow = "slow_link n1 n2 by_ns=100ms\nslow_link n1 n3 by_ns=100ms";
+    // With the third link, no other leader would be faster.
+    let slow =
+        "slow_link n1 n2 by_ns=100ms\nslow_link n1 n3 by_ns=100ms\nslow_link n2 n3 by_ns=100ms";
     let run = run(&format!("phase 1\nwait 2 s\n{slow}\nwait 8 s\nheal\nwait 2 s"));
     let slowdowns = run.history().slowdowns(&run.interruptions(), run.time());
     let [slowdown] = slowdowns[..] else { panic!("{slowdowns:?}") };

@@ -1,15 +1,23 @@
 //! Bug reports of users of TiKV, CockroachDB and others, tried as scripts. Most of them are about a cluster that
 //! serves its clients, but never comes to rest where it should.
 
+mod balancer;
+mod frozen_leader;
 mod many_shards;
 mod moved_replicas;
 mod near_reads;
+mod overload;
+mod slow_leader;
+mod snapshot_loop;
 mod stuck_apply;
 mod stuck_disk;
+mod unreachable_leader;
 
 use std::time::Duration;
 
-use shardscope_sim::{Options, Script, Simulation};
+use shardscope_sim::{Event, EventKind, Options, Script, Simulation};
+
+use crate::single_client::{events_since, last_seq};
 
 /// Longer than any wait for an event in these scripts.
 const LIMIT: Duration = Duration::from_secs(30);
@@ -26,6 +34,46 @@ fn continue_with(simulation: &mut Simulation, script: &str) {
     let seed = simulation.options().seed;
     parsed.run(simulation, LIMIT).unwrap_or_else(|e| panic!("seed {seed}: {e}"));
     assert_eq!(simulation.violations(), [], "seed {seed}");
+}
+
+/// Runs a script, waits for `seconds`, and returns all events of both.
+fn observe(simulation: &mut Simulation, script: &str, seconds: usize) -> Vec<Event> {
+    let mut events = Vec::new();
+    // The simulation keeps only its last events.
+    for part in script.lines().chain(std::iter::repeat_n("wait 1 s", seconds)) {
+        let from = last_seq(simulation);
+        continue_with(simulation, part);
+        let new = events_since(simulation, from);
+        assert!(new.first().is_none_or(|first| first.seq == from + 1), "events are missing");
+        events.extend(new);
+    }
+    events
+}
+
+/// How long each operation took that began and ended within `events`, shortest first.
+fn latencies(events: &[Event]) -> Vec<Duration> {
+    let mut invoked = std::collections::BTreeMap::new();
+    let mut latencies = Vec::new();
+    for event in events {
+        match event.kind {
+            EventKind::Invoked { client, .. } => drop(invoked.insert(client, event.time)),
+            EventKind::Completed { client, .. } => {
+                latencies.extend(invoked.remove(&client).map(|at| event.time.since(at)));
+            }
+            _ => {}
+        }
+    }
+    latencies.sort_unstable();
+    latencies
+}
+
+fn count(events: &[Event], is: impl Fn(&EventKind) -> bool) -> usize {
+    events.iter().filter(|event| is(&event.kind)).count()
+}
+
+/// The node that leads the first shard.
+fn leader(simulation: &Simulation) -> Option<u16> {
+    simulation.view().shards.first()?.leader
 }
 
 /// Asserts that each shard has three voters and no learners. Property `T8` checks that these replicas exist.

@@ -45,6 +45,10 @@ pub enum LastingFault {
     StuckApply,
     /// The node's disk and its network are slow.
     SlowMachine,
+    /// Placement cannot reach the node. Clients and other nodes still do.
+    PlacementCutOff,
+    /// The node's links are so slow that heartbeats time out, but entries do not.
+    SlowLinks,
 }
 
 /// The flush latency of a [slow disk](LastingFault::SlowDisk).
@@ -160,6 +164,8 @@ impl LastingFault {
             Self::SlowDisk,
             Self::StuckApply,
             Self::SlowMachine,
+            Self::PlacementCutOff,
+            Self::SlowLinks,
         ])
     }
 
@@ -174,6 +180,8 @@ impl LastingFault {
             Self::ReceivesNothing => one_way(vec![peers.clone(), vec![node]]),
             Self::SendsNothing => one_way(vec![vec![node], peers.clone()]),
             Self::ClientsCutOff => Command::CutOff { node, from: ExternalPeer::Clients },
+            Self::PlacementCutOff => Command::CutOff { node, from: ExternalPeer::Placement },
+            Self::SlowLinks => return slow_links(node, peers, options.heartbeat_ms * 450_000),
             Self::StuckDisk => Command::HoldDisk { node },
             Self::SlowDisk => Command::SlowDisk { node, flush_latency_ns: SLOW_NS },
             Self::StuckApply => return stuck_apply(node, view),
@@ -190,9 +198,13 @@ fn stuck_apply(node: NodeId, view: &View) -> Vec<Command> {
 
 /// A machine that is [`SLOWNESS`] times slower than the others.
 fn slow_machine(node: NodeId, peers: &[NodeId], options: &Options) -> Vec<Command> {
-    let by_ns = options.link_latency_ns.1 * SLOWNESS;
-    let slow = |(from, to)| Command::SlowLink { from, to, by_ns };
-    let links = peers.iter().flat_map(|peer| [(*peer, node), (node, *peer)]).map(slow);
+    let mut commands = slow_links(node, peers, options.link_latency_ns.1 * SLOWNESS);
     let flush_latency_ns = options.flush_latency_ns * SLOWNESS;
-    links.chain([Command::SlowDisk { node, flush_latency_ns }]).collect()
+    commands.push(Command::SlowDisk { node, flush_latency_ns });
+    commands
+}
+
+fn slow_links(node: NodeId, peers: &[NodeId], by_ns: u64) -> Vec<Command> {
+    let slow = |(from, to)| Command::SlowLink { from, to, by_ns };
+    peers.iter().flat_map(|peer| [(*peer, node), (node, *peer)]).map(slow).collect()
 }

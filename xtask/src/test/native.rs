@@ -48,8 +48,8 @@ const EXAMPLE: [&str; 5] = [
     "--config=build.incremental=false",
 ];
 
-/// The commit of the server from which a running cluster can be upgraded.
-const OLD_COMMIT: &str = "9a94c08";
+/// The commits of the servers from which a running cluster can be upgraded. They send frames of formats 2 and 4.
+const OLD_COMMITS: [&str; 2] = ["9a94c08", "4009e41"];
 /// The names of the tests that need that server contain this.
 const UPGRADE_TESTS: &str = "upgrade::";
 /// The names of the tests that take a minute or more contain one of these. They run only at night.
@@ -81,28 +81,32 @@ fn build_tests(project: &Project, packages: &[&str]) -> Result<()> {
     process::run(&cargo(project, &["build", "--tests"], packages, &[])?, "cargo build")
 }
 
-pub(super) fn build_old_server(&Context { project, .. }: &Context<'_>) -> Result<()> {
-    let sources = old_sources(project);
+pub(super) fn build_old_servers(&Context { project, .. }: &Context<'_>) -> Result<()> {
+    OLD_COMMITS.iter().try_for_each(|commit| build_old_server(project, commit))
+}
+
+fn build_old_server(project: &Project, commit: &str) -> Result<()> {
+    let sources = old_sources(project, commit);
     let stamp = sources.join("commit.stamp");
     step::once(
         project,
         "sources of the old server",
-        || step::is_stamped(&stamp, OLD_COMMIT),
+        || step::is_stamped(&stamp, commit),
         || {
             step::remove_folder(&sources)?;
             fs::create_dir_all(&sources)?;
-            let archive = cmd!("git", "archive", OLD_COMMIT).dir(&project.root);
+            let archive = cmd!("git", "archive", commit).dir(&project.root);
             process::run(&archive.pipe(cmd!("tar", "--extract").dir(&sources)), "git archive")
                 .context("this needs the history of the repository: run `git fetch --unshallow`")?;
-            step::write_stamp(&stamp, OLD_COMMIT)
+            step::write_stamp(&stamp, commit)
         },
     )?;
     let command = cmd!("cargo", "build", "--locked", "--package", SERVER, "--target-dir=target");
     process::run(&command.env("CARGO_PROFILE_DEV_OPT_LEVEL", "0").dir(sources), "cargo build")
 }
 
-fn old_sources(project: &Project) -> PathBuf {
-    project.target.join("old-server")
+fn old_sources(project: &Project, commit: &str) -> PathBuf {
+    project.target.join("old-servers").join(commit)
 }
 
 pub(super) fn usual(&Context { project, selection }: &Context<'_>) -> Result<Tally> {
@@ -147,9 +151,12 @@ pub(super) fn example(context: &Context<'_>) -> Result<Tally> {
 }
 
 pub(super) fn upgrades(&Context { project, .. }: &Context<'_>) -> Result<Tally> {
-    let old = old_sources(project).join("target/debug").join(SERVER);
     let (runner, command) = test_command(project, &WORKSPACE, &["--ignored", UPGRADE_TESTS])?;
-    Tally::of(&command.env("SHARDSCOPE_OLD_SERVER", old), runner)
+    let [first, second] = OLD_COMMITS.map(|commit| {
+        let old = old_sources(project, commit).join("target/debug").join(SERVER);
+        Tally::of(&command.env("SHARDSCOPE_OLD_SERVER", old), runner).map(Tally::settled)
+    });
+    Ok(first? + second?)
 }
 
 /// Kills, pauses and isolates real processes for a minute, while clients check their replies.

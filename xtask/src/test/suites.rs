@@ -43,7 +43,7 @@ pub(crate) enum Part {
 const NATIVE: Build = Build { name: "build: native", run: native::build };
 const SIMULATOR: Build = Build { name: "build: openraft-simulator", run: native::build_simulator };
 const EXAMPLE: Build = Build { name: "build: the example", run: native::build_example };
-const OLD_SERVER: Build = Build { name: "build: the old server", run: native::build_old_server };
+const OLD_SERVER: Build = Build { name: "build: the old servers", run: native::build_old_servers };
 const ENGINE: Build = Build { name: "build: the page's engine", run: browser::build_engine };
 const PAGE: Build = Build { name: "build: the rest of the page", run: browser::build_rest_of_page };
 const WASM: Build = Build { name: "build: wasm tests", run: browser::build_wasm_tests };

@@ -144,7 +144,11 @@ impl ShardRecorder {
                 (Request::Snapshot, [vote.leader_id.term, 0, index(meta.last_log_id), 0, 0])
             }
             Rpc::Transfer(_) => (Request::Transfer, [0; 5]),
-            Rpc::Offer { .. } | Rpc::HealthCheck => return None,
+            Rpc::Offer { .. }
+            | Rpc::HealthCheck
+            | Rpc::Ping
+            | Rpc::SpeedCheck
+            | Rpc::RequestTransfer => return None,
         };
         let to = self.name(to);
         Some(self.recorder.record(Kind::Exchange, request as u8, to, fields, ""))

@@ -23,7 +23,7 @@ use tokio::task::LocalSet;
 use crate::frame::{Frame, VERSION};
 use crate::host::Host;
 use crate::store::{FORMAT, Store, Stored};
-use crate::wire::version_2;
+use crate::wire::{version_2, version_4};
 use samples::samples;
 
 /// A sample in a list: what it is, its variants, and its bytes as hexadecimal digits.
@@ -120,6 +120,23 @@ fn frames_of_version_2_are_understood() {
             version_2::decode(&bytes[1..]).unwrap_or_else(|error| panic!("{what}: {error}"));
         let encoded = version_2::encode(frame).expect("it is short").expect("it has this message");
         assert_eq!(encoded, bytes, "{what}");
+    }
+}
+
+/// Given frames that a program with format 4 has encoded: this version reads them, and sends that program the same bytes
+/// and no other kind of frame.
+#[test]
+fn frames_of_version_4_are_understood() {
+    let known = read("wire", "4");
+    for Line { what, bytes } in &known {
+        let frame = Frame::from_bytes(bytes).unwrap_or_else(|error| panic!("{what}: {error}"));
+        let sent = version_4::translate(&frame.to_bytes().expect("it is short"));
+        assert_eq!(sent.expect("it is valid").expect("it has this message"), bytes, "{what}");
+    }
+    for (variants, frame) in samples::<Frame>() {
+        let sent = version_4::translate(&frame.to_bytes().expect("it is short"));
+        let is_known = known.iter().any(|line| line.what == format!("frame: {variants}"));
+        assert_eq!(sent.expect("it is valid").is_some(), is_known, "{variants}");
     }
 }
 

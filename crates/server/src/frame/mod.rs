@@ -25,8 +25,12 @@ use crate::secret::Challenge;
 #[doc(hidden)]
 pub use crate::deprecated::frame::*;
 
-/// The protocol version. Processes of version 2 are understood, too (`wire/version_2.rs`), and no others.
-pub const VERSION: u8 = 4;
+/// The protocol version. Processes of versions 2 and 4 are understood, too (`wire/version_2.rs`, `wire/version_4.rs`), and
+/// no others.
+pub const VERSION: u8 = 5;
+
+/// The version before it. Its frames are decoded like today's.
+pub(crate) const VERSION_4: u8 = 4;
 
 /// Maximum length of a frame. A snapshot is one frame, so this limits a shard to about four million keys.
 pub const FRAME_BYTES_MAX: usize = 64 << 20;
@@ -126,8 +130,8 @@ impl Frame {
     /// Decodes a frame from its parts.
     pub(crate) fn from_parts(parts: impl Iterator<Item = Bytes>) -> Result<Self, FrameError> {
         match pieces::decode(parts)? {
-            ((VERSION, frame), 0) => Ok(frame),
-            ((VERSION, _), rest) => Err(FrameError::TrailingBytes(rest)),
+            ((VERSION | VERSION_4, frame), 0) => Ok(frame),
+            ((VERSION | VERSION_4, _), rest) => Err(FrameError::TrailingBytes(rest)),
             ((version, _), _) => Err(FrameError::Version(version)),
         }
     }
@@ -135,10 +139,10 @@ impl Frame {
     /// Decodes a frame, without the length.
     ///
     /// # Errors
-    /// If the bytes are not exactly one frame of this version.
+    /// If the bytes are not exactly one frame of this version or of version 4.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, FrameError> {
         let (version, rest) = bytes.split_first().ok_or(FrameError::Empty)?;
-        if *version != VERSION {
+        if !matches!(*version, VERSION | VERSION_4) {
             return Err(FrameError::Version(*version));
         }
         match postcard::take_from_bytes(rest)? {

@@ -21,10 +21,12 @@ use tokio_util::codec::{FramedRead, FramedWrite, LengthDelimitedCodec};
 use super::PendingRequest;
 use super::outbox::Outbox;
 use super::parts::{Arrivals, Departures};
-use super::version_2;
+use super::{version_2, version_4};
 use crate::addresses::HostPort;
 use crate::frame::admin::AdminRequest;
-use crate::frame::{FRAME_BYTES_MAX, Frame, FrameError, HANDSHAKE_FRAME_BYTES_MAX, VERSION, codec};
+use crate::frame::{
+    FRAME_BYTES_MAX, Frame, FrameError, HANDSHAKE_FRAME_BYTES_MAX, VERSION, VERSION_4, codec,
+};
 use crate::secret::{Challenge, Secret, Side};
 
 /// How often an idle connection sends a heartbeat.
@@ -135,9 +137,9 @@ impl Connection {
     pub(crate) async fn connect(address: &HostPort, secret: &Secret) -> Result<Self, CloseReason> {
         match Self::connect_with(VERSION, address, secret).await {
             // A process of that version closes a connection that begins with another one.
-            Err(CloseReason::InvalidFrame(FrameError::Version(version_2::VERSION))) => {
-                Self::connect_with(version_2::VERSION, address, secret).await
-            }
+            Err(CloseReason::InvalidFrame(FrameError::Version(
+                old @ (version_2::VERSION | VERSION_4),
+            ))) => Self::connect_with(old, address, secret).await,
             result => result,
         }
     }
@@ -183,8 +185,8 @@ impl Connection {
             }
             Side::Responder => {
                 let first = receive_bytes(&mut self.frames).await?;
-                if first.first() == Some(&version_2::VERSION) {
-                    self.version = version_2::VERSION;
+                if let Some(&old @ (version_2::VERSION | VERSION_4)) = first.first() {
+                    self.version = old;
                 }
                 self.send(&Frame::Challenge(own)).await?;
                 decode(self.version, &first)?
@@ -256,10 +258,10 @@ impl Connection {
 /// Translates an encoded frame to the version of the other process. Returns `None` for a message that this version does
 /// not have.
 fn translate(version: u8, frame: Bytes) -> Result<Option<Bytes>, FrameError> {
-    if version == version_2::VERSION {
-        version_2::encode(Frame::from_bytes(&frame)?)
-    } else {
-        Ok(Some(frame))
+    match version {
+        version_2::VERSION => version_2::encode(Frame::from_bytes(&frame)?),
+        VERSION_4 => version_4::translate(&frame),
+        _ => Ok(Some(frame)),
     }
 }
 
@@ -268,6 +270,7 @@ fn decode(version: u8, bytes: &[u8]) -> Result<Frame, FrameError> {
         [version_2::VERSION, frame @ ..] if version == version_2::VERSION => {
             version_2::decode(frame)
         }
+        [other, ..] if *other != version => Err(FrameError::Version(*other)),
         _ => Frame::from_bytes(bytes),
     }
 }
@@ -312,7 +315,8 @@ async fn send_all(
     mut sink: FramedWrite<OwnedWriteHalf, LengthDelimitedCodec>,
     outbox: &Outbox,
 ) -> Result<Infallible, CloseReason> {
-    let mut departures = Departures::new(outbox, version == VERSION);
+    let mut departures =
+        Departures::new(outbox, (version != version_2::VERSION).then_some(version));
     loop {
         while let Some(frame) = departures.next()? {
             if let Some(frame) = translate(version, frame)? {

@@ -12,6 +12,7 @@ mod permissions;
 #[cfg(test)]
 mod tests;
 pub(crate) mod version_2;
+pub(crate) mod version_4;
 mod watch_source;
 
 use std::cell::{Cell, RefCell};
@@ -128,11 +129,11 @@ impl TcpWire {
         self.0.sent.borrow().clone()
     }
 
-    /// Whether every node is connected, and none of them with an older version of the protocol.
+    /// Whether every node is connected, and none of them with version 2 of the protocol.
     pub(crate) fn all_nodes_are_upgraded(&self) -> bool {
         let links = self.0.links.borrow();
         let mut nodes = links.iter().filter(|(peer, _)| matches!(peer, Endpoint::Node(_)));
-        nodes.all(|(_, link)| link.version.get() == Some(VERSION))
+        nodes.all(|(_, link)| link.version.get() > Some(version_2::VERSION))
     }
 
     /// Creates a link to every process, and keeps those connected that this process has to open. The others queue

@@ -25,6 +25,7 @@ pub(super) fn check(sender: Endpoint, message: &Message) -> Result<(), CloseReas
         | Message::ReadIndexReply(_)
         | Message::OrderReply(_)
         | Message::Heartbeat(_)
+        | Message::Restarted
         | Message::Join
         | Message::Sleep(_)
         | Message::SleepReply(_)

@@ -36,6 +36,7 @@ const CLIENT_ID_MAX: u64 = u16::MAX as u64;
 /// If the frame is too long, or a request that this version does not have.
 pub(crate) fn encode(frame: frame::Frame) -> Result<Option<Bytes>, FrameError> {
     let frame = match frame {
+        frame if super::version_4::lacks(&frame) => return Ok(None),
         frame::Frame::Message(Envelope {
             payload: message::Message::Raft(RaftMessage { rpc: Rpc::HealthCheck, .. }),
             ..
@@ -222,6 +223,7 @@ impl From<message::Message> for Message {
             M::SleepReply(shards) => Self::SleepReply(shards),
             M::NodeUp { min_replica_id } => Self::NodeUp { min_replica_id },
             M::Wake => Self::Wake,
+            M::Restarted => unreachable!("`encode` drops the messages that this version lacks"),
         }
     }
 }

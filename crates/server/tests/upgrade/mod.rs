@@ -1,6 +1,6 @@
-//! Upgrades a cluster that sends frames of format 2, process by process while clients write.
+//! Upgrades a cluster that sends frames of format 2 or 4, process by process while clients write.
 //!
-//! These tests need the old program in `SHARDSCOPE_OLD_SERVER`. `cargo xtask test --all` builds it and runs them.
+//! These tests need the old program in `SHARDSCOPE_OLD_SERVER`. `cargo xtask test --all` builds both and runs them with each.
 
 use std::time::Duration;
 

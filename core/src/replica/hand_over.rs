@@ -1,0 +1,121 @@
+//! Transfers of leadership that placement does not order from the leader: a leader that is stuck or slow hands
+//! over by itself, and a follower asks a leader that placement cannot reach.
+
+use std::cmp::Reverse;
+use std::time::Duration;
+
+use futures::future::join;
+
+use super::Replica;
+use super::serve::member_node;
+use crate::event::EventKind;
+use crate::id::ReplicaId;
+use crate::insertion_sort;
+use crate::key::Member;
+use crate::message::Message;
+use crate::network::Envelope;
+use crate::raft::message::{RaftMessage, Rpc};
+use crate::raft::{RaftHandle, WriteError};
+use crate::traffic::Endpoint;
+
+impl Replica {
+    /// Starts the transfer to `to`, which the caller has checked.
+    pub(super) async fn start_transfer(
+        &self,
+        raft: &RaftHandle,
+        to: ReplicaId,
+    ) -> Result<(), WriteError> {
+        if let Some(to) = member_node(raft, to) {
+            let (node, shard) = (self.0.address.node, self.0.address.shard);
+            self.0.context.trace.record(EventKind::TransferStarted { node, shard, to });
+        }
+        raft.transfer(to).await
+    }
+
+    /// The other voters. The one with the most entries comes first.
+    fn successors(&self, raft: &RaftHandle) -> Vec<Member> {
+        let members = raft.machine().descriptor().map(|shard| shard.members).unwrap_or_default();
+        let mut matched = raft.status().matched;
+        insertion_sort::by_key(&mut matched, |(_, index)| Reverse(*index));
+        let voter =
+            |(id, _): &(ReplicaId, u64)| members.iter().find(|m| m.replica == *id && m.voter);
+        matched.iter().filter_map(voter).copied().collect()
+    }
+
+    /// Transfers the leadership to a healthy follower, because this leader is stuck.
+    pub(crate) async fn hand_over(&self) {
+        let Some(raft) = self.raft().filter(RaftHandle::is_leader) else { return };
+        for to in self.successors(&raft) {
+            if self.check_transfer_target(&raft, to.replica).await.is_ok() {
+                // Fails only if the replica has stopped meanwhile.
+                return drop(self.start_transfer(&raft, to.replica).await);
+            }
+        }
+    }
+
+    /// Looks for a faster leader if no quorum has answered this one promptly of late, at most once in an election
+    /// timeout.
+    pub(crate) fn hand_over_if_slow(&self) {
+        plant!(SlowLeaderStays => return);
+        let context = &self.0.context;
+        let now = context.runtime.now();
+        let slow = self.raft().filter(RaftHandle::is_slow_leader);
+        if let Some(raft) = slow.filter(|_| now >= self.0.next_speed_check.get()) {
+            let pause = Duration::from_millis(context.raft.election_timeout_max);
+            self.0.next_speed_check.set(now + pause);
+            self.spawn(self.clone().hand_over_to_faster(raft));
+        }
+    }
+
+    /// Both sides measure. Otherwise the leadership would go round for ever if all links were slow.
+    async fn hand_over_to_faster(self, raft: RaftHandle) {
+        let context = &self.0.context;
+        if self.reaches_quorum(&raft, context.timeouts.slow_round_trip()).await {
+            return;
+        }
+        let timeout = Duration::from_millis(context.raft.election_timeout_max);
+        let successors = self.successors(&raft);
+        let check = (Rpc::SpeedCheck, timeout);
+        let faster =
+            self.check_members(&raft, &successors, check, &|passed| !passed.is_empty()).await;
+        let Some(&to) = faster.first() else { return };
+        if raft.check_transfer_target(to).await.is_ok() && Self::may_transfer(&raft) {
+            // Fails only if the replica has stopped meanwhile.
+            drop(self.start_transfer(&raft, to).await);
+        }
+    }
+
+    /// Answers a [`Rpc::SpeedCheck`]. A candidate must also store its vote in time.
+    pub(super) async fn could_lead_promptly(&self, raft: &RaftHandle) -> bool {
+        let round_trip = self.0.context.timeouts.usual_round_trip_max();
+        let is_healthy = self.is_healthy_here(raft, self.vote_time_max());
+        join(is_healthy, self.reaches_quorum(raft, round_trip)).await == (true, true)
+    }
+
+    /// Asks the leader to transfer its leadership to this follower (etcd: a follower forwards `MsgTransferLeader`).
+    pub(super) fn request_leadership(&self, raft: &RaftHandle) {
+        let Some(leader) = raft.status().leader else { return };
+        let Some(node) = member_node(raft, leader) else { return };
+        let context = &self.0.context;
+        let (from, rpc) = (raft.machine().as_sender(), Rpc::RequestTransfer);
+        let request = Message::Raft(RaftMessage { to: leader, from, rpc });
+        let (from, to) = (Endpoint::Node(context.node), Endpoint::Node(node));
+        context.network.send(Envelope::new(from, to, Some(self.0.address.shard), request));
+    }
+
+    /// Carries out a [`Rpc::RequestTransfer`] of `to`, if that replica can take over.
+    pub(super) async fn grant_leadership(self, raft: RaftHandle, to: ReplicaId) {
+        if Self::may_transfer(&raft)
+            && to != self.0.address.replica
+            && self.check_transfer_target(&raft, to).await.is_ok()
+            && Self::may_transfer(&raft)
+        {
+            // Fails only if the replica has stopped meanwhile.
+            drop(self.start_transfer(&raft, to).await);
+        }
+    }
+
+    fn may_transfer(raft: &RaftHandle) -> bool {
+        raft.is_leader() && !raft.is_transferring()
+    }
+}

@@ -1,0 +1,48 @@
+//! A leader with slow links hands over to a follower that reaches a quorum faster (tikv#15267).
+
+use std::time::Duration;
+
+use shardscope_sim::{EventKind, Options};
+
+use super::{count, latencies, leader, observe, run};
+
+/// Delays the messages between these pairs of nodes, in both directions.
+fn slow_links(pairs: &[(u16, u16)], ms: u64) -> String {
+    let both = pairs.iter().flat_map(|(one, other)| [(one, other), (other, one)]);
+    both.map(|(from, to)| format!("slow_link n{from} n{to} by_ns={ms}ms"))
+        .collect::<Vec<_>>()
+        .join("\n")
+}
+
+fn is_transfer(kind: &EventKind) -> bool {
+    matches!(kind, EventKind::TransferStarted { .. })
+}
+
+#[test]
+fn a_slow_leader_hands_over() {
+    for (seed, ms) in [(25, 90), (1, 60), (2, 75), (3, 120), (4, 200), (5, 400)] {
+        let mut simulation = run(&Options::seeded(seed), "load on\nwait 1 s");
+        observe(&mut simulation, &slow_links(&[(1, 2), (1, 3)], ms), 4);
+        let waits = latencies(&observe(&mut simulation, "", 4));
+        assert!(matches!(leader(&simulation), Some(2 | 3)), "{ms} ms");
+        assert!(waits.last().is_some_and(|most| *most < Duration::from_millis(100)), "{ms} ms");
+    }
+}
+
+#[test]
+fn a_leader_stays_if_no_follower_would_be_faster() {
+    for pairs in [&[(1, 2), (1, 3), (2, 3)][..], &[(1, 2)]] {
+        let mut simulation = run(&Options::seeded(1), "load on\nwait 1 s");
+        let events = observe(&mut simulation, &slow_links(pairs, 60), 8);
+        assert_eq!((count(&events, is_transfer), leader(&simulation)), (0, Some(1)), "{pairs:?}");
+    }
+}
+
+#[test]
+fn the_balancer_gives_no_leader_back_to_a_slow_node() {
+    let options = Options { nodes: 3, initial_shards: 3, balance: true, ..Options::seeded(1) };
+    let mut simulation = run(&options, "load on\nwait 5 s");
+    observe(&mut simulation, &slow_links(&[(1, 2), (1, 3)], 60), 8);
+    assert_eq!(count(&observe(&mut simulation, "", 12), is_transfer), 0);
+    assert!(simulation.view().shards.iter().all(|shard| shard.leader != Some(1)));
+}

@@ -1,0 +1,38 @@
+//! A leader keeps its log while a snapshot is on its way, so that the follower needs no other one (consul#9609).
+
+use shardscope_sim::{EventKind, Options};
+
+use super::{continue_with, count, observe, run};
+
+/// The leader would take several snapshots while it sends one.
+fn slow_links(seed: u64) -> Options {
+    Options {
+        snapshot_every: 8,
+        log_kept: 0,
+        link_ns_per_byte: 40_000,
+        last_key: 2_000,
+        ..Options::seeded(seed)
+    }
+}
+
+#[test]
+fn a_replica_needs_at_most_two_snapshots() {
+    let far = "slow_link n1 n3 by_ns=50ms\nslow_link n3 n1 by_ns=50ms\nrestart n3";
+    for (seed, script) in (1..).zip(["restart n3", "restart n3", far, "move shard_a n1 n2 n4"]) {
+        let mut simulation = run(&slow_links(seed), "load on\nafter 3 s crash n3\nwait 3 s");
+        let events = observe(&mut simulation, script, 6);
+        let snapshots = count(&events, |kind| matches!(kind, EventKind::SnapshotInstalled { .. }));
+        assert!((1..=2).contains(&snapshots), "seed {seed}: {snapshots} snapshots");
+    }
+}
+
+/// Given a follower that needs a snapshot, and never gets it.
+#[test]
+fn the_log_is_not_kept_for_a_dead_replica() {
+    let mut simulation = run(&slow_links(1), "load on\nafter 1 s crash n3\nwait 3 s");
+    for _ in 0..10 {
+        continue_with(&mut simulation, "wait 500 ms");
+        let rows = simulation.usage().nodes[0].rows;
+        assert!(rows < 50, "{rows} rows");
+    }
+}
