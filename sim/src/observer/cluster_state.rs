@@ -35,6 +35,8 @@ pub(super) struct StateReporter {
     was_quiet: bool,
     /// When each node was last reported as sick.
     sick_at: LiteMap<NodeId, Time>,
+    /// How often each node had started at the last report.
+    starts: LiteMap<NodeId, u32>,
 }
 
 impl StateReporter {
@@ -73,6 +75,12 @@ impl StateReporter {
         let nodes = cluster.nodes.iter().map(Node::id);
         let sick: BTreeSet<NodeId> = collect(nodes.filter(|node| !healthy.contains(node)));
         self.sick_at.extend(sick.iter().map(|node| (*node, at)));
+        for node in &cluster.nodes {
+            // It may have been down only between two reports.
+            if self.starts.insert(node.id(), node.starts()).unwrap_or(1) < node.starts() {
+                self.sick_at.insert(node.id(), at);
+            }
+        }
         let is_trusted = |node: &&NodeId| {
             self.sick_at.get(*node).is_none_or(|sick_at| at.since(*sick_at) > AVOIDED_FOR)
         };
