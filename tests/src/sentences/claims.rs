@@ -266,7 +266,7 @@ impl Claims<'_> {
                     shard
                         .voters
                         .iter()
-                        .filter(|v| !self.ledger.is_apart(node, **v, shard.id))
+                        .filter(|v| !self.ledger.stops_votes(node, **v, shard.id))
                         .count()
                 };
                 let can_win = next.is_none_or(|node| 2 * is_near(node) > shard.voters.len());

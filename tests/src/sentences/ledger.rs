@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use shardscope_sim::{
-    ClientId, Event, EventKind, ExternalPeer, NodeId, Operation, OperationOutcome, Role, ShardId,
-    Time, Traffic,
+    ClientId, Event, EventKind, ExternalPeer, MessageKind, NodeId, Operation, OperationOutcome,
+    Role, ShardId, Time, Traffic,
 };
 
 use super::oracle::Oracle;
@@ -142,13 +142,23 @@ impl Ledger {
 
     /// Whether messages of a shard are lost or held between two nodes, in one direction or the other.
     pub(super) fn is_apart(&self, one: u16, other: u16, shard: u64) -> bool {
+        self.stopped_between(one, other, shard).next().is_some()
+    }
+
+    /// Whether two nodes cannot exchange the votes of a shard.
+    pub(super) fn stops_votes(&self, one: u16, other: u16, shard: u64) -> bool {
+        self.stopped_between(one, other, shard)
+            .any(|link| matches!(link.kind, None | Some(MessageKind::Vote)))
+    }
+
+    fn stopped_between(&self, one: u16, other: u16, shard: u64) -> impl Iterator<Item = &Traffic> {
         let (one, other) = (NodeId(one), NodeId(other));
-        let is_between = |link: &Traffic| {
+        let is_between = move |link: &&Traffic| {
             let ends = (link.from, link.to);
             (ends == (one, other) || ends == (other, one))
                 && link.shard.is_none_or(|only| only.0 == shard)
         };
-        self.cut.iter().chain(&self.held).any(is_between)
+        self.cut.iter().chain(&self.held).filter(is_between)
     }
 
     /// Whether a node that is up leads a shard, as far as it knows.
