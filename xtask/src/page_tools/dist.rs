@@ -52,8 +52,14 @@ const WASM_FEATURES: [&str; 8] = [
 ];
 
 /// The passes of wasm-opt. Sorted by name, the instances of one generic function are neighbours. As gzip only finds
-/// repetitions within 32 KB, this makes the download 4 % smaller.
-const WASM_PASSES: [&str; 2] = ["-O2", "--reorder-functions-by-name"];
+/// repetitions within 32 KB, this makes the download 4 % smaller. Inlining would move functions away from their
+/// neighbours, and cost 2 %.
+const WASM_PASSES: [&str; 4] = [
+    "-O2",
+    "--one-caller-inline-max-function-size=0",
+    "--always-inline-max-function-size=1",
+    "--reorder-functions-by-name",
+];
 
 /// Gzipped sizes, in bytes.
 #[derive(Debug, Default, PartialEq)]
