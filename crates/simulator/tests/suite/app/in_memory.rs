@@ -507,7 +507,7 @@ impl Backend for InMemory {
         }
         if variant == Variant::SnapshotWithOtherNodes {
             change_membership(&mut snapshot, |_, nodes| {
-                nodes.values_mut().for_each(|node| node.addr.push('!'))
+                nodes.values_mut().for_each(|node| node.addr.push('!'));
             });
         }
         let saved = snapshot.clone();
