@@ -1,5 +1,6 @@
 //! A run that found a problem.
 
+use std::cell::Cell;
 use std::fmt;
 use std::io::Write as _;
 use std::panic::Location;
@@ -71,6 +72,17 @@ impl Failure {
     }
 }
 
+thread_local! {
+    /// How many checks the test on this thread has begun.
+    static CHECKS: Cell<u32> = const { Cell::new(0) };
+}
+
+/// Counts a check of the test on this thread. Returns its number, from 1.
+pub(crate) fn begin_check() -> u32 {
+    CHECKS.set(CHECKS.get() + 1);
+    CHECKS.get()
+}
+
 /// The name of a test.
 pub(crate) struct TestName(String);
 
@@ -130,16 +142,17 @@ impl Failure {
         writeln!(f)?;
         if let Some(file) = &self.file {
             let thread = thread::current();
-            let test = thread.name().filter(|name| *name != "main").unwrap_or_default();
-            let command = |name: &str| format!("{name}={} {} {test}", self.seed, cargo_test());
+            let test = thread.name().filter(|name| *name != "main");
+            let filter = test.map(|test| format!(" {test} -- --exact")).unwrap_or_default();
+            let (seed, command) = (self.seed, cargo_test() + &filter);
             if can_show {
-                writeln!(
-                    f,
-                    "To see it, and to change what happens: {}",
-                    command("SHOW").trim_end()
-                )?;
+                let check = match CHECKS.get() {
+                    ..=1 => String::new(),
+                    later => format!(" SHOW_CHECK={later}"),
+                };
+                writeln!(f, "To see it, and to change what happens: SHOW={seed}{check} {command}")?;
             }
-            writeln!(f, "To run it alone: {}", command("SEED").trim_end())?;
+            writeln!(f, "To run it alone: SEED={seed} {command}")?;
             writeln!(f, "To repeat just these faults: replay({:?}).unwrap()", file.display())?;
             writeln!(f, "To keep them as a test: {}", repeat_call(self.seed, &self.faults))?;
         }

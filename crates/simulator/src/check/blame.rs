@@ -73,7 +73,7 @@ impl Blame {
             }
             Self::NewDefect => format!(
                 "{text}.\n\nThis is not a defect of your stores: with the same faults, the simulator's reference stores on OpenRaft \
-                 {version} fail in the same way"
+                 {version} fail in the same way. So the cause is in OpenRaft, or in your configuration, such as a timeout that is too short"
             ),
             Self::Setup => format!(
                 "{text}.\n\nThe simulator's reference stores fail too, even without faults. So the cause is in the configuration, in \
@@ -88,7 +88,7 @@ impl Blame {
                 };
                 format!(
                     "{text}.\n\nUntil then, your stores had broken no rule that the simulator checks.{reference} So the cause may be in \
-                     your application or in OpenRaft {version}"
+                     your application, with its configuration and any network layer or client of its own, or in OpenRaft {version}"
                 )
             }
         }

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use super::trial::Detail;
 use super::{Finding, Test};
+use crate::failure::begin_check;
 
 /// How often a check says how far it is.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
@@ -50,8 +51,15 @@ impl Test {
     /// # Panics
     /// With a report, if a run finds a problem.
     pub(crate) fn check(&self, seeds: Seeds) {
+        let number = begin_check();
         if let Ok(shown) = std::env::var("SHOW") {
-            return self.show(&shown);
+            let wanted = std::env::var("SHOW_CHECK").map_or(1, |wanted| {
+                wanted.parse().unwrap_or_else(|_| panic!("SHOW_CHECK={wanted} is not a number"))
+            });
+            if number == wanted {
+                self.show(&shown);
+            }
+            return;
         }
         let started = Instant::now();
         let tally = Mutex::new(Tally { passed: 0, defects: 0, first: None, reported: started });
@@ -76,13 +84,13 @@ impl Test {
         }
         assert!(
             defects <= passed.max(1),
-            "{defects} of {} seeds ended early in a defect of OpenRaft, so this check says little about the application",
+            "{defects} of {} seeds ended early because of OpenRaft or its configuration, so this check says little about the application",
             passed + defects
         );
         if defects > 0 || matches!(seeds, Seeds::Within(_)) || started.elapsed() > PROGRESS_INTERVAL
         {
             let rest = if defects > 0 {
-                format!(", and {defects} ended early in a defect of OpenRaft")
+                format!(", and {defects} ended early because of OpenRaft or its configuration")
             } else {
                 String::new()
             };

@@ -6,7 +6,7 @@
 //! determinism fails.
 
 use std::ffi::{c_int, c_void};
-use std::sync::OnceLock;
+use std::sync::{Once, OnceLock};
 
 use futures::FutureExt as _;
 use futures::future::ready;
@@ -47,6 +47,22 @@ pub(super) fn locate() {
     for generator in [&TOKIO, &FUTURES] {
         let find = || std::thread::spawn(|| find_state(generator.draw)).join().ok().flatten();
         generator.state.get_or_init(find);
+    }
+    static FORKED: Once = Once::new();
+    FORKED.call_once(fork_after_rand);
+}
+
+/// Once a program has used `rand` 0.8 and then forked, that crate seeds each new generator twice. So a run would depend on
+/// the tests before it. After this function, it always does.
+fn fork_after_rand() {
+    drop(rand_0_8::thread_rng());
+    // SAFETY: the copy ends at once, and `waitpid` may get no place for a status.
+    unsafe {
+        match libc::fork() {
+            0 => libc::_exit(0),
+            -1 => {}
+            copy => _ = libc::waitpid(copy, std::ptr::null_mut(), 0),
+        }
     }
 }
 
