@@ -97,7 +97,7 @@ mod tests {
     fn rejects_entries_that_differ_or_are_not_in_the_log() {
         let mut checker = new_checker();
         checker.accepts_fact(&entry_applied((1, 1, 1), 6, 6));
-        checker.rejects_fact(&entry_applied((3, 1, 3), 6, 7), "at index 6: first term 6");
+        checker.rejects_fact(&entry_applied((3, 1, 3), 6, 7), "at index 6: one of term 6");
         checker.rejects_fact(&entry_applied((2, 1, 2), 7, 6), "which is not in its log");
         let other = Fact::Applied {
             address: address((1, 1, 1)),

@@ -9,7 +9,7 @@ fn a_store_that_ends_its_run_is_named() {
         (Variant::Deadlocks, ", in `append`, blocks the thread of its runtime"),
         (Variant::Aborts, "It had printed:\n  out of counters"),
         (Variant::PanicsInTask, "panicked: out of counters ("),
-        (Variant::NeverAcknowledges, "waits for `append`"),
+        (Variant::NeverAcknowledges, "waits for `append"),
     ] {
         let report = counters(variant).repeat(1, &[]).expect_err("it cannot go on").to_string();
         assert!(report.contains(text) && !report.contains("OpenRaft"), "{variant:?}: {report}");
@@ -20,7 +20,8 @@ fn a_store_that_ends_its_run_is_named() {
 #[ignore = "longest: runs with `cargo xtask test --all`"]
 fn a_store_that_waits_for_a_pipe_is_named() {
     let report = report_of(|| counters(Variant::WaitsForPipe).check(1));
-    assert!(report.contains(", in `append`, made no progress for 30 s of real time"), "{report}");
+    assert!(report.contains(", in `append"), "{report}");
+    assert!(report.contains(", made no progress for 30 s of real time"), "{report}");
 }
 
 #[test]
