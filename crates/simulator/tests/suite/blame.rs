@@ -3,13 +3,20 @@
 use crate::app::in_memory::{Variant, counters};
 use crate::report_of;
 
+/// How reports name the call that appends entries.
+const APPEND: &str = match (cfg!(feature = "alpha-25"), cfg!(feature = "storage-v2")) {
+    (true, _) => "`append`",
+    (false, true) => "`append` or its callback",
+    (false, false) => "`append_to_log`",
+};
+
 #[test]
 fn a_store_that_ends_its_run_is_named() {
     for (variant, text) in [
-        (Variant::Deadlocks, ", in `append`, blocks the thread of its runtime"),
+        (Variant::Deadlocks, &*format!(", in {APPEND}, blocks the thread of its runtime")),
         (Variant::Aborts, "It had printed:\n  out of counters"),
         (Variant::PanicsInTask, "panicked: out of counters ("),
-        (Variant::NeverAcknowledges, "waits for `append"),
+        (Variant::NeverAcknowledges, &format!("waits for {APPEND}")),
     ] {
         let report = counters(variant).repeat(1, &[]).expect_err("it cannot go on").to_string();
         assert!(report.contains(text) && !report.contains("OpenRaft"), "{variant:?}: {report}");
@@ -20,8 +27,8 @@ fn a_store_that_ends_its_run_is_named() {
 #[ignore = "longest: runs with `cargo xtask test --all`"]
 fn a_store_that_waits_for_a_pipe_is_named() {
     let report = report_of(|| counters(Variant::WaitsForPipe).check(1));
-    assert!(report.contains(", in `append"), "{report}");
-    assert!(report.contains(", made no progress for 30 s of real time"), "{report}");
+    let expected = format!(", in {APPEND}, made no progress for 30 s of real time");
+    assert!(report.contains(&expected), "{report}");
 }
 
 #[test]
