@@ -65,7 +65,9 @@ export function shardOf(view, { kind, id }) {
  * @param {number | null} id
  */
 export function shardName(view, id) {
-  return view.shards.find((shard) => shard.id === id)?.name ?? `shard ${id}`;
+  // A shard that was merged away, or that sleeps among many, is not in the view.
+  const name = `shard_${id >= 1 && id <= 26 ? (id + 9).toString(36) : id}`;
+  return view.shards.find((shard) => shard.id === id)?.name ?? name;
 }
 
 /**

@@ -2,12 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::event::Refusal;
+use crate::event::{MergeStep, Refusal};
 use crate::id::{NodeId, ReplicaId, ShardId};
 use crate::key::{Descriptor, Epoch, Key, KeyRange};
 use crate::network::{HEADER_BYTES, Payload};
 use crate::operation::{ReadMode, ReadPolicy, WriteAnswer};
-use crate::raft::entry::{Split, Write};
+use crate::raft::entry::{Merge, Split, Write};
 use crate::raft::transport::Carrier;
 use crate::raft::{RaftMessage, RaftReply};
 use crate::traffic::MessageKind;
@@ -84,6 +84,9 @@ pub enum Message {
     Wake,
     /// A node tells placement that it has started again.
     Restarted,
+    /// A node whose replica has been frozen for too long asks a leader to cancel the merge: that of the left shard to
+    /// fence it, and then that of the right shard to thaw it. The reply is a [`Self::OrderReply`].
+    CancelMerge(Merge),
 }
 
 /// A request to put one replica to sleep, valid only if the replica's state matches.
@@ -245,6 +248,17 @@ pub enum PlacementOrder {
         /// The replica to destroy. A newer replica of the same shard stays.
         replica: ReplicaId,
     },
+    /// Take a step of a merge.
+    Merge(MergeStep, Merge),
+    /// For any member: confirm that the replica has durably reached this state, and can apply more entries.
+    Confirm {
+        /// The shard's epoch.
+        epoch: Epoch,
+        /// Whether the shard is frozen.
+        is_frozen: bool,
+    },
+    /// For any member: report the number of keys. A sleeping replica does not wake for this.
+    CountKeys,
 }
 
 /// A node's reply to a [`PlacementOrder`].
@@ -263,6 +277,10 @@ pub enum OrderReply {
     Unknown(String),
     /// The order would be unsafe in the current state; nothing was done.
     Refused(Refusal),
+    /// The reply to [`PlacementOrder::Confirm`].
+    Confirmed(bool),
+    /// The reply to [`PlacementOrder::CountKeys`].
+    Keys(u64),
 }
 
 /// The state of a shard, reported by its leader.
@@ -360,6 +378,7 @@ impl Payload for Message {
             | Self::OrderReply(_)
             | Self::Heartbeat(_)
             | Self::Restarted
+            | Self::CancelMerge(_)
             | Self::Join
             | Self::JoinReply(_)
             | Self::DestroyReplicas(_)
@@ -399,7 +418,13 @@ impl Payload for Message {
         match self {
             Self::RaftReply(r) => r.ok(),
             Self::Reply { reply, .. } => reply.is_done(),
-            Self::OrderReply(r) => matches!(r, OrderReply::Done(_) | OrderReply::Destroyed),
+            Self::OrderReply(r) => matches!(
+                r,
+                OrderReply::Done(_)
+                    | OrderReply::Destroyed
+                    | OrderReply::Confirmed(true)
+                    | OrderReply::Keys(_)
+            ),
             Self::ReadIndexReply(index) => index.is_some(),
             _ => true,
         }
@@ -421,6 +446,7 @@ impl Payload for Message {
             }
             Self::OrderReply(r) => format!("{r:?}"),
             Self::Heartbeat(h) => format!("{} replicas, leads {}", h.holds.len(), h.leads.len()),
+            Self::CancelMerge(m) => format!("cancel the merge of {} into {}", m.right, m.left),
             Self::Restarted => "this node has restarted".into(),
             Self::Join => "my disk is empty: what is the first replica id?".into(),
             Self::JoinReply(first) => format!("first replica id is {first}"),

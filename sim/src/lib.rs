@@ -49,7 +49,8 @@ pub use shardscope_engine::view;
 use shardscope_engine::{command, error, moment, replay, report, run, script, session};
 
 pub use shardscope_core::event::{
-    DropReason, EntryKind, Event, EventKind, OperationOutcome, Origin, PlacementStep, Refusal, Role,
+    DropReason, EntryKind, Event, EventKind, MergeFailure, MergeStep, OperationOutcome, Origin,
+    PlacementStep, Refusal, Role,
 };
 pub use shardscope_core::id::{ClientId, NodeId, ReplicaId, ShardId};
 pub use shardscope_core::key::{Descriptor, Epoch, Key, KeyRange, Member};

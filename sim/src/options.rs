@@ -98,6 +98,9 @@ pub struct Options {
     pub far_latency_ns: u64,
     /// What placement does with a shard that stays hot.
     pub auto_split: AutoSplit,
+    /// Whether placement merges small neighbours that have been cold for ten seconds.
+    #[serde(skip_serializing_if = "is_default")]
+    pub auto_merge: bool,
     /// Whether placement balances leaders and replicas over the nodes, by number and by load.
     pub balance: bool,
     /// How long a node is down before placement replaces its replicas; 0 means never.
@@ -153,6 +156,7 @@ impl Default for Options {
             far_nodes: Vec::new(),
             far_latency_ns: 0,
             auto_split: AutoSplit::Off,
+            auto_merge: false,
             balance: false,
             replace_after_ms: 30_000,
             clock_offset_ns: 2_000_000,
@@ -226,6 +230,17 @@ impl Options {
             learner_lag_max: self.timeouts().serve * 2,
             ..Policy::default()
         }
+    }
+
+    /// How long neighbours are cold before placement merges them; `None` means never.
+    pub(crate) fn merge_after(&self) -> Option<Duration> {
+        self.auto_merge.then_some(Duration::from_secs(10))
+    }
+
+    /// Whether placement changes healthy shards without a command.
+    #[must_use]
+    pub fn changes_shards_automatically(&self) -> bool {
+        self.balance || self.auto_merge || self.auto_split == AutoSplit::Split
     }
 
     /// How long a shard is idle before it sleeps; `None` means never.

@@ -1,9 +1,9 @@
-//! Cuts the code that the page shows for each caption of the four phases out of the sources of `core`.
+//! Cuts the code that the page shows for each caption of the four phases and the merge out of the sources of `core`.
 
 use std::fmt::Write as _;
 
 use serde_json::json;
-use shardscope_sim::CaptionTimes;
+use shardscope_sim::{CaptionTimes, Scenario, Simulation};
 
 use crate::golden::compare_with_golden;
 
@@ -30,11 +30,18 @@ const EXCERPTS: &[Excerpt] = &[
     ("add-learner", "raft/handle.rs", "add_learner", &[("/// Adds a learner", END)]),
     ("caught-up", "placement/plan.rs", "has_caught_up", &[("/// Whether a replica is close", "\n}\n")]),
     ("promote", "raft/handle.rs", "promote", &[("/// Makes learners voters", END)]),
-    ("leave-joint", "raft/handle.rs", "change", &[("async fn change(", END)]),
-    ("transfer", "replica/orders.rs", "execute_order", &[("async fn execute_order", "async fn execute_order"), ("PlacementOrder::Transfer { to } =>", "self.start_transfer("), ("}", "}")]),
+    ("leave-joint", "raft/handle.rs", "change", &[("async fn change(", "self.check_epoch"), ("let last_membership_log_id", END)]),
+    ("transfer", "replica/orders.rs", "execute_as_leader", &[("async fn execute_as_leader", "async fn execute_as_leader"), ("PlacementOrder::Transfer { to } =>", "self.start_transfer("), ("}", "}")]),
     ("remove", "raft/handle.rs", "remove", &[("pub async fn remove", ") -> Result"), ("let change = if", END)]),
-    ("destroy", "node/catalog.rs", "destroy", &[("pub(super) fn destroy(", "fn destroy("), ("if needs_tombstone {", "batch.delete_range(replica"), ("let record = Record", END)]),
+    ("destroy", "node/catalog.rs", "destroy", &[("pub(super) fn destroy(", "fn destroy("), ("if needs_tombstone {", "batch.delete_range(replica"), ("rows::put_tombstone", END)]),
     ("won-back", "client/attempt.rs", "choose_target", &[("/// Chooses the shard and node", "} else {"), ("let (shard, version)", END)]),
+    ("merge-start", "placement/merge.rs", "request_merge", &[("pub fn request_merge", "check_merge"), ("let layout", END)]),
+    ("merge-propose", "replica/merge.rs", "propose_merge_step", &[("/// Proposes a step", "        }"), ("raft.propose(", "raft.propose(")]),
+    ("merge-freeze", "raft/state_machine/merge.rs", "apply_freeze", &[("/// Freezes the right shard", END)]),
+    ("merge-confirm", "placement/merge.rs", "attempt_merge", &[("/// Freezes the right shard", "wait_until_ready"), ("intent.attempt = ", END)]),
+    ("merge-decide", "raft/state_machine/merge.rs", "can_apply", &[("/// Whether the step would", END)]),
+    ("merge-absorb", "raft/state_machine/merge.rs", "apply_absorb", &[("/// Absorbs this node's", "disk.write(")]),
+    ("merge-route", "router/mod.rs", "repair_one", &[("fn repair_one", "fn repair_one"), ("let overlaps", "        }")]),
 ];
 
 /// The last line of a method.
@@ -87,13 +94,16 @@ fn cut(&(id, file, function, pieces): &Excerpt) -> String {
 
 #[test]
 fn the_code_that_the_page_shows_is_up_to_date() {
-    let ids: Vec<String> = CaptionTimes::default().captions(4).into_iter().map(|c| c.id).collect();
+    let merge =
+        Simulation::new(&Scenario::named("merge").expect("built in").options(7)).expect("valid");
+    let captions = CaptionTimes::default().captions(4).into_iter().chain(merge.view().captions);
+    let ids: Vec<String> = captions.map(|c| c.id).collect();
     assert!(
         ids.iter().eq(EXCERPTS.iter().map(|excerpt| excerpt.0)),
         "each caption has its code: {ids:?}"
     );
     let mut text = String::from(
-        "// The code behind each caption of the four phases. Cut from the sources by tests/native/excerpts.rs; do not edit.\n\
+        "// The code behind each caption of the four phases and the merge. Cut from the sources by tests/native/excerpts.rs; do not edit.\n\
          // To update it: cargo xtask renew\n\n\
          /** @type {Record<string, import('../types.d.ts').Excerpt>} */\nexport const EXCERPTS = {\n",
     );

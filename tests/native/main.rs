@@ -31,6 +31,7 @@ mod hostile;
 mod hot_shards;
 mod leaks;
 mod lease_reads;
+mod merges;
 mod old_paths;
 mod outages;
 mod outcomes;

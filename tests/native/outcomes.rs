@@ -37,6 +37,7 @@ const MARKS: &[(&str, &str, &str)] = &[
     ("move-back", "back", "moved back"),
     ("crash-in-split", "crash", "n1 crashes"),
     ("crash-in-split", "applied", "split"),
+    ("merge", "merge-absorb", "merged"),
     ("read-after-restart", "restart", "n1 restarts"),
     ("read-after-restart", "answer", "read served"),
     ("stale-lease-read", "cut", "n1 cut off"),

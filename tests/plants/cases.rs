@@ -102,6 +102,16 @@ cases! {
     UnreachableLeaderStays, "unreachable-leader", ["T4"];
     FollowerLoadIgnored, "hot-reads", ["T7"];
     SnapshotNotOffered, "late-split", ["S23"];
+    FrozenShardAppliesWrites, "merge", ["S24"];
+    FrozenShardServesReads, "merge", ["S24"];
+    FreezeConfirmedBeforeFlush, "merge-with-stuck-disk", ["S25"];
+    AbsorbedWithoutConfirmation, "merge-with-stuck-disk", ["S25"];
+    FrozenCopyDestroyedEarly, "merge-from-snapshot", ["S25"];
+    ThawedWithoutFence, "merge-without-placement", ["S26"];
+    SessionsNotMerged, "merge-with-lost-replies", ["S16"];
+    MergedVersionIgnoresRight, "merge", ["S8"];
+    SnapshotLeavesFrozenCopy, "merge-from-snapshot", ["S2"];
+    OnlyPlacementThaws, "merge-without-placement", ["T1"];
     StaleRouteNeverRepaired, "split-without-placement", ["T1"];
     RetryWithFreshSerial, "no-quorum", ["S16"];
     WholeRouteForgotten, "split-without-placement", ["T1"];

@@ -244,6 +244,12 @@ const ACTIONS = {
       ({ shard }, { key }) => shard?.first === key && `${shard.name} begins with this key`,
     ],
     [
+      'Merge',
+      'Merge the shard with its left neighbour, or the first shard with its right one',
+      ({ shard }, { view }) => ({ type: 'merge', shard, with: neighbourOf(view, shard) ?? shard }),
+      ({ view }, { shard }) => neighbourOf(view, shard) === undefined && 'No neighbour of it is shown',
+    ],
+    [
       'Write',
       'Client 1 writes the current step number to the key',
       ({ key }, { view }) => ({ type: 'write', key, value: view.steps }),
@@ -359,4 +365,15 @@ export function buttonsFor(view, selection) {
     const reason = obstacle?.(facts, target) || '';
     return { id: begin[0], label, title, command: command(target, facts), reason };
   });
+}
+
+/**
+ * The id of the shard before this one; for the first shard, of the one after it.
+ * @param {View} view
+ * @param {number} id
+ */
+function neighbourOf({ shards, keySpace }, id) {
+  const { first = 0, last = 0 } = shards.find((shard) => shard.id === id) ?? {};
+  const key = first > keySpace.first ? first - 1 : last + 1;
+  return shards.find((shard) => shard.first <= key && key <= shard.last)?.id;
 }

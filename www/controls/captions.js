@@ -1,7 +1,7 @@
 // Goes from one caption of the run to the next one and back, with the scene. After the newest one, the run plays on until there is another.
 
 import { byId } from '../dom.js';
-import { captionsOf, ENDING, momentOf } from '../view/headline.js';
+import { captionsOf, ENDING, isStop, momentOf } from '../view/headline.js';
 import { seenCaptions } from '../view/story.js';
 
 /** @import { Session } from '../session.js' */
@@ -68,7 +68,7 @@ export class CaptionSteps {
     if (!caption) return;
     const { runId, headNs, phaseEndNs } = store.state;
     // What the last caption says may be visible only some time after its event, unless it is a step in the middle of a phase.
-    const isStep = caption.phase > 0 && phaseEndNs[caption.phase] === undefined;
+    const isStep = caption.phase > 0 ? phaseEndNs[caption.phase] === undefined : isStop(caption);
     const goesToHead = caption === captions.at(-1) && !isStep;
     await session.seek(Math.max(momentOf(caption, captions), goesToHead ? headNs : 0), true);
     if (store.state.runId !== runId) return;

@@ -20,6 +20,7 @@ export const COMMANDS = [
   'heal',
   'heal_link',
   'split',
+  'merge',
   'transfer_leader',
   'move',
   'crash_placement',

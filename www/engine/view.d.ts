@@ -390,7 +390,11 @@ export type Command = { "type": "next_phase" } | { "type": "phase",
   /** At most [`TITLE_MAX`](Self::TITLE_MAX) characters. */
   text: string, } | { "type": "say",
   /** At most [`CAPTION_MAX`](Self::CAPTION_MAX) characters; `**…**` marks important words. */
-  text: string, };
+  text: string, } | { "type": "merge",
+  /** One of the shards. */
+  shard: ShardId,
+  /** Its neighbour. */
+  with: ShardId, };
 
 export type CommandReference = {
   /** What it is about. */
@@ -474,7 +478,7 @@ export type DistinguishingEvent = {
   /** The same for the other group. */
   others: [number, number], };
 
-export type EntryKind = "data" | "membership" | "split" | "blank";
+export type EntryKind = "data" | "membership" | "split" | "blank" | "freeze" | "absorb" | "fence" | "thaw";
 
 export type EventView = {
   /** Its sequence number. */
@@ -550,7 +554,19 @@ export type ForeignSetting = {
   /** Its default there, as a value of the option here. */
   default: string, };
 
-export type Handover = "split" | "transfer";
+export type FormerRange = {
+  /** The shard, which may no longer exist. */
+  shard: number,
+  /** First key. */
+  first: number,
+  /** Last key, inclusive. */
+  last: number,
+  /** When it got these keys. */
+  fromNs: number,
+  /** When its range changed. */
+  toNs: number, };
+
+export type Handover = "split" | "transfer" | "merge" | "frozen";
 
 export type Incident = {
   /** Its text in the event list. */
@@ -793,7 +809,7 @@ export type Obstacle = { "kind": "noQuorum",
   needed: number, } | { "kind": "stuckLeader",
   /** The leader. */
   leader: MissingVoter, } | { "kind": "handover",
-  /** Which of the two. */
+  /** Which of them. */
   handover: Handover, } | { "kind": "campaign",
   /** Its node. */
   node: number,
@@ -1215,7 +1231,7 @@ export type Shard = {
   first: number,
   /** Last key, inclusive. */
   last: number,
-  /** Counts splits. */
+  /** Grows with splits and merges. */
   version: number,
   /** Counts membership changes. */
   confVer: number,
@@ -1241,8 +1257,12 @@ export type Shard = {
   sinceNs: number,
   /** Its longest outage since the start; without one, its longest inferred interruption. */
   longestGapNs: number,
-  /** The split or the leader transfer during which it cannot be written. */
+  /** The split, merge or leader transfer during which it cannot be written. */
   handover: Handover | null,
+  /** When a split or a merge gave it its present range; 0 if none did. */
+  rangeSinceNs: number,
+  /** The ranges that shards had earlier, and whose first key it holds now. */
+  formerRanges: Array<FormerRange>,
   /** The node that took its last writes. */
   lastLeader: number | null,
   /** The shard for which every client waits, if this one gets no requests for that reason. */

@@ -38,7 +38,7 @@ export function entriesOf(replica, view, width, size) {
 export function drawEntries(entries, { x, y }, size) {
   return entries.map(({ place, kind, state }) => {
     const left = x + place * (size + GAP);
-    const glyph = kind === 'split' || kind === 'membership' ? GLYPHS[kind] : '';
+    const glyph = kind === 'data' || kind === 'blank' ? '' : GLYPHS[kind];
     return svg`<g class="entry ${state} ${kind}">
       <rect x=${left} y=${y} width=${size} height=${size} rx="2.5"></rect>
       <text x=${left + size / 2} y=${y + size / 2}>${glyph}</text>

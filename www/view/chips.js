@@ -311,6 +311,7 @@ function tasksOf(replica, view) {
       : [`${plural(lag, 'entry', 'entries')} behind`, `${lag} behind`];
   }
   const shard = view.shards.find(({ id }) => id === replica.shard);
+  if (role === 'leader' && shard?.handover === 'frozen') return ['frozen for a merge', 'frozen'];
   if (role === 'leader' && shard?.handover === 'transfer') return ['handing over'];
   if (role === 'leader' && shard?.availability !== 'writable')
     return ['no writes now', 'no writes'];

@@ -57,11 +57,12 @@ function evidenceFor(stop, state, view) {
 }
 
 /** @param {View} view */
-function drawLegend({ phase }) {
+function drawLegend({ phase, scenario }) {
   const cell = (/** @type {string} */ state, /** @type {string} */ word) =>
     html`<span><i class="key hue-0 ${state}"></i>${word}</span>`;
   const at = phase.running || phase.completed;
-  const special = at === 4 ? `${GLYPHS.membership} membership` : `${GLYPHS.split} split`;
+  const ofPhase = at === 4 ? `${GLYPHS.membership} membership` : `${GLYPHS.split} split`;
+  const special = scenario ? `${GLYPHS.membership} membership, ${GLYPHS.freeze} freeze, ${GLYPHS.absorb} absorb` : ofPhase;
   return html`<b>Log entries:</b>${cell('open', 'appended')}${cell('committed', 'committed')}${cell('applied', 'applied')}${at > 1 ? html`<span>${special}</span>` : nothing}`;
 }
 

@@ -7,7 +7,7 @@ import { FIGURES_NS } from '../engine/stops.js';
 /** The caption that the page opens with, and the last one of the four phases. */
 export const [FIRST_VIEW, ENDING] = ['hot', 'won-back'];
 
-/** The captions of the phases that are about log entries. While one of them is the headline, each replica shows the end of its log. */
+/** The captions that are about log entries. While one of them is the headline, each replica shows the end of its log. */
 const ABOUT_LOGS = [
   'commit',
   'propose-split',
@@ -18,6 +18,7 @@ const ABOUT_LOGS = [
   'promote',
   'leave-joint',
   'remove',
+'merge-propose','merge-freeze','merge-confirm','merge-decide','merge-absorb',
 ];
 
 /**
@@ -43,13 +44,21 @@ export function headlineIndex({ caption }, captions) {
 }
 
 /**
- * The id of the headline if it is a caption of the four phases; otherwise ''.
+ * The id of the headline if it is a caption of the four phases or of the merge scenario; otherwise ''.
  * @param {State} state
  */
 export function stopOf(state) {
   const captions = captionsOf(state);
   const headline = captions[headlineIndex(state, captions)];
-  return headline && headline.phase > 0 && !headline.statement ? headline.id : '';
+  return headline && isStop(headline) ? headline.id : '';
+}
+
+/**
+ * Whether a caption describes one moment, with its evidence and its code.
+ * @param {Caption} caption
+ */
+export function isStop({ id, phase, statement }) {
+  return (phase > 0 || id.startsWith('merge-')) && !statement;
 }
 
 /**

@@ -43,7 +43,7 @@ const MEANINGS = [
   ['.leaderless', 'Grey: these keys had no working leader, but no write outage was measured then.'],
   ['.lengths', 'How long these keys were unavailable for writes.'],
   ['.shut', 'Red: a write outage. No write to these keys was acknowledged.'],
-  ['.readable', 'Pale red: a split or a change of the leader paused writes.'],
+  ['.readable', 'Pale red: a split, a merge or a change of the leader paused writes.'],
   ['.owners', 'Who led these keys from here on.'],
   ['.marks', 'An event. Select its symbol to see what caused it.'],
   ['.bands', 'Time runs to the right, and the colour says which shard had these keys.'],

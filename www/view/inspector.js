@@ -108,7 +108,7 @@ const DESCRIPTIONS = {
       title: shard.name,
       facts: [
         ['range', range([shard.first, shard.last])],
-        ['epoch', `${shard.version}.${shard.confVer} (splits . membership changes)`],
+        ['epoch', `${shard.version}.${shard.confVer} (version . membership changes)`],
         ['leader', shard.leader === null ? 'none' : nodeName(shard.leader)],
         ['load', `${count(shard.opsPerSecond)} requests/s${shard.hot ? ', hot' : ''}`],
         ['latency', shard.latencyNs > 0 ? latencyOf(shard) : 'no operation in the last second'],

@@ -44,6 +44,7 @@ const ENTRIES = [
   ['committed', 'data', 'committed'],
   ['applied', 'data', 'applied'],
   ['applied', 'split', 'split'],
+['applied','freeze','merge: freeze'],['applied','absorb','merge: absorb'],['applied','fence','cancelled merge: fence'],['applied','thaw','cancelled merge: thaw'],
   ['applied', 'membership', 'membership change'],
   ['applied', 'blank', "a new leader's blank entry"],
 ];
@@ -51,7 +52,7 @@ const ENTRIES = [
 /** @type {[string, string][]} */
 const BANDS = [
   ['band hue-0', 'writable: the colour is the shard'],
-  ['readable hue-none', 'pause: a split or a leader transfer is in progress'],
+  ['readable hue-none', 'pause: a split, a merge or a leader transfer is in progress'],
   ['shut', 'write outage: a write was waiting, and none was acknowledged'],
 ];
 

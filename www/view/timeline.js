@@ -97,7 +97,7 @@ export class Timeline {
       interruptions.map(({ fromNs, toNs }) => toNs ?? Math.round((headNs - fromNs) / pixelNs)),
       marks.at(-1)?.seq,
       marks.length,
-      view.shards.length,
+      view.shards.map(({ rangeSinceNs }) => rangeSinceNs),
       view.sleepingRanges.length,
     ].join();
     if (isResting || drawn === this.drawn) return;
@@ -131,12 +131,12 @@ export class Timeline {
     const y = (/** @type {number} */ key) => TOP + partOf(view, key) * this.height;
     const scales = { ...scale, y };
     const endNs = Math.max(headNs, view.timeNs);
-    const histories = historiesOf(view.shards, marks);
-    const { bands, outage, noLeader, pause } = pathsOf(interruptions, histories, scales, endNs);
+    const ranges = view.shards.flatMap(rangesOf);
+    const { bands, outage, noLeader, pause } = pathsOf(interruptions, ranges, scales, endNs);
     const inside = marks.filter((m) => m.timeNs >= scale.from && m.timeNs <= scale.to);
     // Shards that sleep have no band.
     const isShown = (/** @type {Mark} */ { shard }) =>
-      view.sleepingRanges.length === 0 || histories.some((history) => history.shard.id === shard);
+      view.sleepingRanges.length === 0 || ranges.some((range) => range.shard === shard);
     const elections = inside.filter(
       (m) => m.name === 'role_changed' && / leads /.test(m.text) && isShown(m),
     );
@@ -146,7 +146,7 @@ export class Timeline {
       <g class="shut"><path class="readable hue-none" d=${pause}></path><path class="shut leaderless" d=${noLeader}></path><path class="shut" d=${outage}></path></g>
       <g class="ticks">${this.#drawTicks(scale, view.timeNs)}</g>
       <g class="marks">${repeat(withRoom(inside, scale), seqOf, (mark) => this.#drawMark(mark, scale, view))}</g>
-      <g class="owners">${repeat(elections, seqOf, (mark) => this.#drawLeader(mark, elections, histories, scales, endNs))}</g>
+      <g class="owners">${repeat(elections, seqOf, (mark) => this.#drawLeader(mark, elections, ranges, scales, endNs))}</g>
       <g class="lengths">${interruptions.map((one) => drawGapLabel(one, interruptions, scales, endNs))}</g>`;
   }
 
@@ -191,13 +191,13 @@ export class Timeline {
    * Who led a shard from a moment on.
    * @param {Mark} mark
    * @param {Mark[]} elections
-   * @param {ShardHistory[]} histories
+   * @param {HeldRange[]} ranges
    * @param {Scales} scales
    * @param {number} endNs of the run so far
    */
-  #drawLeader({ seq, shard, node, text, timeNs }, elections, histories, { x, y }, endNs) {
-    const keys = histories.find((history) => history.shard.id === shard)?.rangeAt(timeNs);
-    const [top, bottom] = keys ? [y(keys[0]), y(keys[1] + 1)] : [TOP, TOP + this.height];
+  #drawLeader({ seq, shard, node, text, timeNs }, elections, ranges, { x, y }, endNs) {
+    const keys = ranges.findLast((range) => range.shard === shard && range.fromNs <= timeNs);
+    const [top, bottom] = keys ? [y(keys.first), y(keys.last + 1)] : [TOP, TOP + this.height];
     const height = bottom - top;
     const next = elections.find((m) => m.shard === shard && m.seq > seq);
     const isCrowded = x(next?.timeNs ?? endNs) - x(timeNs) < LEADER_WIDTH;
@@ -254,48 +254,24 @@ export function scaleOf({ headNs, spanNs, phaseEndNs, branches }, now, width) {
   return { from, to: end, width, x: (ns) => ((ns - from) / (end - from)) * width };
 }
 
-/** @typedef {{ shard: Shard, createdNs: number, rangeAt(ns: number): [number, number] }} ShardHistory when a shard was created, and its keys at each time */
+/** @typedef {Shard['formerRanges'][number]} HeldRange the keys that a shard held for some time */
 
 /**
- * @param {Shard[]} shards
- * @param {Mark[]} marks
- * @returns {ShardHistory[]}
+ * @param {Shard} shard
+ * @returns {HeldRange[]}
  */
-function historiesOf(shards, marks) {
-  const createdAt = (/** @type {Shard} */ { name }) =>
-    marks.find((m) => m.name === 'split_applied' && m.text.includes(`| ${name} `))?.timeNs;
-  const histories = shards.map((shard) => ({
-    shard,
-    createdNs: shard.origin ? (createdAt(shard) ?? 0) : 0,
-  }));
-  return histories.map(({ shard, createdNs }) => ({
-    shard,
-    createdNs,
-    /** @param {number} ns */
-    rangeAt(ns) {
-      // Until a child was split off, its keys and those of its own children belonged to the parent.
-      let { last } = shard;
-      const addChildren = (/** @type {number} */ parent) => {
-        for (const child of histories) {
-          if (child.shard.origin?.parent !== parent || child.createdNs <= ns) continue;
-          last = Math.max(last, child.shard.last);
-          addChildren(child.shard.id);
-        }
-      };
-      addChildren(shard.id);
-      return /** @type {[number, number]} */ ([shard.first, last]);
-    },
-  }));
+function rangesOf({ id, first, last, rangeSinceNs, formerRanges }) {
+  return [...formerRanges, { shard: id, first, last, fromNs: rangeSinceNs, toNs: Number.POSITIVE_INFINITY }];
 }
 
 /**
  * The paths of the shards' bands, and of each kind of interruption.
  * @param {Interruption[]} interruptions
- * @param {ShardHistory[]} histories
+ * @param {HeldRange[]} ranges
  * @param {Scales} scales
  * @param {number} runEndNs how far the run has come; an interruption that lasts is drawn only up to there
  */
-function pathsOf(interruptions, histories, { x, y, from: startNs, to: endNs }, runEndNs) {
+function pathsOf(interruptions, ranges, { x, y, from: startNs, to: endNs }, runEndNs) {
   const box = (
     /** @type {number} */ a,
     /** @type {number} */ b,
@@ -306,16 +282,10 @@ function pathsOf(interruptions, histories, { x, y, from: startNs, to: endNs }, r
     const [top, bottom] = [y(keys[0]), y(keys[1] + 1)];
     return `M${left} ${top}H${Math.max(right, left + 1.5)}V${bottom}H${left}z`;
   };
-  const creationsNs = histories.map((history) => history.createdNs).sort((a, b) => a - b);
   /** @type {Map<number, string>} */
   const bands = new Map();
-  for (const { shard, createdNs, rangeAt } of histories) {
-    const cuts = [createdNs, ...creationsNs.filter((ns) => ns > createdNs), endNs];
-    const d = cuts.map((from, i) =>
-      i + 1 < cuts.length ? box(from, cuts[i + 1] ?? 0, rangeAt(from)) : '',
-    );
-    bands.set(shard.id, d.join(''));
-  }
+  for (const { shard, first, last, fromNs, toNs } of ranges)
+    bands.set(shard, (bands.get(shard) ?? '') + box(fromNs, toNs, [first, last]));
   const gaps = { outage: '', noLeader: '', pause: '' };
   for (const { kind, fromNs, toNs, first, last } of interruptions)
     gaps[kind] += box(fromNs, toNs ?? runEndNs, [first, last]);

@@ -75,8 +75,8 @@ impl fmt::Display for FailedAttempt {
             FailureReason::ShardNotFound => write!(f, "{node} holds no replica of {shard}."),
             FailureReason::NotReady => write!(
                 f,
-                "{node} could not serve {shard}: it reached no quorum, or has just become the \
-                 leader."
+                "{node} could not serve {shard}: it reached no quorum, has just become the \
+                 leader, or has frozen the shard for a merge."
             ),
             FailureReason::Busy => write!(
                 f,

@@ -10,8 +10,8 @@ use crate::key::{Epoch, KeyRange};
 use crate::message::Message;
 use crate::network::Envelope;
 use crate::raft::message::Sender;
-use crate::raft::rows;
 use crate::raft::types::{NodeBatch, Part, Record, RecordState, ReplicaRows, Row};
+use crate::raft::{frozen, rows};
 use crate::replica::{Replica, Start};
 use crate::runtime::Time;
 
@@ -122,12 +122,19 @@ impl Node {
     }
 
     /// Another shard whose replica on this node holds a part of `range`, or is installing a snapshot that
-    /// does (TiKV: `check_snapshot` and `pending_snapshot_regions`).
-    pub(super) fn find_overlap(&self, shard: ShardId, range: &KeyRange) -> Option<ShardId> {
+    /// does (TiKV: `check_snapshot` and `pending_snapshot_regions`). Replicas that the snapshot `replaces` do not count.
+    pub(super) fn find_overlap(
+        &self,
+        shard: ShardId,
+        range: &KeyRange,
+        replaces: &dyn Fn(ReplicaId) -> bool,
+    ) -> Option<ShardId> {
         plant!(OverlappingSnapshotInstalled => return None);
         let mut others = self.replicas();
         others.retain(|replica| replica.address().shard != shard);
-        let holds = |r: &&Replica| r.range().is_some_and(|held| held.overlaps(range));
+        let holds = |r: &&Replica| {
+            r.range().is_some_and(|held| held.overlaps(range)) && !replaces(r.address().replica)
+        };
         let installs = |r: &&Replica| r.installing().iter().any(|held| held.overlaps(range));
         let found = others.iter().find(holds).or_else(|| others.iter().find(installs));
         found.map(|replica| replica.address().shard)
@@ -142,12 +149,16 @@ impl Node {
         }
     }
 
-    /// Whether a removed replica still has to transfer its leadership. It is destroyed only after that, so
-    /// that its shard is never without a leader.
-    pub(super) fn leads_after_removal(&self, address: ReplicaAddress) -> bool {
-        let here = self.replica(address.shard).filter(|here| here.address() == address);
-        let raft = here.and_then(|here| here.raft());
-        raft.is_some_and(|raft| raft.machine().is_removed() && raft.is_leader())
+    /// Why a replica that placement wants to destroy must stay for now.
+    pub(super) fn reason_to_keep(&self, address: ReplicaAddress) -> Option<&'static str> {
+        let here = self.replica(address.shard).filter(|here| here.address() == address)?;
+        // Otherwise its shard would be without a leader.
+        if here.raft().is_some_and(|raft| raft.machine().is_removed() && raft.is_leader()) {
+            return Some("the replica must transfer its leadership first");
+        }
+        plant!(FrozenCopyDestroyedEarly => return None);
+        frozen::is_needed(self.disk(), address.replica)
+            .then_some("the left shard must absorb the replica first")
     }
 
     /// Destroys a replica: one batch deletes its rows and writes a tombstone. Returns a future that waits
@@ -158,7 +169,7 @@ impl Node {
     /// because its disk has a newer replica of the shard, or because the disk itself is newer than the
     /// replica. An older replica of the shard stays.
     pub(super) fn destroy(&self, address: ReplicaAddress) -> impl Future<Output = ()> + use<> {
-        let ReplicaAddress { node, shard, replica } = address;
+        let ReplicaAddress { shard, replica, .. } = address;
         let context = &self.0.context;
         let held = self.replica(shard);
         let here = held.clone().filter(|held| held.address() == address);
@@ -174,13 +185,7 @@ impl Node {
         plant!(RemovedReplicaStays => let needs_tombstone = false);
         let mut batch = NodeBatch::default();
         if needs_tombstone {
-            plant!(DestroyedGoesOn => let here = None);
-            if let Some(here) = here {
-                here.stop();
-                self.0.replicas.borrow_mut().remove(&shard);
-                self.record_destroyed(address);
-            }
-            context.trace.record(EventKind::ReplicaDestroyed { node, shard, replica, epoch });
+            self.remove_replica(address, epoch);
             batch.delete_range(replica.rows());
             plant!(DestroyLeavesRows => batch = NodeBatch::default());
             // The newest tombstone of a shard replaces all older ones.
@@ -189,10 +194,28 @@ impl Node {
                 batch.delete_range(older.rows());
             }
             plant!(NoTombstone => return context.disk.write_durable(batch));
-            let record = Record { shard, state: RecordState::Tombstone(epoch) };
-            batch.put(replica.row(Part::Record), Row::Record(record));
+            rows::put_tombstone(&mut batch, address, epoch);
         }
         context.disk.write_durable(batch)
+    }
+
+    /// Removes a destroyed replica from memory. The caller deletes its rows.
+    pub(super) fn remove_replica(&self, address: ReplicaAddress, epoch: Epoch) {
+        if self.stop_replica(address) {
+            self.record_destroyed(address);
+        }
+        let ReplicaAddress { node, shard, replica } = address;
+        self.0.context.trace.record(EventKind::ReplicaDestroyed { node, shard, replica, epoch });
+    }
+
+    /// Stops a replica for good. Returns whether the node held it.
+    pub(super) fn stop_replica(&self, address: ReplicaAddress) -> bool {
+        plant!(DestroyedGoesOn => return false);
+        let here = self.replica(address.shard).filter(|here| here.address() == address);
+        let Some(here) = here else { return false };
+        here.stop();
+        self.0.replicas.borrow_mut().remove(&address.shard);
+        true
     }
 
     fn record_destroyed(&self, address: ReplicaAddress) {

@@ -9,6 +9,7 @@ mod health;
 mod heartbeat;
 mod join;
 mod load;
+mod merge;
 mod neighbours;
 mod operation_queue;
 #[cfg(feature = "plants")]
@@ -261,11 +262,11 @@ impl Node {
 
     /// Reacts to a change that one of the node's replicas reports.
     fn handle(&self, event: ToNode) {
-        if let ToNode::SplitApplied { child, .. } = event {
-            self.stop_uninitialized(child);
-        }
-        if let ToNode::BecameLeader(shard) = event {
-            return self.campaign_for_children(shard);
+        match event {
+            ToNode::SplitApplied { child, .. } => self.stop_uninitialized(child),
+            ToNode::BecameLeader(shard) => return self.campaign_for_children(shard),
+            ToNode::Absorbed(address, epoch) => return self.remove_replica(address, epoch),
+            _ => {}
         }
         // In a task of its own, so that the replica first finishes what it is doing.
         let node = self.clone();
@@ -280,7 +281,8 @@ impl Node {
                 ToNode::Removed(address) => node.destroy_removed(address),
                 // The replica may still lead, cut off from the majority that removed it. Nobody needs it.
                 ToNode::Expelled(address) => drop(node.destroy(address)),
-                ToNode::BecameLeader(_) => {}
+                ToNode::CannotAbsorb(address) => node.mark_damaged(address),
+                ToNode::BecameLeader(_) | ToNode::Absorbed(..) => {}
             }
         });
     }

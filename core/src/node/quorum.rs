@@ -26,6 +26,7 @@ impl Node {
                 self.replicas().iter().for_each(Replica::hand_over_if_slow);
             }
             self.hand_over_if_stalled();
+            self.cancel_overdue_merges();
             self.campaign_where_leaderless(interval);
         }
     }

@@ -8,6 +8,7 @@ use crate::event::EventKind;
 use crate::id::ShardId;
 use crate::message::{Message, OrderReply, PlacementOrder};
 use crate::network::{Envelope, ReplyTo};
+use crate::raft::frozen;
 use crate::raft::message::{RaftMessage, RaftReply, Rpc};
 use crate::replica::WakeReason;
 use crate::traffic::MessageKind;
@@ -39,6 +40,10 @@ impl Node {
             (Some(shard), Message::Order(order)) => {
                 context.spawn(self.clone().execute_order(reply_to, shard, order.clone()));
             }
+            (Some(shard), &Message::CancelMerge(merge)) => {
+                let order = super::merge::cancellation(shard, merge);
+                context.spawn(self.clone().execute_order(reply_to, shard, order));
+            }
             (Some(shard), Message::Forward(request)) => {
                 context.spawn(self.clone().forward(reply_to, shard, *request));
             }
@@ -48,7 +53,7 @@ impl Node {
             (_, Message::DestroyReplicas(removed)) => {
                 for (shard, replica) in removed {
                     let address = self.address(*shard, *replica);
-                    if !self.leads_after_removal(address) {
+                    if self.reason_to_keep(address).is_none() {
                         drop(self.destroy(address));
                     }
                 }
@@ -83,7 +88,8 @@ impl Node {
         self.wake(&replica, reason);
         match rpc {
             Rpc::Snapshot { state, .. } => {
-                if let Some(overlaps) = self.find_overlap(shard, &state.range) {
+                let is_absorbed = |other| frozen::is_absorbed_by(self.disk(), other, state);
+                if let Some(overlaps) = self.find_overlap(shard, &state.range, &is_absorbed) {
                     let node = context.node;
                     context.trace.record(EventKind::SnapshotRefused { node, shard, overlaps });
                     return refuse(RaftReply::NotNow { kind });
@@ -108,11 +114,16 @@ impl Node {
             return;
         };
         let context = &self.0.context;
+        // An offer names no version. The snapshot does, and is checked again.
+        let may_be_absorbed =
+            |other| frozen::merge_of(self.disk(), other).is_some_and(|merge| merge.left == shard);
         let deadline = context.runtime.now() + OFFER_TIMEOUT;
         while context.runtime.now() < deadline {
             let replica = self.replica(shard).filter(|replica| replica.address().replica == to);
             let running = replica.filter(|replica| replica.raft().is_some());
-            if let Some(replica) = running.filter(|_| self.find_overlap(shard, &range).is_none()) {
+            if let Some(replica) =
+                running.filter(|_| self.find_overlap(shard, &range, &may_be_absorbed).is_none())
+            {
                 plant!(MessageToWrongShard => return self.misroute(&replica, envelope));
                 return replica.answer(envelope);
             }
@@ -128,8 +139,8 @@ impl Node {
         let reply = match order {
             PlacementOrder::Destroy { replica } => {
                 let address = self.address(shard, replica);
-                if self.leads_after_removal(address) {
-                    OrderReply::Unknown("the replica must transfer its leadership first".into())
+                if let Some(why) = self.reason_to_keep(address) {
+                    OrderReply::Unknown(why.into())
                 } else {
                     self.destroy(address).await;
                     OrderReply::Destroyed

@@ -60,7 +60,7 @@ impl Node {
         let replica = self.find(shard, key, version)?;
         let proof = replica.read_barrier(mode).await?;
         plant!(ReadNotRechecked => return Ok((replica.clone(), replica.read(request), proof)));
-        // The shard may have been split while the read waited, or a newer replica may have replaced this one.
+        // The shard may have been split or frozen while the read waited, or a newer replica may have replaced this one.
         // The newer replica may have less data, and the barrier does not hold for it.
         let now = self.find(shard, key, version)?;
         plant!(NewerReplicaReads => let replica = now.clone());
@@ -71,11 +71,14 @@ impl Node {
         Ok((now, reply, proof))
     }
 
-    /// The replica of `shard`, if it holds `key` at the epoch `version`.
+    /// The replica of `shard`, if it holds `key` at the epoch `version`, and is not frozen.
     fn find(&self, shard: ShardId, key: Key, version: u64) -> Result<Replica, Reply> {
         let replica = self.replica(shard);
         let serves = replica.as_ref().and_then(|replica| replica.serves(key, version));
+        let is_frozen = replica.as_ref().and_then(Replica::frozen).is_some();
+        plant!(FrozenShardServesReads => let is_frozen = false);
         match (replica, serves) {
+            (_, Some(true)) if is_frozen => Err(Reply::NotReady),
             (Some(replica), Some(true)) => Ok(replica),
             (_, None) if self.locate(key).is_none() => Err(Reply::ShardNotFound),
             _ => Err(Reply::EpochNotMatch(Vec::new())),

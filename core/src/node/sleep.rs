@@ -180,10 +180,11 @@ impl Node {
         &self,
         envelope: Envelope<Message>,
     ) -> Option<Envelope<Message>> {
-        // Raft messages are admitted first. A replica need not wake to be destroyed.
+        // Raft messages are admitted first. A replica need not wake to be destroyed, or to count its keys.
         let needs_raft = !matches!(
             envelope.payload,
-            Message::Raft(_) | Message::Order(PlacementOrder::Destroy { .. })
+            Message::Raft(_)
+                | Message::Order(PlacementOrder::Destroy { .. } | PlacementOrder::CountKeys)
         );
         let replica = envelope.shard.filter(|_| needs_raft).and_then(|shard| self.replica(shard));
         let Some(replica) = replica else { return Some(envelope) };

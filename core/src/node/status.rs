@@ -1,5 +1,7 @@
 //! The status of a node and its shards as plain data, for views, metrics and checkers.
 
+use std::cmp::Reverse;
+
 use serde::{Deserialize, Serialize};
 
 use super::{Node, NodeStatus};
@@ -77,6 +79,12 @@ impl Node {
         addresses.into_iter().map(|address| LogTail::read(address, disk, entries)).collect()
     }
 
+    /// The shard that is to absorb `shard`, if its replica on this node is frozen at that epoch.
+    pub fn merge_target(&self, shard: &Descriptor) -> Option<ShardId> {
+        let merge = self.replica(shard.shard)?.frozen()?;
+        (merge.right_epoch == shard.epoch).then_some(merge.left)
+    }
+
     /// The newest membership that the replica of `shard` has applied.
     pub fn applied_membership(&self, shard: ShardId) -> Option<StoredMembership> {
         let replica = self.replica(shard)?;
@@ -102,7 +110,8 @@ impl Node {
     }
 }
 
-/// The shards, each by the newest descriptor that any replica has applied, by range.
+/// The shards, each by the newest descriptor that any replica has applied, by range. A shard that was merged away
+/// is left out, even if some of its replicas remain.
 pub fn shards(applied: impl Iterator<Item = Descriptor>) -> Vec<Descriptor> {
     let mut newest: Vec<Descriptor> = Vec::new();
     // All nodes list their shards in the same order. So the next shard is usually the one after the last match.
@@ -118,7 +127,14 @@ pub fn shards(applied: impl Iterator<Item = Descriptor>) -> Vec<Descriptor> {
         }
         next = at + 1;
     }
-    insertion_sort::by_key(&mut newest, |d| (d.range.start, d.shard));
+    // A shard comes after all that can supersede it.
+    insertion_sort::by_key(&mut newest, |d| (d.range.start, Reverse(d.epoch.version), d.shard));
+    let mut covering: Vec<Descriptor> = Vec::new();
+    newest.retain(|shard| {
+        covering.retain(|before| before.range.contains(shard.range.start));
+        covering.push(Descriptor { members: Vec::new(), ..*shard });
+        !covering.iter().any(|before| before.supersedes(shard))
+    });
     newest
 }
 

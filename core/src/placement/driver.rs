@@ -158,7 +158,7 @@ impl Placement {
     ///
     /// Ignores a report that is older than what placement knows. Such a leader has not applied the
     /// latest change yet, or has no quorum, and a plan based on it could repeat a step.
-    async fn ask_leader(&self, shard: ShardId) -> Option<(NodeId, ShardReport)> {
+    pub(super) async fn ask_leader(&self, shard: ShardId) -> Option<(NodeId, ShardReport)> {
         let members = self.0.store.shard(shard);
         let members = members.iter().flat_map(|d| &d.members).map(|m| m.node);
         let leader = self.leader(shard);
@@ -252,6 +252,9 @@ impl Driver {
         let placement = self.placement.clone();
         let store = &placement.0.store;
         store.wait_until_durable().await;
+        if store.is_absorbed(self.shard) {
+            return ReconcileResult::Done;
+        }
         let Some((leader, report)) = self.placement.ask_leader(self.shard).await else {
             return ReconcileResult::Leaderless;
         };
@@ -511,8 +514,10 @@ impl Driver {
                 PlacementOrder::Transfer { to: report.descriptor.member_on(to)?.replica }
             }
             PlacementStep::LeaveJoint {} => PlacementOrder::LeaveJoint { epoch },
-            // `next_step` never plans these. Splits and destructions are ordered elsewhere.
-            PlacementStep::Split { .. } | PlacementStep::Destroy { .. } => return None,
+            // `next_step` never plans these. Splits, merges and destructions are ordered elsewhere.
+            PlacementStep::Split { .. }
+            | PlacementStep::Merge { .. }
+            | PlacementStep::Destroy { .. } => return None,
         };
         Some((step, order))
     }

@@ -46,6 +46,10 @@ impl HeartbeatState {
     pub(super) fn new(started_at: Time) -> Self {
         Self { started_at, ..Self::default() }
     }
+
+    pub(super) fn forget(&mut self, shard: ShardId) {
+        self.leaders.remove(&shard);
+    }
 }
 
 impl Placement {
@@ -177,6 +181,7 @@ impl Placement {
         self.replace_unreachable_leaders();
         self.replace_lost_nodes();
         self.rebalance();
+        self.merge_cold_shards();
         let held = heartbeat.holds.iter().copied();
         let gone: Vec<(ShardId, ReplicaId)> =
             held.filter(|(_, replica)| self.0.store.removed_replica(*replica).is_some()).collect();
@@ -232,7 +237,7 @@ impl Placement {
         let shard = descriptor.shard;
         let old = self.0.store.shard(shard);
         let outdated = old.as_ref().is_some_and(|old| old.epoch > descriptor.epoch);
-        if outdated || !self.record_leader(shard, leader, term) {
+        if outdated || self.0.store.is_absorbed(shard) || !self.record_leader(shard, leader, term) {
             return false;
         }
         if old.is_none_or(|old| *old != *descriptor) {

@@ -36,6 +36,9 @@ const REPORTS_AVERAGED: u32 = 16;
 /// A follower's report counts for this long. Heartbeats arrive every half a second.
 const FOLLOWER_LOAD_TTL: Duration = Duration::from_millis(750);
 
+/// A shard is cold while its average load is at most this part of a hot shard's. So two cold shards together are far from hot.
+const COLD_PART: u32 = 10;
+
 /// The reported load.
 #[derive(Default)]
 pub(super) struct LoadTracker {
@@ -46,13 +49,35 @@ pub(super) struct LoadTracker {
     last_transfer: Option<(ShardId, NodeId, NodeId)>,
 }
 
+impl LoadTracker {
+    /// How long the shard has been cold at its present version.
+    pub(super) fn cold_for(&self, shard: &Descriptor) -> Option<Duration> {
+        let entry =
+            self.shards.get(&shard.shard).filter(|entry| entry.version == shard.epoch.version)?;
+        entry.cold.map(|(first, last)| last.since(first))
+    }
+
+    /// Makes the shard's time as a cold one start again.
+    pub(super) fn restart_cold_time(&mut self, shard: ShardId) {
+        if let Some(entry) = self.shards.get_mut(&shard) {
+            entry.cold = None;
+        }
+    }
+
+    pub(super) fn forget(&mut self, shard: ShardId) {
+        self.shards.remove(&shard);
+    }
+}
+
 #[derive(Default)]
 struct ShardLoadTracker {
-    /// The epoch version that `streak` belongs to. A split resets it.
+    /// The epoch version that `streak` belongs to. A split or a merge resets it.
     version: u64,
     streak: HotStreak,
     average: AverageLoad,
     proposed: Option<Key>,
+    /// The first and the last of the reports that have shown the shard as cold, without a break.
+    cold: Option<(Time, Time)>,
     /// The last report of each follower, and when it arrived.
     followers: LiteMap<NodeId, (Time, ShardLoad)>,
 }
@@ -113,12 +138,16 @@ impl Placement {
         entry.followers.retain(|_, (at, _)| now.since(*at) <= FOLLOWER_LOAD_TTL);
         let load = &sum_loads(load, entry.followers.values().map(|(_, load)| load));
         entry.average.add(load.operations_per_second);
+        let is_cold = entry.average.get() <= hot_operations_per_second / COLD_PART
+            && load.operations_per_second <= hot_operations_per_second / 2;
+        entry.cold = is_cold.then(|| (entry.cold.map_or(now, |(first, _)| first), now));
         let samples = entry.streak.add(load, hot_operations_per_second);
         if !entry.streak.is_hot() {
             entry.proposed = None;
         }
         let key = samples.and_then(|samples| best_split_key(&descriptor.range, &samples));
-        let is_busy = !self.is_reconciled(shard) && !self.is_stuck(shard);
+        let is_busy =
+            self.is_merging(shard) || (!self.is_reconciled(shard) && !self.is_stuck(shard));
         if auto_split == AutoSplit::Off || entry.proposed.is_some() || is_busy {
             return;
         }

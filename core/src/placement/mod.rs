@@ -12,6 +12,9 @@
 //! quorum      refuses steps that would leave a shard without a live quorum
 //! destroy     a task for each replica that must be destroyed
 //! load        splits hot shards and balances the nodes
+//! merge       a task for each merge
+//! mergeable   which shards can be merged
+//! cold        merges small, cold neighbours
 //! replace     replaces the replicas on nodes that stay down
 //! unreachable moves leaderships away from nodes that placement cannot reach
 //! outages     which nodes fail again and again
@@ -21,11 +24,14 @@
 
 mod backoffs;
 mod balance;
+mod cold;
 mod destroy;
 mod driver;
 mod heartbeats;
 pub mod hot;
 mod load;
+mod merge;
+mod mergeable;
 mod outages;
 mod plan;
 mod policy;
@@ -40,6 +46,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+pub use mergeable::{MERGED_KEYS_MAX, MergeError};
 pub use plan::{LEARNER_LAG_MAX, Layout};
 pub use policy::Policy;
 pub use quorum::voters_after;
@@ -95,6 +102,10 @@ struct Inner {
     reports: RefCell<unreachable::Reports>,
     /// When placement next looks for nodes that stay down.
     next_replacement_at: Cell<Time>,
+    /// How long neighbours must be cold before placement merges them. `None` means never.
+    merge_after: Cell<Option<Duration>>,
+    /// When placement next looks for cold neighbours.
+    next_merge_at: Cell<Time>,
 }
 
 /// The running tasks.
@@ -106,6 +117,8 @@ struct ActiveTasks {
     destroying: BTreeSet<ReplicaId>,
     /// The replicas that a command makes leaders.
     transferring: BTreeSet<ReplicaId>,
+    /// The merges in progress.
+    merges: Vec<merge::MergeHandle>,
 }
 
 impl Placement {
@@ -136,6 +149,8 @@ impl Placement {
             reports: RefCell::default(),
 
             next_replacement_at: Cell::default(),
+            merge_after: Cell::default(),
+            next_merge_at: Cell::default(),
         }));
         placement.start();
         placement
@@ -175,6 +190,9 @@ impl Placement {
             if is_unreached || known.joint || self.0.store.requested_split(shard).is_some() {
                 self.ensure_driver(shard);
             }
+        }
+        for intent in self.0.store.merges() {
+            self.spawn_merge(intent);
         }
         for (replica, _) in self.0.store.removed_replicas() {
             self.ensure_destroyed(replica);
@@ -216,7 +234,7 @@ impl Placement {
     }
 
     /// Requests a split of `shard` at `key`. Returns the new shard's id. The split starts once the
-    /// request is durable.
+    /// request is durable. The shard must not be [merging](Self::is_merging).
     pub fn request_split(&self, shard: ShardId, key: Key) -> ShardId {
         let child = self.0.store.request_split(shard, key);
         self.ensure_driver(shard);
@@ -252,7 +270,11 @@ impl Placement {
     /// still have to be destroyed, since their nodes may never come back.
     pub fn is_reconciled(&self, shard: ShardId) -> bool {
         plant!(DestructionAwaited if self.awaits_destruction(shard) => return false);
-        self.is_up() && !self.0.active.borrow().drivers.contains_key(&shard)
+        self.is_up() && !self.is_changing(shard)
+    }
+
+    fn is_changing(&self, shard: ShardId) -> bool {
+        self.0.active.borrow().drivers.contains_key(&shard) || self.is_merging(shard)
     }
 
     /// Whether placement has made no progress towards the target of `shard` for a while. Such a shard must
@@ -261,7 +283,11 @@ impl Placement {
         plant!(StuckChangeAwaited => return false);
         let active = self.0.active.borrow();
         let now = self.0.runtime.now();
-        active.drivers.get(&shard).is_some_and(|d| now.since(d.advanced_at) >= STUCK_AFTER)
+        let moved_at = active.drivers.get(&shard).map(|driver| driver.advanced_at);
+        let merge = active.merges.iter().find(|merge| merge.shards.contains(&shard));
+        moved_at
+            .or(merge.map(|merge| merge.started_at))
+            .is_some_and(|at| now.since(at) >= STUCK_AFTER)
     }
 
     /// Whether there is nothing left to do for `shard`, including the destruction of removed
@@ -277,12 +303,13 @@ impl Placement {
 
     /// Whether all shards have reached their targets.
     pub fn is_idle(&self) -> bool {
-        self.is_up() && self.0.active.borrow().drivers.is_empty()
+        let active = self.0.active.borrow();
+        self.is_up() && active.drivers.is_empty() && active.merges.is_empty()
     }
 
     /// The nodes in the target layout of `shard`, if placement is changing the shard now.
     pub fn unreached_target(&self, shard: ShardId) -> Option<BTreeSet<NodeId>> {
-        let is_changing = self.0.active.borrow().drivers.contains_key(&shard);
+        let is_changing = self.is_changing(shard);
         let layout = self.0.store.layout(shard);
         is_changing.then(|| layout.map_or_else(BTreeSet::new, |layout| layout.nodes().collect()))
     }
@@ -304,7 +331,8 @@ impl Placement {
         }
         let active = self.0.active.borrow();
         let notes = active.drivers.values().map(|d| d.note.as_str()).filter(|n| !n.is_empty());
-        let mut notes: Vec<&str> = notes.collect();
+        let mut notes: Vec<&str> =
+            active.merges.iter().map(|merge| merge.note.as_str()).chain(notes).collect();
         let more = notes.len().saturating_sub(SHARDS_NOTED_MAX);
         notes.truncate(SHARDS_NOTED_MAX);
         let text = notes.join("; ");

@@ -34,6 +34,7 @@ pub fn voters_after(step: &PlacementStep, descriptor: &Descriptor) -> Option<Vec
         // than staying in it.
         PlacementStep::Transfer { .. }
         | PlacementStep::Split { .. }
+        | PlacementStep::Merge { .. }
         | PlacementStep::Destroy { .. }
         | PlacementStep::LeaveJoint {} => None,
     }

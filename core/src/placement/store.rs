@@ -15,6 +15,7 @@ use super::plan::Layout;
 use crate::disk::{Batch, Disk};
 use crate::id::{NodeId, ReplicaId, ShardId};
 use crate::key::{Descriptor, Key};
+use crate::raft::entry::Merge;
 
 /// Number of ids that one write reserves (PD: `allocStep`, 1,000). After a crash, the unused ones are
 /// skipped. The number is small so that ids stay short.
@@ -37,6 +38,10 @@ pub enum PlacementRowKey {
     LearnerOrder(ReplicaId),
     /// A removed replica that is not known to be destroyed.
     Removed(ReplicaId),
+    /// A requested merge into this shard that is neither done nor cancelled.
+    Merge(ShardId),
+    /// The tombstone of a shard that was merged away. Its last replicas may still report it.
+    Absorbed(ShardId),
 }
 
 /// The value of a row.
@@ -48,6 +53,17 @@ pub enum PlacementRow {
     Split(Key, ShardId),
     LearnerOrder(LearnerOrder),
     Removed(ReplicaLocation),
+    Merge(MergeIntent),
+    Absorbed,
+}
+
+/// A requested merge.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct MergeIntent {
+    pub(super) left: ShardId,
+    pub(super) right: ShardId,
+    /// Set before placement orders the freeze.
+    pub(super) attempt: Option<Merge>,
 }
 
 /// The shard and node of a replica.
@@ -205,11 +221,12 @@ impl Store {
     }
 
     /// Stores a shard's new descriptor. Former members must be destroyed, and so must learners that
-    /// were ordered under an older `conf_ver` and can no longer be added. Returns both.
+    /// were ordered under an older `conf_ver` and can no longer be added, and the replicas of a shard that it has
+    /// absorbed. Returns them all.
     pub(super) fn update_shard(&self, descriptor: &Descriptor) -> Vec<ReplicaId> {
         let (shard, mut batch) = (descriptor.shard, Batch::default());
         let is_member = |replica| descriptor.members.iter().any(|m| m.replica == replica);
-        let mut gone = Vec::new();
+        let mut gone = self.remove_absorbed(descriptor, &mut batch);
         for m in self.shard(shard).iter().flat_map(|old| &old.members) {
             if !is_member(m.replica) {
                 gone.push((m.replica, ReplicaLocation { shard, node: m.node }));
@@ -274,6 +291,59 @@ impl Store {
         let mut batch = Batch::default();
         batch.delete_range(PlacementRowKey::Split(parent)..=PlacementRowKey::Split(parent));
         self.disk.write(batch, None);
+    }
+
+    /// The requested merges.
+    pub(super) fn merges(&self) -> Vec<MergeIntent> {
+        let all = PlacementRowKey::Merge(ShardId(0))..=PlacementRowKey::Merge(ShardId(u64::MAX));
+        self.rows(all, |(_, row)| match row {
+            PlacementRow::Merge(intent) => Some(*intent),
+            _ => None,
+        })
+    }
+
+    pub(super) fn set_merge(&self, intent: MergeIntent) {
+        let mut batch = Batch::default();
+        batch.put(PlacementRowKey::Merge(intent.left), PlacementRow::Merge(intent));
+        self.disk.write(batch, None);
+    }
+
+    /// Removes the request of a merge into `left`.
+    pub(super) fn finish_merge(&self, left: ShardId) {
+        let (key, mut batch) = (PlacementRowKey::Merge(left), Batch::default());
+        batch.delete_range(key..=key);
+        self.disk.write(batch, None);
+    }
+
+    /// Whether the shard was merged away.
+    pub(super) fn is_absorbed(&self, shard: ShardId) -> bool {
+        self.disk.get(&PlacementRowKey::Absorbed(shard)).is_some()
+    }
+
+    /// If `left` has absorbed its neighbour, replaces the neighbour's rows by a tombstone. Returns its replicas.
+    fn remove_absorbed(
+        &self,
+        left: &Descriptor,
+        batch: &mut Batch<PlacementRowKey, PlacementRow>,
+    ) -> Vec<(ReplicaId, ReplicaLocation)> {
+        let intent = self.merges().into_iter().find(|intent| intent.left == left.shard);
+        let right = intent.and_then(|intent| self.shard(intent.right));
+        let Some(right) = right.filter(|right| left.supersedes(right)) else { return Vec::new() };
+        let shard = right.shard;
+        let mut gone = Vec::new();
+        let mut keys = vec![PlacementRowKey::Shard(shard), PlacementRowKey::Layout(shard)];
+        for member in &right.members {
+            gone.push((member.replica, ReplicaLocation { shard, node: member.node }));
+        }
+        for (replica, order) in self.ordered_learners(shard) {
+            gone.push((replica, order.location));
+            keys.push(PlacementRowKey::LearnerOrder(replica));
+        }
+        for key in keys {
+            batch.delete_range(key..=key);
+        }
+        batch.put(PlacementRowKey::Absorbed(shard), PlacementRow::Absorbed);
+        gone
     }
 
     /// Returns the id for a learner on `location.node`. If one was already ordered there under the

@@ -35,6 +35,10 @@ struct LastReport {
 }
 
 impl Reports {
+    pub(super) fn forget(&mut self, shard: ShardId) {
+        self.shards.remove(&shard);
+    }
+
     /// Records that the leader of `shard` has reported.
     pub(super) fn record(&mut self, shard: ShardId, now: Time) {
         self.shards.insert(shard, LastReport { at: now, asked: 0 });

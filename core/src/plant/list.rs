@@ -219,6 +219,28 @@ plants! {
     SnapshotNotOffered, "snapshot-not-offered",
         "A leader sends a snapshot without asking whether the node has room for it.", ["S23"];
 
+    // Merges.
+    FrozenShardAppliesWrites, "frozen-shard-applies-writes",
+        "A write that follows the freeze in the log takes effect.", ["S24"];
+    FrozenShardServesReads, "frozen-shard-serves-reads",
+        "A frozen replica serves reads.", ["S24"];
+    FreezeConfirmedBeforeFlush, "freeze-confirmed-before-flush",
+        "A replica confirms the freeze before it is durable.", ["S25"];
+    AbsorbedWithoutConfirmation, "absorbed-without-confirmation",
+        "The left shard absorbs the right one as soon as a quorum has stored the freeze.", ["S25"];
+    FrozenCopyDestroyedEarly, "frozen-copy-destroyed-early",
+        "A node destroys a frozen replica before the left shard has absorbed it there.", ["S25"];
+    ThawedWithoutFence, "thawed-without-fence",
+        "A node thaws the right shard although the left one can still absorb it.", ["S26"];
+    SessionsNotMerged, "sessions-not-merged",
+        "A merge drops the client sessions of the right shard.", ["S16"];
+    MergedVersionIgnoresRight, "merged-version-ignores-right",
+        "The version of a merged shard exceeds only that of the left shard.", ["S8"];
+    SnapshotLeavesFrozenCopy, "snapshot-leaves-frozen-copy",
+        "A replica that learns of a merge from a snapshot leaves the absorbed replica on its node.", ["S2"];
+    OnlyPlacementThaws, "only-placement-thaws",
+        "A shard stays frozen while placement is down.", ["T1"];
+
     // Clients.
     StaleRouteNeverRepaired, "stale-route-never-repaired",
         "A router ignores the answer that its route is stale.", ["liveness"];

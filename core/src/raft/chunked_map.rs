@@ -199,6 +199,13 @@ impl<K: Ord + Copy + Hash, V: Copy + Hash> ChunkedMap<K, V> {
         Self { chunks, len, digest }
     }
 
+    /// Adds the pairs of `right`, whose keys must all be greater. Both maps share the chunks.
+    pub(crate) fn append(&mut self, right: &Self) {
+        self.chunks.extend(right.chunks.iter().cloned());
+        self.len += right.len;
+        self.digest = self.digest.wrapping_add(right.digest);
+    }
+
     /// The position of the chunk that has `key`, if the map has it: the last one that does not begin after it.
     fn chunk_of(&self, key: &K) -> usize {
         self.chunks.partition_point(|chunk| chunk.pairs[0].0 <= *key).saturating_sub(1)

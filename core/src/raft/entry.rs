@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::types::{Entry, EntryPayload};
-use crate::event::EntryKind;
+use crate::event::{EntryKind, MergeStep};
 use crate::id::{ClientId, NodeId, ReplicaId, ShardId};
 use crate::key::{Epoch, Key};
 use crate::operation::{Change, WriteAnswer};
@@ -18,6 +18,8 @@ pub enum Proposal {
     Write(Write),
     /// A split (TiKV: `AdminCmdType::BatchSplit`).
     Split(Split),
+    /// A step of a merge.
+    Merge(MergeStep, Merge),
 }
 
 /// A client's write. Each `(client, serial)` takes effect once, even if the client retries.
@@ -48,11 +50,47 @@ pub struct Split {
     pub replicas: Vec<(NodeId, ReplicaId)>,
 }
 
+/// One attempt to merge two adjacent shards. Its steps have an effect only at these epochs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Merge {
+    /// The shard with the smaller keys, which remains.
+    pub left: ShardId,
+    /// The left shard's epoch before the merge.
+    pub left_epoch: Epoch,
+    /// The shard that is absorbed.
+    pub right: ShardId,
+    /// The right shard's epoch before the merge.
+    pub right_epoch: Epoch,
+}
+
+impl Merge {
+    /// The shard that takes `step`, and the other one.
+    pub(crate) fn shards(&self, step: MergeStep) -> (ShardId, ShardId) {
+        match step {
+            MergeStep::Absorb | MergeStep::Fence => (self.left, self.right),
+            MergeStep::Freeze | MergeStep::Thaw => (self.right, self.left),
+        }
+    }
+
+    /// The left shard's version after the fence. A left shard that reaches it never absorbs the right one in this attempt.
+    pub(crate) fn fenced_version(&self) -> u64 {
+        self.left_epoch.version + 1
+    }
+
+    /// The version of the merged shard. It exceeds those of both shards, so routers prefer it. It also skips the fenced
+    /// version, so the two outcomes cannot be confused.
+    pub(crate) fn merged_version(&self) -> u64 {
+        plant!(MergedVersionIgnoresRight => return self.fenced_version() + 1);
+        self.fenced_version().max(self.right_epoch.version) + 1
+    }
+}
+
 impl fmt::Display for Proposal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Write(w) => write!(f, "{}#{} {} {}", w.client, w.serial, w.key, w.change),
             Self::Split(s) => write!(f, "split at {} into {}", s.key, s.child),
+            Self::Merge(step, m) => write!(f, "merge {} into {}: {step:?}", m.right, m.left),
         }
     }
 }
@@ -82,6 +120,10 @@ pub enum Applied {
     /// The shard may have forgotten the client's last write, because it remembers only
     /// [`SESSIONS_MAX`](super::state::SESSIONS_MAX) clients. The write has no effect.
     SessionExpired,
+    /// The step of a merge is done.
+    MergeStep,
+    /// The shard is frozen for a merge. The entry has no effect.
+    Frozen,
 }
 
 impl fmt::Display for Applied {
@@ -110,5 +152,6 @@ pub fn entry_kind(entry: &Entry) -> EntryKind {
         EntryPayload::Membership(_) => EntryKind::Membership,
         EntryPayload::Normal(Proposal::Write(_)) => EntryKind::Data,
         EntryPayload::Normal(Proposal::Split(_)) => EntryKind::Split,
+        EntryPayload::Normal(Proposal::Merge(step, _)) => EntryKind::Merge(*step),
     }
 }

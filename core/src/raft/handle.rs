@@ -288,6 +288,11 @@ impl RaftHandle {
         keep_removed: bool,
     ) -> Result<(), WriteError> {
         self.check_epoch(epoch)?;
+        // A membership is in force as soon as it is in the log, so the state machine could not refuse it.
+        if self.machine.frozen().is_some() || self.machine.unapplied_merge_steps().next().is_some()
+        {
+            return Err(WriteError::Refused("the shard is being merged".into()));
+        }
         let last_membership_log_id = *self.machine.membership().log_id();
         let unchanged = Some(Precondition::LastMembershipLogId { last_membership_log_id });
         plant!(StepWithoutPrecondition => let unchanged = None);

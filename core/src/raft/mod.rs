@@ -12,6 +12,7 @@ mod compaction;
 pub mod config;
 pub mod entry;
 mod error;
+pub(crate) mod frozen;
 pub mod gate;
 pub mod handle;
 pub mod log_store;

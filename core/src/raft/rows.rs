@@ -6,7 +6,7 @@ use super::types::{
     NodeBatch, NodeDisk, Part, Record, RecordState, ReplicaRows, Row, RowKey, StoredSnapshot,
 };
 use crate::id::{NodeId, ReplicaAddress, ReplicaId};
-use crate::key::{Descriptor, KeyRange};
+use crate::key::{Descriptor, Epoch, KeyRange};
 
 /// The owner of the node's own rows: no replica has this id.
 pub const NODE: ReplicaId = ReplicaId(0);
@@ -58,6 +58,12 @@ pub fn fence_off(disk: &NodeDisk, replica: ReplicaId) {
     let record = Record { shard, state: RecordState::Damaged };
     batch.delete_range(replica.rows()).put(replica.row(Part::Record), Row::Record(record));
     disk.format(batch);
+}
+
+/// Writes the tombstone of a replica that was destroyed at `epoch`.
+pub(crate) fn put_tombstone(batch: &mut NodeBatch, address: ReplicaAddress, epoch: Epoch) {
+    let record = Record { shard: address.shard, state: RecordState::Tombstone(epoch) };
+    batch.put(address.replica.row(Part::Record), Row::Record(record));
 }
 
 /// Whether the replica is damaged and not destroyed yet.

@@ -49,7 +49,7 @@ pub const SESSIONS_MAX: usize = 1 << 16;
 ///
 /// * All keys in `data` are in `range`.
 /// * Replicas that have applied the same entries have the same state.
-/// * A split increases `epoch.version`, a membership change `epoch.conf_ver`. Neither ever decreases.
+/// * A split or a merge increases `epoch.version`, a membership change `epoch.conf_ver`. Neither ever decreases.
 /// * An entry that is refused changes nothing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ShardState {
@@ -57,7 +57,7 @@ pub struct ShardState {
     pub shard: ShardId,
     /// The keys that the shard holds.
     pub range: KeyRange,
-    /// Counts the shard's splits and membership changes.
+    /// Grows with the shard's splits, merges and membership changes.
     pub epoch: Epoch,
     /// The shard's keys and their values.
     pub data: Arc<Pairs>,
@@ -215,6 +215,21 @@ impl ShardState {
         };
         plant!(SessionsNotSplit => let child = child.without_sessions());
         Ok(SplitResult { child, before })
+    }
+
+    /// Takes over the range, the data and the client sessions of the right neighbour.
+    pub(crate) fn absorb(&mut self, right: &Self, version: u64) {
+        self.range.end = right.range.end;
+        self.epoch.version = version;
+        Arc::make_mut(&mut self.data).append(&right.data);
+        self.data_digest = self.data_digest.wrapping_add(right.data_digest);
+        plant!(SessionsNotMerged => return);
+        // A client may retry a write that the right shard has applied.
+        for (client, session) in right.sessions.iter() {
+            if self.sessions.get(&client).is_none_or(|own| own.serial < session.serial) {
+                self.remember(client, session);
+            }
+        }
     }
 
     /// The digest of the data, computed from every pair. It must equal `data_digest`; checkers compare them.
@@ -408,6 +423,24 @@ mod tests {
         let sum = parent.data_digest.wrapping_add(halves.child.data_digest);
         assert_eq!((sum, halves.before), (whole.data_digest, whole.data_digest));
         assert_eq!((parent.data.len(), halves.child.data.len()), (100, 100));
+    }
+
+    #[test]
+    fn a_merge_keeps_all_data_and_the_newest_session_of_each_client() {
+        let mut left = shard();
+        let mut right = halves(&mut left).child;
+        let other =
+            |serial, key, version| Write { client: ClientId(2), ..write(serial, key, version) };
+        left.write(&write(1, 50, 2), 7);
+        right.write(&write(2, 150, 2), 6);
+        right.write(&other(1, 160, 2), 7);
+        left.write(&other(2, 60, 2), 8);
+        left.absorb(&right, 4);
+        assert_eq!(left.range, KeyRange::inclusive(1, 200));
+        assert!(left.data.iter().map(|(key, _)| key.0).eq([50, 60, 150, 160]));
+        assert_eq!(left.data_digest, left.summed_data_digest());
+        assert_eq!(left.write(&write(2, 150, 4), 10), done(6, false));
+        assert_eq!(left.write(&other(2, 60, 4), 11), done(8, false));
     }
 
     #[test]

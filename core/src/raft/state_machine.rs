@@ -5,6 +5,7 @@
 
 mod contents;
 mod membership;
+mod merge;
 mod snapshot;
 #[cfg(test)]
 mod tests;
@@ -20,7 +21,7 @@ use openraft::{AsyncRuntime, OptionalSend};
 
 use super::bootstrap;
 use super::compaction::Compaction;
-use super::entry::{self, Applied, Proposal, Split, Write};
+use super::entry::{self, Applied, Merge, Proposal, Split, Write};
 use super::gate::Gate;
 use super::log_store::LogStore;
 use super::row_facts::point;
@@ -63,6 +64,8 @@ struct AppliedState {
     shard: Option<ShardState>,
     /// Whether the replica has applied its own removal. Ids are never reused, so this is final.
     removed: bool,
+    /// The merge for which the shard is frozen. It is in no snapshot: see `raft/frozen.rs`.
+    frozen: Option<Merge>,
 }
 
 impl StateMachine {
@@ -173,6 +176,12 @@ impl StateMachine {
             EntryPayload::Normal(Proposal::Write(write)) => {
                 (EntryKind::Data, self.apply_write(log_id, &write), None)
             }
+            EntryPayload::Normal(Proposal::Merge(step, merge)) => {
+                (EntryKind::Merge(step), self.apply_merge_step(log_id, step, &merge), None)
+            }
+            EntryPayload::Normal(Proposal::Split(_)) if self.frozen().is_some() => {
+                (EntryKind::Split, Applied::Frozen, None)
+            }
             EntryPayload::Normal(Proposal::Split(split)) => {
                 let (answer, child) = self.apply_split(log_id, &split);
                 let parent = self.0.address.shard;
@@ -198,6 +207,11 @@ impl StateMachine {
     fn apply_write(&self, log_id: LogId, write: &Write) -> Applied {
         let ReplicaAddress { node, shard, replica } = self.0.address;
         let mut applied = self.0.applied.borrow_mut();
+        let is_frozen = applied.frozen.is_some();
+        plant!(FrozenShardAppliesWrites => let is_frozen = false);
+        if is_frozen {
+            return Applied::Frozen;
+        }
         let Some(state) = &mut applied.shard else { return Applied::Stale };
         plant!(EntrySkipped if (log_id.index + replica.0).is_multiple_of(64) => {
             return Applied::Stale;
@@ -322,6 +336,7 @@ impl AppliedState {
             membership: meta.last_membership.clone(),
             shard: Some((**state).clone()),
             removed: false,
+            frozen: None,
         }
     }
 }
@@ -344,6 +359,11 @@ impl<R: AsyncRuntime> RaftStateMachine<Types<R>> for StateMachine {
         while let Some(next) = entries.next().await {
             let (entry, responder) = next?;
             self.0.gate.pass().await;
+            if self.lacks_copy_for(&entry) {
+                // The node stops this replica, and placement replaces it.
+                (self.0.notify)(ToNode::CannotAbsorb(self.0.address));
+                return std::future::pending().await;
+            }
             let (answer, to_node) = self.apply_entry(entry);
             if let Some(to_node) = to_node {
                 (self.0.notify)(to_node);
@@ -357,8 +377,9 @@ impl<R: AsyncRuntime> RaftStateMachine<Types<R>> for StateMachine {
 
     async fn try_create_snapshot_builder(&mut self, force: bool) -> Option<Self> {
         let compaction = &self.0.compaction;
-        let must_wait =
-            compaction.must_wait(self.log().purged()) || compaction.keeps_log(self.applied_index());
+        let must_wait = self.frozen().is_some()
+            || compaction.must_wait(self.log().purged())
+            || compaction.keeps_log(self.applied_index());
         (force || !must_wait).then(|| self.clone())
     }
 
@@ -377,6 +398,7 @@ impl<R: AsyncRuntime> RaftStateMachine<Types<R>> for StateMachine {
         let mut batch = NodeBatch::default();
         batch.put(replica.row(Part::Snapshot), Row::Snapshot(Arc::new(stored)));
         plant!(InstalledSnapshotNotWritten => batch = NodeBatch::default());
+        self.destroy_covered_copies(&mut batch, &snapshot);
         let last = meta.last_log_id;
         let event = EventKind::SnapshotInstalled {
             node,
@@ -405,10 +427,6 @@ impl<R: AsyncRuntime> RaftStateMachine<Types<R>> for StateMachine {
     }
 
     async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot>> {
-        let row = self.0.disk.get(&self.0.address.replica.row(Part::Snapshot));
-        let Some(Row::Snapshot(stored)) = row else {
-            return Ok(None);
-        };
-        Ok(Some(Snapshot { meta: stored.meta.clone(), snapshot: Arc::clone(&stored.state) }))
+        Ok(self.stored_snapshot())
     }
 }

@@ -3,6 +3,7 @@
 use std::rc::Rc;
 
 use crate::id::{ReplicaAddress, ShardId};
+use crate::key::Epoch;
 
 /// A change of one replica that concerns other replicas of its node, or whether the node keeps it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,6 +23,10 @@ pub enum ToNode {
     Removed(ReplicaAddress),
     /// A peer that has applied a newer membership says that this replica is no longer part of it.
     Expelled(ReplicaAddress),
+    /// The left neighbour has absorbed this replica, and has replaced its rows by a tombstone with this epoch.
+    Absorbed(ReplicaAddress, Epoch),
+    /// This replica cannot apply a merge, because the node has no readable copy of the other shard.
+    CannotAbsorb(ReplicaAddress),
 }
 
 /// Reports to the node. Never called while a replica's state is borrowed.

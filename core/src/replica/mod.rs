@@ -6,6 +6,7 @@
 mod faults;
 mod hand_over;
 mod health;
+mod merge;
 mod orders;
 #[cfg(feature = "plants")]
 #[path = "../plant/in_replica.rs"]
@@ -113,6 +114,8 @@ struct ReplicaState {
     installing: RefCell<LiteMap<u64, KeyRange>>,
     /// Detects that the replica no longer applies committed entries.
     apply_stall: StallDetector,
+    /// Measures how long the replica has been frozen.
+    freeze: StallDetector,
     /// When a slow leader may next look for a faster one.
     next_speed_check: Cell<Time>,
 }
@@ -165,6 +168,7 @@ impl Replica {
             vote_requests: RefCell::default(),
             installing: RefCell::default(),
             apply_stall: StallDetector::default(),
+            freeze: StallDetector::default(),
             next_speed_check: Cell::default(),
         }))
     }

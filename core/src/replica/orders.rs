@@ -1,4 +1,4 @@
-//! Carries out placement's orders on a shard's leader: splits and membership changes.
+//! Carries out placement's orders on a shard's leader: splits, merges and membership changes.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -10,14 +10,26 @@ use crate::message::{OrderReply, PlacementOrder, ShardReport};
 use crate::raft::entry::{Applied, Proposal, Split};
 use crate::raft::{RaftHandle, RaftStatus, WriteError};
 
-/// If a split is not committed after this time, the leader tells placement so. Placement waits as long for a
+/// If an entry is not committed after this time, the leader tells placement so. Placement waits as long for a
 /// reply.
-const SPLIT_TIMEOUT: Duration = Duration::from_secs(2);
+pub(super) const COMMIT_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl Replica {
-    /// Carries out an order of placement, if this replica leads.
+    /// Carries out an order of placement.
     pub(crate) async fn execute_order(&self, order: PlacementOrder) -> OrderReply {
-        let Some(raft) = self.raft() else { return OrderReply::NotLeader(None) };
+        match (order, self.raft()) {
+            (PlacementOrder::CountKeys, _) if self.descriptor().is_some() => {
+                OrderReply::Keys(self.status().keys)
+            }
+            (PlacementOrder::Confirm { epoch, is_frozen }, Some(raft)) => {
+                OrderReply::Confirmed(self.confirm(&raft, epoch, is_frozen).await)
+            }
+            (order, Some(raft)) => self.execute_as_leader(raft, order).await,
+            (_, None) => OrderReply::NotLeader(None),
+        }
+    }
+
+    async fn execute_as_leader(&self, raft: RaftHandle, order: PlacementOrder) -> OrderReply {
         let Some(before) = report(&raft) else { return OrderReply::NotLeader(None) };
         if !raft.can_execute_orders() {
             if order == (PlacementOrder::Transfer { to: self.0.address.replica })
@@ -30,7 +42,11 @@ impl Replica {
         }
         let set = |replicas: Vec<_>| replicas.into_iter().collect::<BTreeSet<_>>();
         let done = match order {
-            PlacementOrder::Status | PlacementOrder::Destroy { .. } => Ok(()),
+            PlacementOrder::Status
+            | PlacementOrder::Destroy { .. }
+            | PlacementOrder::Confirm { .. }
+            | PlacementOrder::CountKeys => Ok(()),
+            PlacementOrder::Merge(step, merge) => self.propose_merge_step(&raft, step, merge).await,
             PlacementOrder::Split(split) => self.split(&raft, split, &before).await,
             PlacementOrder::AddLearner { epoch, replica, node } => {
                 raft.add_learner(epoch, replica, node).await
@@ -79,14 +95,14 @@ impl Replica {
             key: split.key,
             child: split.child,
         });
-        let done = raft.propose(Proposal::Split(split), SPLIT_TIMEOUT).await;
+        let done = raft.propose(Proposal::Split(split), COMMIT_TIMEOUT).await;
         if matches!(done, Err(WriteError::NotLeader(_))) {
             let (node, shard) = (self.0.address.node, before.descriptor.shard);
             self.0.context.trace.record(EventKind::SplitDropped { node, shard });
         }
         match done? {
             (_, Applied::Split) => Ok(()),
-            (_, Applied::Stale) => Err(WriteError::Stale),
+            (_, Applied::Stale | Applied::Frozen) => Err(WriteError::Stale),
             _ => Err(WriteError::Refused(
                 "the split key is not inside the range, or a node got no replica id".into(),
             )),

@@ -44,6 +44,7 @@ impl Replica {
                 Ok((answer, ReplyProof { replica, term, kind: ProofKind::AppliedEntry }))
             }
             Ok((_, Applied::SessionExpired)) => Err(Reply::SessionExpired),
+            Ok((_, Applied::Frozen)) => Err(Reply::NotReady),
             Ok(_) => Err(Reply::EpochNotMatch(Vec::new())),
             Err(WriteError::NotLeader(leader)) => Err(self.not_leader(&raft, leader)),
             // The raft of a follower with a stuck disk answers nothing while it stores a vote.

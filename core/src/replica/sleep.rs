@@ -87,7 +87,8 @@ impl Replica {
     /// leader, the other members must also have the whole log, unless their nodes are missing.
     pub(crate) fn idle(&self, is_missing: impl Fn(NodeId) -> bool) -> Option<SleepState> {
         let raft = self.raft()?;
-        let descriptor = raft.machine().descriptor().filter(|d| !d.joint)?;
+        let descriptor =
+            raft.machine().descriptor().filter(|d| !d.joint && self.frozen().is_none())?;
         let status = raft.status();
         let last = status.last_log;
         let is_applied = status.committed == last && status.applied == last;

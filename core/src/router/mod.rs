@@ -93,8 +93,8 @@ impl Router {
         let overlaps = |(_, r): &(&Key, &Route)| r.descriptor.range.overlaps(&descriptor.range);
         let before = self.routes.range(..descriptor.range.end).filter(overlaps);
         let before: Vec<Route> = before.map(|(_, route)| route.clone()).collect();
-        // If two shards share a key, the one with the greater version is newer, because a split
-        // increases the version of both halves.
+        // If two shards share a key, the one with the greater version is newer, because splits
+        // and merges increase the version of all their keys.
         let (newer, older): (Vec<Route>, Vec<Route>) =
             before.into_iter().partition(|r| r.descriptor.epoch > descriptor.epoch);
         let uncovered =

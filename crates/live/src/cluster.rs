@@ -227,6 +227,9 @@ impl LiveCluster {
                 Ok(())
             }
             Command::Split { key, .. } => self.request(AdminRequest::Split { key }).await,
+            Command::Merge { shard, with } => {
+                self.request(AdminRequest::Merge { shard, with }).await
+            }
             Command::TransferLeader { shard, node } => {
                 self.request(AdminRequest::Transfer { shard, node }).await
             }

@@ -95,7 +95,7 @@ impl fmt::Display for KeyRange {
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
 pub struct Epoch {
-    /// Number of splits.
+    /// Grows with each split and each merge, also with a cancelled one.
     pub version: u64,
     /// Number of membership changes. Entering and leaving a joint configuration count as one each.
     pub conf_ver: u64,
@@ -138,6 +138,15 @@ impl Descriptor {
     #[must_use]
     pub fn member_on(&self, node: NodeId) -> Option<Member> {
         self.members.iter().copied().find(|m| m.node == node)
+    }
+
+    /// Whether this descriptor proves that the `other` shard was merged away. A shard keeps its first key for as long
+    /// as it exists, and the version under which a key is served only grows.
+    #[must_use]
+    pub fn supersedes(&self, other: &Self) -> bool {
+        self.shard != other.shard
+            && self.range.contains(other.range.start)
+            && self.epoch.version > other.epoch.version
     }
 }
 

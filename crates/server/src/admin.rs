@@ -1,4 +1,4 @@
-//! Requests to placement: show the cluster, or split, move and transfer shards. Each uses a connection of its own.
+//! Requests to placement: show the cluster, or split, merge, move and transfer shards. Each uses a connection of its own.
 
 use std::time::Duration;
 
@@ -6,8 +6,8 @@ use thiserror::Error;
 use tokio::time::{Instant, sleep};
 
 use crate::addresses::{Addresses, HostPort};
-use crate::frame::Frame;
 pub use crate::frame::admin::{AdminError, AdminRequest, AdminResponse, ClusterStatus};
+use crate::frame::{Frame, FrameError};
 use crate::wire::{CloseReason, Connection};
 
 #[doc(hidden)]
@@ -77,6 +77,9 @@ pub async fn request(
     };
     match answer {
         Ok(Frame::AdminResponse(answer)) => Ok(answer?),
+        Err(reason @ CloseReason::InvalidFrame(FrameError::Unsupported(_))) => {
+            Err(RequestError::Refused(placement.clone(), reason))
+        }
         _ => Err(RequestError::NoAnswer(placement.clone())),
     }
 }

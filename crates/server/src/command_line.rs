@@ -26,7 +26,7 @@ use crate::{client, cluster, create, node, placement};
 
 /// A sharded key-value store whose keys and values are integers from 0 to 2^64 - 2.
 ///
-/// Each shard holds a range of keys and is replicated with Raft. Shards can be split and moved while they
+/// Each shard holds a range of keys and is replicated with Raft. Shards can be split, merged and moved while they
 /// serve requests. A cluster has one process for each node, and one for placement, which decides where
 /// shards go.
 ///
@@ -186,6 +186,15 @@ pub enum Command {
         /// The first key of the new shard
         #[arg(value_parser = integer())]
         key: u64,
+    },
+    /// Merge two neighbours: the one with the smaller keys absorbs the other, on its own nodes
+    Merge {
+        /// A shard's name in `status`: `a` or `shard_a`
+        #[arg(value_parser = parse_shard)]
+        shard: ShardId,
+        /// Its neighbour
+        #[arg(value_parser = parse_shard)]
+        neighbour: ShardId,
     },
     /// Move a shard to other nodes while it serves requests
     Move {
@@ -352,6 +361,9 @@ async fn execute_command(command: Command, addresses: &Addresses) -> CommandResu
         }
         Command::Status { json: false } => request(addresses, AdminRequest::Status).await,
         Command::Split { key } => request(addresses, AdminRequest::Split { key: Key(key) }).await,
+        Command::Merge { shard, neighbour } => {
+            request(addresses, AdminRequest::Merge { shard, with: neighbour }).await
+        }
         Command::Move { shard, nodes, learners } => {
             request(addresses, AdminRequest::Move { shard, voters: nodes, learners }).await
         }

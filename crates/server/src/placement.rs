@@ -1,8 +1,11 @@
 //! The process of placement: runs the layer's placement, and answers administrative requests.
 
+mod merge_gate;
+
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::ops::Range;
+use std::rc::Rc;
 use std::time::Duration;
 
 use shardscope_core::id::{NodeId, ShardId};
@@ -10,11 +13,13 @@ use shardscope_core::key::{Descriptor, Key};
 use shardscope_core::message::ShardLocation;
 use shardscope_core::placement::hot::AutoSplit;
 use shardscope_core::placement::{Layout, OWNER, Placement, PlacementDisk, Policy};
+use shardscope_core::runtime::Runtime;
 use shardscope_core::traffic::Endpoint;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, oneshot};
 use tokio::task::spawn_local;
 use tracing::info;
 
+use self::merge_gate::MergeGate;
 use crate::addresses::Addresses;
 use crate::admin::{AdminError, AdminRequest, AdminResponse, ClusterStatus};
 use crate::client::FIRST_OWN_ID;
@@ -50,6 +55,12 @@ pub struct PlacementConfig {
     /// Replace the replicas on a node that is down for this many seconds; 0 means never
     #[arg(long, value_name = "SECONDS", default_value_t = REPLACE_AFTER_DEFAULT)]
     pub replace_after: u32,
+    /// Merge small neighbours that stay cold
+    #[arg(long)]
+    pub auto_merge: bool,
+    /// With --auto-merge: how long both shards must have been cold since their last split or merge
+    #[arg(long, value_name = "SECONDS", default_value_t = MERGE_AFTER_DEFAULT, requires = "auto_merge", value_parser = clap::value_parser!(u32).range(1..))]
+    pub merge_after: u32,
 }
 
 /// As in TiKV (`split.qps-threshold`).
@@ -58,6 +69,8 @@ const HOT_OPERATIONS_DEFAULT: u32 = 3_000;
 /// As in CockroachDB (`server.time_until_store_dead`): longer than a restart of the machine.
 const REPLACE_AFTER_DEFAULT: u32 = 300;
 
+/// Long enough for the load to arrive that an operator has split a shard for.
+const MERGE_AFTER_DEFAULT: u32 = 600;
 /// A snapshot of the largest shard can take 100 s.
 const LEARNER_TIMEOUT: Duration = Duration::from_secs(120);
 
@@ -68,6 +81,8 @@ impl Default for PlacementConfig {
             hot_operations: HOT_OPERATIONS_DEFAULT,
             balance: false,
             replace_after: REPLACE_AFTER_DEFAULT,
+            auto_merge: false,
+            merge_after: MERGE_AFTER_DEFAULT,
         }
     }
 }
@@ -75,7 +90,8 @@ impl Default for PlacementConfig {
 impl PlacementConfig {
     /// The arguments that give a process this configuration.
     pub(crate) fn to_args(self) -> Vec<String> {
-        let Self { auto_split, hot_operations, balance, replace_after } = self;
+        let Self { auto_split, hot_operations, balance, replace_after, auto_merge, merge_after } =
+            self;
         let action = AUTO_SPLIT_NAMES.iter().find(|(_, action)| *action == auto_split);
         let action = action.map_or("off", |(name, _)| name);
         let mut args = vec![
@@ -84,6 +100,9 @@ impl PlacementConfig {
             format!("--replace-after={replace_after}"),
         ];
         args.extend(balance.then(|| "--balance".into()));
+        if auto_merge {
+            args.extend(["--auto-merge".into(), format!("--merge-after={merge_after}")]);
+        }
         args
     }
 
@@ -130,6 +149,9 @@ pub async fn run(
         .runtime
         .enter(OWNER, || Placement::open(disk.clone(), runtime, network, host.trace.clone()));
     placement.set_policy(config.policy());
+    let merge_gate = MergeGate::load(&store, host.wire.clone(), addresses.node_count()).await?;
+    let merge_after = config.auto_merge.then(|| Duration::from_secs(config.merge_after.into()));
+    spawn_local(Rc::clone(&merge_gate).watch(store.clone(), placement.clone(), merge_after));
     let observed = placement.clone();
     let watch = WatchSource::new(host.trace.clone(), move || status(&observed))?;
     metrics::start(process, &host.wire, &watch).await?;
@@ -142,6 +164,8 @@ pub async fn run(
         handle: host.handle.clone(),
         node_count: addresses.node_count(),
         free_sessions: RefCell::default(),
+        merge_gate,
+        runtime: host.runtime.clone(),
     };
     spawn_local(handler.run(requests));
     host.wire.connect(addresses);
@@ -164,6 +188,8 @@ struct AdminHandler {
     store: Store,
     wire: TcpWire,
     handle: RuntimeHandle,
+    runtime: Runtime,
+    merge_gate: Rc<MergeGate>,
     node_count: u16,
     /// Session numbers that are reserved on disk and not allocated yet.
     free_sessions: RefCell<Range<u64>>,
@@ -186,6 +212,10 @@ impl AdminHandler {
             AdminRequest::Split { key } => Some(self.split(key)?),
             AdminRequest::Move { shard, voters, learners } => {
                 self.move_shard(shard, Layout { voters, learners })?;
+                None
+            }
+            AdminRequest::Merge { shard, with } => {
+                self.merge(shard, with).await?;
                 None
             }
             AdminRequest::Transfer { shard, node } => {
@@ -243,8 +273,27 @@ impl AdminHandler {
         Ok(child)
     }
 
+    async fn merge(&self, one: ShardId, other: ShardId) -> Result<(), AdminError> {
+        self.descriptor(one)?;
+        self.descriptor(other)?;
+        if let Some(node) = self.merge_gate.blocking_node() {
+            return Err(AdminError::NotUpgraded(node));
+        }
+        let (placement, (sender, result)) = (self.placement.clone(), oneshot::channel());
+        let request = async move {
+            let keys = placement.count_merged_keys(one, other).await;
+            _ = sender.send(keys.and_then(|keys| placement.request_merge(one, other, keys)));
+        };
+        self.handle.run_as(OWNER, || _ = self.runtime.spawn(OWNER, request));
+        // The task is dropped only when the process stops.
+        Ok(result.await.map_err(|_| AdminError::Busy(one))??)
+    }
+
     fn move_shard(&self, shard: ShardId, layout: Layout) -> Result<(), AdminError> {
         self.descriptor(shard)?;
+        if self.placement.is_merging(shard) {
+            return Err(AdminError::Busy(shard));
+        }
         let Layout { voters, learners } = &layout;
         let mut named = BTreeSet::new();
         for node in voters.iter().chain(learners) {

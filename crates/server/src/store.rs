@@ -40,9 +40,9 @@ const METADATA: TableDefinition<'_, &str, &str> = TableDefinition::new("about");
 /// For each sequence, the first number that is not reserved.
 const SEQUENCES: TableDefinition<'_, &str, u64> = TableDefinition::new("numbers");
 /// The file format that this version writes.
-pub(crate) const FORMAT: &str = "4";
+pub(crate) const FORMAT: &str = "5";
 /// Older formats. In the first one, no client id exceeds 16 bits. The others differ in where large rows are.
-const OLDER_FORMATS: [&str; 3] = ["1", "2", "3"];
+const OLDER_FORMATS: [&str; 4] = ["1", "2", "3", "4"];
 const FILE_NAME: &str = "shardscope.redb";
 /// The size of redb's cache. The layer reads rows only once, when it starts, so a larger one would be of no use. (redb's
 /// default is 1 GiB.)

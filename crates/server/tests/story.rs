@@ -5,6 +5,7 @@
 mod cluster;
 mod counters;
 mod flight;
+mod merges;
 mod upgrade;
 mod waiting;
 

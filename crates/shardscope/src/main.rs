@@ -18,7 +18,7 @@ use shardscope_server::command_line::{self as processes, ClusterArgs};
 ///   shardscope run script.txt      run a script or a recording without the page, and check what must hold
 ///   shardscope incident n*.flight  show what your own OpenRaft nodes have recorded (crate `openraft-recorder`)
 ///   shardscope cluster data        start a cluster of real processes on this machine, with its data in a folder
-///   shardscope put 300 7           … and use it; `status`, `split` and `move` show and change where the keys are
+///   shardscope put 300 7           … and use it; `status`, `split`, `merge` and `move` show and change where the keys are
 #[derive(Parser)]
 #[command(
     name = "shardscope",

@@ -94,7 +94,18 @@ impl Property for EpochsGrow {
                 *compared += 1;
                 self.record((*node, *shard, *replica), *epoch, true)
             }
-            EventKind::MembershipApplied { node, descriptor, replica, .. } => {
+            EventKind::MergeApplied { node, merged, absorbed, replica, .. } => {
+                *compared += 1;
+                if merged.epoch.version <= absorbed.epoch.version {
+                    return Err(format!(
+                        "the version of {merged} does not exceed that of the absorbed {absorbed}"
+                    ));
+                }
+                self.record((*node, merged.shard, *replica), merged.epoch, false)
+            }
+            EventKind::MembershipApplied { node, descriptor, replica, .. }
+            | EventKind::ShardFenced { node, descriptor, replica, .. }
+            | EventKind::ShardThawed { node, descriptor, replica, .. } => {
                 *compared += 1;
                 self.record((*node, descriptor.shard, *replica), descriptor.epoch, false)
             }

@@ -8,6 +8,8 @@ mod destroyed_is_silent;
 mod destroyed_leaves_tombstone;
 mod destroyed_stays_destroyed;
 mod epochs_grow;
+mod frozen_copies;
+mod frozen_is_still;
 mod hot_shards_split;
 mod idle_nodes_get_work;
 mod key_history;
@@ -40,6 +42,7 @@ mod split_is_idempotent;
 mod split_keeps_votes;
 mod stale_epoch;
 mod stuck_replica_answers;
+mod thaw_follows_fence;
 mod tombstones;
 mod unflushed_writes;
 
@@ -93,6 +96,9 @@ pub(crate) fn checkers(options: &Options) -> Checkers {
         Box::new(destroyed_leaves_tombstone::DestroyedLeavesTombstone),
         Box::new(live_quorum::LiveQuorum::new(options)),
         Box::new(snapshot_refusals::SnapshotRefusals::default()),
+        Box::new(frozen_is_still::FrozenIsStill::default()),
+        Box::new(frozen_copies::FrozenCopies::default()),
+        Box::new(thaw_follows_fence::ThawFollowsFence::default()),
         Box::new(answered_in_time::AnsweredInTime::new(options)),
         Box::new(sleeping_shard_failover::SleepingShardFailover::new(options)),
         Box::new(retries_back_off::RetriesBackOff::default()),

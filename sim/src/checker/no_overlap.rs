@@ -64,10 +64,11 @@ impl Property for NoOverlap {
             | EventKind::SnapshotInstalled { node, shard, replica, range, .. } => {
                 (node, shard, replica, range)
             }
-            EventKind::SplitApplied { node, ref parent, replica, .. } => {
+            EventKind::SplitApplied { node, ref parent, replica, .. }
+            | EventKind::MergeApplied { node, merged: ref parent, replica, .. } => {
                 let held = self.nodes.entry(node).or_default();
                 if !held.replicas.contains_key(&parent.shard) {
-                    // The node is restarting and applies the split again. The replica is checked
+                    // The node is restarting and applies the entry again. The replica is checked
                     // when it starts.
                     return Ok(());
                 }

@@ -1,5 +1,5 @@
 //! T4, orders are carried out: while a shard has a quorum on healthy nodes, and all nodes that it is to move
-//! to are healthy, placement finishes its move or split within a bound, even if other nodes are not healthy
+//! to are healthy, placement finishes its move, split or merge within a bound, even if other nodes are not healthy
 //! (Redpanda moved no partition while another one was stuck, redpanda#5330; a CockroachDB replica never
 //! caught up under load, cockroach#8629).
 
@@ -55,7 +55,7 @@ impl Property for OrdersCarriedOut {
             return Ok(());
         };
         let goal = match target.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ") {
-            nodes if nodes.is_empty() => "split".to_owned(),
+            nodes if nodes.is_empty() => "split or merged".to_owned(),
             nodes => format!("on its way to {nodes}"),
         };
         Err(format!(

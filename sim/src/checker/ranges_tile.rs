@@ -1,8 +1,8 @@
 //! S1, the shards tile the key space: at every committed epoch their ranges leave no gap and do not
 //! overlap (what TiKV's PD checks of regions; CockroachDB's `keyranges` invariant of meta ranges).
 //!
-//! Only splits change ranges. So it is enough to check that the initial shards tile the key space,
-//! and that each split, when first applied, divides exactly the parent's range.
+//! Only splits and merges change ranges. So it is enough to check that the initial shards tile the key space,
+//! that each split, when first applied, divides exactly the parent's range, and that each merge joins exactly two.
 
 use litemap::LiteMap;
 
@@ -49,6 +49,37 @@ impl RangesTile {
             "the initial shards end before key {next}, but the key space is {}",
             self.space
         ))
+    }
+
+    fn check_merge(
+        &mut self,
+        merged: &Descriptor,
+        absorbed: &Descriptor,
+        compared: &mut u64,
+    ) -> Result<(), String> {
+        let [left, right] = [merged, absorbed].map(|d| self.shards.get(&d.shard).copied());
+        let version = merged.epoch.version;
+        if left.is_some_and(|(_, known)| known >= version) {
+            return Ok(());
+        }
+        *compared += 1;
+        let border = absorbed.range.start;
+        self.shards.insert(merged.shard, (merged.range, version));
+        self.shards.insert(
+            absorbed.shard,
+            (KeyRange { start: border, end: border }, absorbed.epoch.version),
+        );
+        match left.zip(right) {
+            Some(((left, _), (right, _)))
+                if merged.range.split_at(border) == Some((left, right)) =>
+            {
+                Ok(())
+            }
+            _ => Err(format!(
+                "{} has {} after it absorbed {}, which is not what both had",
+                merged.shard, merged.range, absorbed.shard
+            )),
+        }
     }
 
     fn check_split(
@@ -108,6 +139,9 @@ impl Property for RangesTile {
             EventKind::SplitApplied { parent, child, .. } => {
                 self.check_split(parent, child, compared)
             }
+            EventKind::MergeApplied { merged, absorbed, .. } => {
+                self.check_merge(merged, absorbed, compared)
+            }
             _ => Ok(()),
         }
     }
@@ -115,7 +149,7 @@ impl Property for RangesTile {
 
 #[cfg(test)]
 mod tests {
-    use super::super::test_events::{CheckerTest, split, started};
+    use super::super::test_events::{CheckerTest, merged, split, started};
     use super::*;
 
     /// Two initial shards with these ranges, in a key space from 1 to 400. Returns the start event
@@ -126,6 +160,14 @@ mod tests {
         checker.accepts(started((1, 1, 1), Origin::Bootstrap, Some(first)));
         checker.accepts(started((2, 1, 2), Origin::Bootstrap, Some(first)));
         (checker, started((1, 3, 7), Origin::Bootstrap, Some(second)))
+    }
+
+    #[test]
+    fn rejects_a_merge_that_loses_keys() {
+        let mut checker = CheckerTest::new(RangesTile::new(&Options::default()));
+        checker.accepts(started((1, 1, 1), Origin::Bootstrap, Some((1, 200))));
+        checker.accepts(split(1));
+        checker.rejects(merged(1, 199, 4), "is not what both had");
     }
 
     #[test]

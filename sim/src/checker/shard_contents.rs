@@ -3,7 +3,7 @@
 //! `VerifyHash` in `components/raftstore/src/store/worker/consistency_check.rs`; CockroachDB:
 //! `replica_consistency.go`).
 //!
-//! The checker builds a model of every shard from the writes and splits, in the order in which they
+//! The checker builds a model of every shard from the writes, splits and merges, in the order in which they
 //! are first applied. It compares each replica with the model when the replica starts, installs a
 //! snapshot or becomes leader. That covers a migration from the snapshot that carries the data to
 //! the leader that serves it. `R5` compares the digests that replicas maintain; this property
@@ -113,6 +113,15 @@ impl Property for ShardContents {
                     let at = model.index;
                     *model = Model { index: at, ..Model::of(std::mem::take(&mut model.data)) };
                     self.begin(child.shard, moved);
+                }
+            }
+            EventKind::MergeApplied { ref merged, ref absorbed, index, .. } => {
+                // Its last replicas may still apply blank entries. These get no sums.
+                let gone = Model { index: u64::MAX, ..Model::default() };
+                let right = self.shards.insert(absorbed.shard, gone).unwrap_or_default().data;
+                let model = self.shards.entry(merged.shard).or_default();
+                if index > model.index {
+                    right.iter().for_each(|(key, value)| model.set(*key, Some(*value)));
                 }
             }
             EventKind::Applied { shard, index, .. } => {

@@ -2,7 +2,7 @@
 //! that log index, and names the version that the shard has there (TiKV: `check_region_epoch` when
 //! a command is applied; CockroachDB: `checkForcedErr` on a lease or descriptor that has changed).
 //!
-//! A shard's range and version follow from the log index alone. So the checker uses the splits in
+//! A shard's range and version follow from the log index alone. So the checker uses the splits and merges in
 //! the log, not what replicas believe: a replica that did not shrink is found at its first write.
 
 use std::collections::VecDeque;
@@ -14,9 +14,9 @@ use shardscope_core::event::{Event, EventKind, Origin};
 use shardscope_core::id::ShardId;
 use shardscope_core::key::{Descriptor, KeyRange};
 
-/// How many splits are remembered for each shard, for replicas that apply old entries again: the
+/// How many versions are remembered for each shard, for replicas that apply old entries again: the
 /// log that replicas keep rarely has more than two.
-const SPLITS_MAX: usize = 16;
+const SHAPES_MAX: usize = 16;
 
 /// The checker for `S7`.
 #[derive(Default)]
@@ -42,14 +42,14 @@ impl StaleEpoch {
         }
     }
 
-    fn split(&mut self, parent: &Descriptor, child: &Descriptor, index: u64) {
-        self.create(child.shard, child.range, child.epoch.version);
-        let shapes = self.shards.entry(parent.shard).or_default();
+    /// Records the shard's range and version after the entry at `index`.
+    fn change(&mut self, shard: &Descriptor, index: u64) {
+        let shapes = self.shards.entry(shard.shard).or_default();
         if shapes.back().is_none_or(|last| last.index < index) {
-            let (range, version) = (parent.range, parent.epoch.version);
+            let (range, version) = (shard.range, shard.epoch.version);
             shapes.push_back(Shape { index, range, version });
         }
-        if shapes.len() > SPLITS_MAX {
+        if shapes.len() > SHAPES_MAX {
             shapes.pop_front();
         }
     }
@@ -74,8 +74,12 @@ impl Property for StaleEpoch {
                 ..
             } => self.create(*shard, *range, epoch.version),
             EventKind::SplitApplied { parent, child, index, .. } => {
-                self.split(parent, child, *index);
+                self.create(child.shard, child.range, child.epoch.version);
+                self.change(parent, *index);
             }
+            EventKind::MergeApplied { merged, index, .. } => self.change(merged, *index),
+            EventKind::ShardFenced { descriptor, index, .. }
+            | EventKind::ShardThawed { descriptor, index, .. } => self.change(descriptor, *index),
             EventKind::WriteApplied { node, shard, index, key, version, .. } => {
                 let shapes = self.shards.get(shard).into_iter().flatten();
                 let Some(now) = shapes.rev().find(|shape| shape.index < *index) else {

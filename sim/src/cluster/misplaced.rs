@@ -33,6 +33,9 @@ impl Cluster {
             None => m.voter,
         };
         let unwanted = shard.members.iter().filter(|m| !is_wanted(m)).map(|m| m.node);
-        missing.chain(superfluous).chain(unwanted).collect()
+        let is_absorbed =
+            |r: &&ReplicaStatus| r.descriptor.as_ref().is_some_and(|d| shard.supersedes(d));
+        let absorbed = replicas.iter().filter(is_absorbed).map(|r| r.address.node);
+        missing.chain(superfluous).chain(unwanted).chain(absorbed).collect()
     }
 }

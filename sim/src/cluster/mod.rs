@@ -112,6 +112,7 @@ impl Cluster {
                 next_replica,
             );
             placement.set_policy(options.placement_policy());
+            placement.set_auto_merge(options.merge_after());
             Self {
                 options: options.clone(),
                 runtime,
@@ -134,6 +135,7 @@ impl Cluster {
                 Err(CommandError::NotNow("phases are run by the scenario".into()))
             }
             Command::Split { shard, key } => self.split(shard, key).map(|_| ()),
+            Command::Merge { shard, with } => self.merge(shard, with),
             Command::TransferLeader { shard, node } => self.transfer_leader(shard, node),
             Command::Move { shard, ref voters, ref learners } => {
                 self.check_layout(shard, voters, learners)?;
@@ -201,6 +203,19 @@ impl Cluster {
         Ok(self.placement.request_split(shard, key))
     }
 
+    fn merge(&self, one: ShardId, other: ShardId) -> Result<(), CommandError> {
+        self.check_placement_up()?;
+        let (replicas, mut keys) = (self.replicas(), 0);
+        for shard in [one, other] {
+            let version = self.shard(shard)?.epoch.version;
+            let is_current = |d: &Descriptor| (d.shard, d.epoch.version) == (shard, version);
+            let current = replicas.iter().filter(|r| r.descriptor.as_ref().is_some_and(is_current));
+            keys += current.map(|r| r.keys).max().unwrap_or(0);
+        }
+        let requested = self.placement.request_merge(one, other, keys);
+        requested.map_err(|why| CommandError::NotNow(why.to_string()))
+    }
+
     fn transfer_leader(&self, shard: ShardId, node: NodeId) -> Result<(), CommandError> {
         self.check_placement_up()?;
         self.node(node)?;
@@ -235,6 +250,11 @@ impl Cluster {
     ) -> Result<(), CommandError> {
         self.check_placement_up()?;
         self.shard(shard)?;
+        if self.placement.is_merging(shard) {
+            return Err(CommandError::NotNow(format!(
+                "placement is still merging {shard}: wait until it is done"
+            )));
+        }
         for node in voters.iter().chain(learners) {
             self.node(*node)?;
         }
@@ -341,7 +361,8 @@ impl Cluster {
     }
 
     fn shard(&self, shard: ShardId) -> Result<Descriptor, CommandError> {
-        let shards = self.shards();
+        let mut shards = self.shards();
+        shards.retain(|d| !self.placement.is_absorbed(d.shard));
         let names = || shards.iter().map(|d| d.shard.to_string()).collect::<Vec<_>>().join(", ");
         let found = shards.iter().find(|d| d.shard == shard).cloned();
         found.ok_or_else(|| CommandError::NoSuchShard(shard, names()))

@@ -13,7 +13,6 @@ use crate::cluster::Cluster;
 use shardscope_core::id::NodeId;
 use shardscope_core::insertion_sort::collect;
 use shardscope_core::node::{Node, NodeStatus, status};
-use shardscope_core::placement::hot::AutoSplit;
 use shardscope_core::probe::{ClusterState, Fact, ShardFact};
 use shardscope_core::replica::ReplicaStatus;
 use shardscope_core::runtime::Time;
@@ -97,7 +96,7 @@ impl StateReporter {
 }
 
 fn is_quiet(cluster: &Cluster) -> bool {
-    let acts_by_itself = cluster.options.balance || cluster.options.auto_split == AutoSplit::Split;
+    let acts_by_itself = cluster.options.changes_shards_automatically();
     let runs = |node: &Node| node.status() == NodeStatus::Up;
     cluster.placement.is_idle() && !acts_by_itself && cluster.nodes.iter().all(runs)
 }

@@ -6,6 +6,7 @@
 use litemap::LiteMap;
 
 use super::figures::PhaseLatencies;
+use super::ranges::RangeHistory;
 use super::recent_load::RecentLoad;
 use crate::view::{AvailabilityChange, Interruption, Outage, OutcomeView, PhaseCostView};
 use shardscope_core::event::{Event, EventKind, Role};
@@ -19,6 +20,7 @@ use shardscope_engine::history::{OutageHistory, VoteCounts};
 /// The history of a cluster, from its events.
 pub struct ClusterHistory {
     pub(super) load: RecentLoad,
+    pub(super) ranges: RangeHistory,
     figures: PhaseLatencies,
     pub(crate) outages: OutageHistory,
     pub(super) votes: VoteCounts,
@@ -40,6 +42,7 @@ impl ClusterHistory {
     pub fn new(space: KeyRange) -> Self {
         Self {
             load: RecentLoad::new(space),
+            ranges: RangeHistory::default(),
             figures: PhaseLatencies::default(),
             outages: OutageHistory::new(space, Some(INITIAL_TERM)),
             votes: VoteCounts::default(),
@@ -53,7 +56,7 @@ impl ClusterHistory {
 
     /// Adds the next event.
     pub fn note(&mut self, event: &Event) {
-        self.load.note(event);
+        self.ranges.note(event);
         self.outages.note(event);
         if let Some(served) = self.figures.note(event, self.outages.clients.last_latency_ns) {
             self.load.add(served);
@@ -66,7 +69,14 @@ impl ClusterHistory {
                 self.note_descriptor(parent);
                 self.note_descriptor(child);
             }
-            EventKind::MembershipApplied { ref descriptor, .. } => {
+            EventKind::MergeApplied { ref merged, ref absorbed, .. } => {
+                self.moved = Some(event.time);
+                self.note_descriptor(merged);
+                self.descriptors.remove(&absorbed.shard);
+            }
+            EventKind::MembershipApplied { ref descriptor, .. }
+            | EventKind::ShardFenced { ref descriptor, .. }
+            | EventKind::ShardThawed { ref descriptor, .. } => {
                 self.moved = Some(event.time);
                 self.note_descriptor(descriptor);
             }
@@ -159,7 +169,7 @@ impl ClusterHistory {
     /// Whether the shard's load calls for a split.
     #[must_use]
     pub fn is_hot(&self, shard: ShardId, now: Time) -> bool {
-        self.load.range(shard).is_some_and(|range| self.load.is_hot(range, now))
+        self.ranges.range(shard).is_some_and(|range| self.load.is_hot(range, now))
     }
 
     /// Makes [`longest_gap`](Self::longest_gap) start again.

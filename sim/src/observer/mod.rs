@@ -7,6 +7,7 @@ mod cluster_state;
 mod figures;
 mod history;
 mod quorum;
+mod ranges;
 mod recent_load;
 mod servable_ranges;
 mod snapshot;

@@ -2,11 +2,8 @@
 
 use std::collections::VecDeque;
 
-use litemap::LiteMap;
-
 use super::figures::{Latency, ServedOperation, WINDOW, push_recent};
-use shardscope_core::event::{Event, EventKind};
-use shardscope_core::id::{ClientId, ShardId};
+use shardscope_core::id::ClientId;
 use shardscope_core::key::KeyRange;
 use shardscope_core::placement::hot::HOT_OPERATIONS_PER_SECOND;
 use shardscope_core::runtime::Time;
@@ -18,30 +15,11 @@ pub(crate) const BUCKETS: u64 = 50;
 pub(crate) struct RecentLoad {
     space: KeyRange,
     operations: VecDeque<ServedOperation>,
-    /// The newest known range of each shard.
-    ranges: LiteMap<ShardId, KeyRange>,
 }
 
 impl RecentLoad {
     pub(crate) fn new(space: KeyRange) -> Self {
-        Self { space, operations: VecDeque::new(), ranges: LiteMap::new() }
-    }
-
-    pub(crate) fn note(&mut self, event: &Event) {
-        match &event.kind {
-            EventKind::ReplicaStarted { shard, range: Some(range), .. } => {
-                self.ranges.entry(*shard).or_insert(*range);
-            }
-            EventKind::SplitApplied { parent, child, .. } => {
-                for d in [parent, child] {
-                    let known = self.ranges.entry(d.shard).or_insert(d.range);
-                    if d.range.width() < known.width() {
-                        *known = d.range;
-                    }
-                }
-            }
-            _ => {}
-        }
+        Self { space, operations: VecDeque::new() }
     }
 
     /// Adds a successful operation.
@@ -80,11 +58,6 @@ impl RecentLoad {
     /// Whether the load of these keys calls for a split.
     pub(crate) fn is_hot(&self, range: KeyRange, now: Time) -> bool {
         self.operations(range, now) >= HOT_OPERATIONS_PER_SECOND
-    }
-
-    /// The newest known range of a shard.
-    pub(crate) fn range(&self, shard: ShardId) -> Option<KeyRange> {
-        self.ranges.get(&shard).copied()
     }
 
     /// Number of operations in each part of the key space.

@@ -5,7 +5,8 @@
 //! applies entries, reaches a quorum of healthy voters of the newest membership in its log, and its log is at
 //! least as long as theirs. A replica is healthy if it is initialized and its node runs, flushes in
 //! reasonable time and reaches clients. A disk that is too slow for an election does no harm while the shard
-//! has a leader. Everything is computed again only after an event that may change it.
+//! has a leader. The keys of a frozen shard also need the left shard, whose log decides the merge.
+//! Everything is computed again only after an event that may change it.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -121,10 +122,13 @@ impl ServableRanges {
         disturbed.extend(on_nodes.map(|r| r.address.shard));
         self.is_outdated = !disturbed.is_empty();
         let shards = shards(replicas.iter().filter_map(|r| r.descriptor.clone()));
-        let shards = shards.into_iter().filter(|d| !disturbed.contains(&d.shard));
-        let served = shards.filter(|d| {
-            let of = replicas.iter().filter(|r| r.address.shard == d.shard);
-            can_serve(cluster, &of.collect::<Vec<_>>())
+        let works = |shard: ShardId| {
+            let of = replicas.iter().filter(|r| r.address.shard == shard);
+            !disturbed.contains(&shard) && can_serve(cluster, &of.collect::<Vec<_>>())
+        };
+        let served = shards.into_iter().filter(|d| {
+            let mut left = cluster.nodes.iter().filter_map(|node| node.merge_target(d));
+            works(d.shard) && left.next().is_none_or(works)
         });
         let served: Vec<KeyRange> = served.map(|d| d.range).collect();
         if *self.served == served {

@@ -30,7 +30,7 @@ fn a_machine_in_a_crash_loop_gets_no_leaders_for_a_while() {
     }
 }
 
-/// Twelve equal shards cannot be spread evenly over five nodes, and their load varies from second to second.
+/// Twelve shards cannot be spread evenly over five nodes, and their load varies from second to second.
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn the_balancer_comes_to_rest_under_load() {

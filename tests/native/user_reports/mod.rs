@@ -23,13 +23,13 @@ use crate::single_client::{events_since, last_seq};
 const LIMIT: Duration = Duration::from_secs(30);
 
 /// Runs a script. All properties must hold.
-fn run(options: &Options, script: &str) -> Simulation {
+pub(crate) fn run(options: &Options, script: &str) -> Simulation {
     let mut simulation = Simulation::new(options).expect("the options are valid");
     continue_with(&mut simulation, script);
     simulation
 }
 
-fn continue_with(simulation: &mut Simulation, script: &str) {
+pub(crate) fn continue_with(simulation: &mut Simulation, script: &str) {
     let parsed = Script::parse(script).expect("the script has no mistake");
     let seed = simulation.options().seed;
     parsed.run(simulation, LIMIT).unwrap_or_else(|e| panic!("seed {seed}: {e}"));
@@ -37,7 +37,7 @@ fn continue_with(simulation: &mut Simulation, script: &str) {
 }
 
 /// Runs a script, waits for `seconds`, and returns all events of both.
-fn observe(simulation: &mut Simulation, script: &str, seconds: usize) -> Vec<Event> {
+pub(crate) fn observe(simulation: &mut Simulation, script: &str, seconds: usize) -> Vec<Event> {
     let mut events = Vec::new();
     // The simulation keeps only its last events.
     for part in script.lines().chain(std::iter::repeat_n("wait 1 s", seconds)) {
@@ -67,7 +67,7 @@ fn latencies(events: &[Event]) -> Vec<Duration> {
     latencies
 }
 
-fn count(events: &[Event], is: impl Fn(&EventKind) -> bool) -> usize {
+pub(crate) fn count(events: &[Event], is: impl Fn(&EventKind) -> bool) -> usize {
     events.iter().filter(|event| is(&event.kind)).count()
 }
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use shardscope_sim::view::{
-    Availability, CaptionView, DiskFault, Fault, IncidentView, MissingVoter, NodeStatus, Obstacle,
-    ReplicaView, RoleView, ShardView, Statement, Trouble, View,
+    Availability, CaptionView, DiskFault, Fault, Handover, IncidentView, MissingVoter, NodeStatus,
+    Obstacle, ReplicaView, RoleView, ShardView, Statement, Trouble, View,
 };
 use shardscope_sim::{Role, Time};
 
@@ -117,6 +117,16 @@ impl Claims<'_> {
                 format!("{name} answers within {} ns, and half took {median}", shard.latency_ns)
             });
             self.check_answers(shard);
+            let is_right = match self.ledger.is_frozen(shard.id) {
+                true => {
+                    shard.handover == Some(Handover::Frozen)
+                        && shard.availability == Availability::Unavailable
+                }
+                false => shard.handover != Some(Handover::Frozen),
+            };
+            self.expect(is_right, || {
+                format!("{name} is {:?} and {:?}", shard.handover, shard.availability)
+            });
         }
     }
 

@@ -30,6 +30,9 @@ pub(super) struct Ledger {
     /// The nodes that have lost their disk.
     pub(super) emptied: BTreeSet<u16>,
     pub(super) oracle: Oracle,
+    /// The shards and versions that some replica has frozen, and that some replica has thawed.
+    frozen: BTreeSet<(u64, u64)>,
+    thawed: BTreeSet<(u64, u64)>,
 }
 
 /// What is wrong with a node.
@@ -54,6 +57,10 @@ pub(super) struct Answered {
 }
 
 impl Ledger {
+    pub(super) fn is_frozen(&self, shard: u64) -> bool {
+        self.frozen.difference(&self.thawed).any(|(frozen, _)| *frozen == shard)
+    }
+
     pub(super) fn note(&mut self, event: &Event) {
         self.oracle.note(event);
         if is_disturbance(&event.kind) {
@@ -67,6 +74,12 @@ impl Ledger {
                 let facts = self.node(node);
                 (facts.is_down, facts.is_paused) = (true, false);
                 self.roles.retain(|(on, _), _| *on != node);
+            }
+            EventKind::ShardFrozen { shard, version, .. } => {
+                _ = self.frozen.insert((shard.0, version))
+            }
+            EventKind::ShardThawed { descriptor: ref d, .. } => {
+                _ = self.thawed.insert((d.shard.0, d.epoch.version - 1))
             }
             EventKind::NodePaused { node } => self.node(node).is_paused = true,
             EventKind::NodeResumed { node } => self.node(node).is_paused = false,
@@ -148,7 +161,7 @@ impl Ledger {
     /// Whether two nodes cannot exchange the votes of a shard.
     pub(super) fn stops_votes(&self, one: u16, other: u16, shard: u64) -> bool {
         self.stopped_between(one, other, shard)
-            .any(|link| matches!(link.kind, None | Some(MessageKind::Vote)))
+            .any(|link| matches!(link.kind, None | Some(MessageKind::PreVote | MessageKind::Vote)))
     }
 
     fn stopped_between(&self, one: u16, other: u16, shard: u64) -> impl Iterator<Item = &Traffic> {

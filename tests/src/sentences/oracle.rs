@@ -1,9 +1,10 @@
 //! Finds the outages of a run in its operations. It shares no code with the engine, and reads no role, link or fault: only when
-//! operations began and ended, and when keys became the border of a shard.
+//! operations began and ended, and when keys became or ceased to be the border of a shard.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
-use shardscope_sim::{ClientId, Event, EventKind, OperationOutcome};
+use shardscope_sim::{ClientId, Event, EventKind, OperationOutcome, ShardId};
 
 /// The shortest outage, as the docs state it.
 pub(super) const SHORTEST_NS: u64 = 250_000_000;
@@ -41,15 +42,20 @@ struct Operation {
 pub(super) struct Oracle {
     operations: Vec<Operation>,
     positions: BTreeMap<(ClientId, u64), usize>,
-    /// The first key of each shard, and since when it is one.
-    borders: BTreeMap<u64, u64>,
+    /// Each key that has been the first one of a range, and when it was.
+    borders: BTreeMap<u64, Vec<Range<u64>>>,
+    /// The borders inside merged shards that still divide ranges, with the time of the merge.
+    merged: BTreeMap<u64, u64>,
+    /// When two ranges became one, with its first and last key.
+    joins: Vec<(u64, (u64, u64))>,
+    absorbed: BTreeSet<ShardId>,
     last_key: u64,
 }
 
 impl Oracle {
     pub(super) fn note(&mut self, event: &Event) {
         let now_ns = event.time.as_nanos();
-        let range = match event.kind {
+        let (shard, range) = match event.kind {
             EventKind::Invoked { client, serial, key, operation } => {
                 self.positions.insert((client, serial), self.operations.len());
                 let (key, is_write) = (key.0, operation.is_write());
@@ -61,18 +67,68 @@ impl Oracle {
                 });
             }
             EventKind::Completed { client, serial, outcome, .. } => {
-                return self.operations[self.positions[&(client, serial)]].end =
-                    Some((now_ns, outcome));
+                let operation = &mut self.operations[self.positions[&(client, serial)]];
+                operation.end = Some((now_ns, outcome));
+                let Operation { key, is_write, .. } = *operation;
+                while is_write && outcome == OperationOutcome::Ok && !self.merged.is_empty() {
+                    let (first, last) = self.range_of(key);
+                    if !self.remove_border(first, now_ns) && !self.remove_border(last + 1, now_ns) {
+                        break;
+                    }
+                }
+                return;
             }
-            EventKind::ReplicaStarted { range: Some(range), .. } => range,
-            EventKind::SplitApplied { ref child, .. } => child.range,
+            EventKind::MergeApplied { ref absorbed, .. }
+                if self.absorbed.insert(absorbed.shard) =>
+            {
+                let border = absorbed.range.start.0;
+                self.merged.insert(border, now_ns);
+                let keys = self.range_of(border - 1).0..=self.range_of(border).1;
+                if !self
+                    .operations
+                    .iter()
+                    .any(|o| o.is_write && o.end.is_none() && keys.contains(&o.key))
+                {
+                    self.remove_border(border, now_ns);
+                }
+                return;
+            }
+            EventKind::ReplicaStarted { shard, range: Some(range), .. } => (shard, range),
+            EventKind::SplitApplied { ref child, .. } => (child.shard, child.range),
             _ => return,
         };
-        self.borders.entry(range.start.0).or_insert(now_ns);
+        if !self.absorbed.contains(&shard) {
+            self.merged.remove(&range.start.0);
+            let times = self.borders.entry(range.start.0).or_default();
+            times.extend((!lasts(times)).then_some(now_ns..u64::MAX));
+        }
         self.last_key = self.last_key.max(range.last().0);
     }
 
-    /// First and last key of each shard.
+    /// First and last key of the range that has `key` now.
+    fn range_of(&self, key: u64) -> (u64, u64) {
+        let first = self.borders.range(..=key).rfind(|(_, times)| lasts(times));
+        let next = self.borders.range(key + 1..).find(|(_, times)| lasts(times));
+        (first.map_or(0, |(key, _)| *key), next.map_or(self.last_key, |(key, _)| key - 1))
+    }
+
+    /// The time of the last merge whose border is still among these keys; 0 without one.
+    pub(super) fn merged_ns(&self, first: u64, last: u64) -> u64 {
+        self.merged.range(first..=last).map(|(_, ns)| *ns).max().unwrap_or(0)
+    }
+
+    /// Removes a border if it is inside a merged shard. Returns whether it did.
+    fn remove_border(&mut self, border: u64, now_ns: u64) -> bool {
+        if self.merged.remove(&border).is_none() {
+            return false;
+        }
+        let time = self.borders.get_mut(&border).and_then(|times| times.last_mut());
+        time.expect("a shard began at this key").end = now_ns;
+        self.joins.push((now_ns, self.range_of(border)));
+        true
+    }
+
+    /// First and last key of each piece that no border has ever divided.
     pub(super) fn ranges(&self) -> Vec<(u64, u64)> {
         let lasts = self.borders.keys().skip(1).map(|next| next - 1).chain([self.last_key]);
         self.borders.keys().copied().zip(lasts).collect()
@@ -91,7 +147,7 @@ impl Oracle {
         own.map(|o| (o.from_ns, o.end.filter(|end| end.1 == OperationOutcome::Ok).map(|end| end.0)))
     }
 
-    /// The outages of each of today's shards, also from the time when it was part of a larger one.
+    /// The outages of each piece, also from the times when it was part of a larger range.
     pub(super) fn gaps(&self, now_ns: u64) -> Vec<Gap> {
         self.ranges()
             .into_iter()
@@ -99,22 +155,32 @@ impl Oracle {
             .collect()
     }
 
-    fn gaps_of(&self, first: u64, last: u64, now_ns: u64) -> Vec<Gap> {
-        // The waits of all writes to the same shard, in the order of their starts, and the acknowledgements.
+    /// The waits of all writes while they were in the same range as `key`, and their acknowledgements, both in order.
+    fn waits_beside(&self, key: u64) -> (Vec<(u64, u64)>, Vec<u64>) {
         let (mut waits, mut acknowledged) = (Vec::new(), Vec::new());
         for write in self.operations.iter().filter(|operation| operation.is_write) {
-            let between = write.key.min(first) + 1..write.key.max(first) + 1;
-            let parted_ns =
-                self.borders.range(between).map(|(_, ns)| *ns).min().unwrap_or(u64::MAX);
-            let to_ns = write.end.map_or(u64::MAX, |end| end.0).min(parted_ns);
-            if write.from_ns < to_ns {
-                waits.push((write.from_ns, to_ns));
+            let between = self.borders.range(write.key.min(key) + 1..write.key.max(key) + 1);
+            let (mut from_ns, to_ns) = (write.from_ns, write.end.map_or(u64::MAX, |end| end.0));
+            let parted = between.flat_map(|(_, times)| times);
+            let mut parted: Vec<_> =
+                parted.filter(|time| time.start < to_ns && from_ns < time.end).collect();
+            parted.sort_unstable_by_key(|time| time.start);
+            for time in parted {
+                waits.extend((from_ns < time.start).then_some((from_ns, time.start)));
+                from_ns = from_ns.max(time.end);
             }
-            if write.end == Some((to_ns, OperationOutcome::Ok)) {
+            waits.extend((from_ns < to_ns).then_some((from_ns, to_ns)));
+            if from_ns <= to_ns && write.end == Some((to_ns, OperationOutcome::Ok)) {
                 acknowledged.push(to_ns);
             }
         }
+        waits.sort_unstable();
         acknowledged.sort_unstable();
+        (waits, acknowledged)
+    }
+
+    fn gaps_of(&self, first: u64, last: u64, now_ns: u64) -> Vec<Gap> {
+        let (mut waits, acknowledged) = self.waits_beside(first);
         waits.dedup_by(|next, busy| {
             let overlaps = next.0 < busy.1;
             busy.1 = if overlaps { busy.1.max(next.1) } else { busy.1 };
@@ -130,7 +196,12 @@ impl Oracle {
                 let gap = Gap { first, last, from_ns: pair[0], to_ns };
                 // Its clients gave up, and came back at once.
                 let continues = |ns: u64| {
-                    acknowledged.binary_search(&ns).is_err() && gap.from_ns < ns + SHORTEST_NS
+                    let is_between = |(at_ns, keys): &(u64, (u64, u64))| {
+                        (ns..=gap.from_ns).contains(at_ns) && (keys.0..=keys.1).contains(&first)
+                    };
+                    acknowledged.binary_search(&ns).is_err()
+                        && !self.joins.iter().any(is_between)
+                        && gap.from_ns < ns + SHORTEST_NS
                 };
                 match gaps.last_mut().filter(|before| before.to_ns.is_some_and(continues)) {
                     Some(before) => before.to_ns = to_ns,
@@ -141,4 +212,9 @@ impl Oracle {
         }
         gaps
     }
+}
+
+/// Whether the last of these times has not ended.
+fn lasts(times: &[Range<u64>]) -> bool {
+    times.last().is_some_and(|time| time.end == u64::MAX)
 }

@@ -79,9 +79,12 @@ impl<'a> Outages<'a> {
                 self.expect(shard.longest_gap_ns == longest_ns, || format!("{shard:?}"));
             }
             let since_ns = self.now_ns - shard.since_ns;
-            let is_right = match own.last().map(|gap| (gap.from_ns, gap.to_ns)) {
+            // A merged shard has the outages of several pieces.
+            let newest = own.iter().rev().max_by_key(|gap| gap.to_ns.unwrap_or(u64::MAX));
+            let is_right = match newest.map(|gap| (gap.from_ns, gap.to_ns)) {
                 Some((from_ns, None)) => {
-                    shard.availability != Availability::Writable && since_ns == from_ns
+                    shard.availability != Availability::Writable
+                        && since_ns == from_ns.max(self.oracle.merged_ns(shard.first, shard.last))
                 }
                 Some((_, Some(to_ns))) => {
                     shard.availability != Availability::Writable || since_ns >= to_ns

@@ -78,6 +78,9 @@ struct Cli {
     /// four runs from seed 9001 on
     #[arg(long)]
     rest: bool,
+    /// Merge shards, with faults between the steps, in every run. By default this happens in one of three runs
+    #[arg(long)]
+    merges: bool,
     /// Print how often each command, event and property check occurred
     #[arg(long)]
     table: bool,
@@ -85,8 +88,8 @@ struct Cli {
 
 impl Cli {
     fn mode(&self) -> RunMode {
-        let &Self { lease_reads, sleep, races, sick, rest, .. } = self;
-        RunMode { lease_reads, sleep, races, sick, rest }
+        let &Self { lease_reads, sleep, races, sick, rest, merges, .. } = self;
+        RunMode { lease_reads, sleep, races, sick, rest, merges }
     }
 
     fn batch_config(&self) -> BatchConfig {

@@ -7,9 +7,11 @@ use shardscope_sim::{Command, EventKind, Simulation};
 use super::fault::FaultKind;
 
 /// The events that every full batch must reach.
-const EVENTS: [&str; 15] = [
+const EVENTS: [&str; 17] = [
     "role_changed",
     "split_applied",
+    "merge_applied",
+    "shard_thawed",
     "membership_applied",
     "snapshot_installed",
     "replica_destroyed",

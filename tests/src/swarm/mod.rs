@@ -30,6 +30,7 @@ mod ending;
 mod fault;
 mod guard;
 mod liveness;
+mod merge;
 mod minimise;
 mod operator;
 mod plan;

@@ -33,10 +33,14 @@ const SICK_IN: u64 = 4;
 /// From this seed on, everything comes to rest in one of [`REST_IN`] runs.
 const REST_FROM: u64 = 9_001;
 const REST_IN: u64 = 4;
+/// Shards merge in one of this many runs.
+const MERGES_IN: u64 = 3;
+
 /// Separate random streams, so that these draws do not change others.
 const SLEEP_SALT: u64 = 0x51ee_9000_0000_0000;
 const RACES_SALT: u64 = 0x4ace_5000_0000_0000;
 const SICK_SALT: u64 = 0x51c4_0000_0000_0000;
+const MERGES_SALT: u64 = 0x3e49_e000_0000_0000;
 const REST_SALT: u64 = 0x4e57_0000_0000_0000;
 
 /// The maximum flush latency.
@@ -70,6 +74,8 @@ pub struct RunPlan {
     pub shards_max: usize,
     /// Whether shards change and change back while messages wait.
     pub races: bool,
+    /// Whether shards are merged.
+    pub merges: bool,
     /// Whether some machines are sick all the time, instead of the other faults.
     pub sick: bool,
     /// Whether the faults end early, and then nothing changes for most of a minute.
@@ -112,6 +118,7 @@ impl RunPlan {
             faults_stay: false,
             shards_max: 0,
             races: false,
+            merges: false,
             sick: false,
             rests: false,
         };
@@ -142,7 +149,16 @@ impl RunPlan {
         if seed >= REST_FROM && SwarmRng::new(seed ^ REST_SALT).chance(1, REST_IN) {
             plan.come_to_rest(seed);
         }
+        if SwarmRng::new(seed ^ MERGES_SALT).chance(1, MERGES_IN) {
+            plan.merge_shards(seed);
+        }
         plan
+    }
+
+    /// Lets the operator merge shards, and sometimes placement too.
+    pub(super) fn merge_shards(&mut self, seed: u64) {
+        self.merges = true;
+        self.options.auto_merge = !self.phases && SwarmRng::new(!seed ^ MERGES_SALT).chance(1, 3);
     }
 
     /// Lets shards sleep as early as possible. Few clients with long pauses leave them time for it.
@@ -212,6 +228,7 @@ impl RunPlan {
         (self.options.far_nodes, self.options.far_latency_ns) = (Vec::new(), 0);
         (self.options.auto_split, self.options.balance) = (AutoSplit::Off, false);
         (self.options.node_capacity, self.phases) = (0, false);
+        (self.merges, self.options.auto_merge) = (false, false);
         (self.focus, self.lasting_faults_ns) = (None, Vec::new());
         // A client that writes to an isolated leader soon looks for another one. With many clients that rarely write,
         // and few keys, some clients still read from the old leader what others write to the new one.
@@ -231,6 +248,7 @@ impl RunPlan {
         self.faults = FaultKind::ALL.to_vec();
         (self.fault_percent, self.phases) = (80, false);
         (self.options.initial_shards, self.shards_max) = (5, 5);
+        (self.merges, self.options.auto_merge) = (false, false);
         self.options.read_policy = ReadPolicy::ReadIndex;
     }
 

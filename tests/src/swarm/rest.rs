@@ -100,8 +100,11 @@ impl Runner {
         self.advance(self.now_ns() + FAILOVER_NS)
     }
 
-    /// Draws a split or a move.
+    /// Draws a merge, a split or a move.
     fn draw_rest_order(&mut self) -> Command {
+        if let Some(merge) = self.draw_merge() {
+            return merge;
+        }
         let view = self.simulation.view_with(false);
         let rng = &mut self.rng;
         let shard = rng.choose(&view.shards);

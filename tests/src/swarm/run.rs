@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use shardscope_sim::{Command, Event, NodeId, Recording, ShardId, Simulation};
+use shardscope_sim::{Command, Event, Recording, ShardId, Simulation};
 
 use super::action::Action;
 use super::change;
@@ -16,7 +16,7 @@ use super::race::{Race, RaceStep};
 use super::rng::SwarmRng;
 use super::script::{self, RunScript};
 use super::settings::RunSettings;
-use super::targets::{Targets, nodes};
+use super::targets::{Focus, Targets, nodes};
 use super::verdict::Verdict;
 
 /// The result of a run.
@@ -71,6 +71,9 @@ pub fn run(seed: u64, settings: &RunSettings) -> SwarmRun {
     }
     if settings.mode.rest {
         plan.come_to_rest(seed);
+    }
+    if settings.mode.merges {
+        plan.merge_shards(seed);
     }
     let options = plan.options.clone();
     let (sender, report) = std::sync::mpsc::channel();
@@ -204,7 +207,11 @@ impl Runner {
     }
 
     /// Runs until `trigger` happens, or until `until_ns`.
-    fn advance_to_trigger(&mut self, until_ns: u64, trigger: Option<&Trigger>) -> Option<Verdict> {
+    pub(super) fn advance_to_trigger(
+        &mut self,
+        until_ns: u64,
+        trigger: Option<&Trigger>,
+    ) -> Option<Verdict> {
         while self.now_ns() < until_ns {
             let before = self.seen;
             let found = self.advance(until_ns.min(self.now_ns() + TRIGGER_DELAY_NS));
@@ -257,17 +264,17 @@ impl Runner {
         // Shards need time to fall asleep.
         let any_ns = |rng: &mut SwarmRng| rng.log_uniform(shortest, longest);
         let duration_ns = if sleeps { self.rng.below(longest) } else { any_ns(&mut self.rng) };
-        let time_ns = self.now_ns() + duration_ns;
         let trigger = self.rng.chance(3, 4).then(|| Trigger {
             event: self.rng.choose(if sleeps { SLEEP_TRIGGERS } else { TRIGGERS }),
             shard: self.plan.focus.map(|(_, shard)| shard),
         });
+        self.schedule_after(duration_ns, ScheduledCommands { commands, undo, left, trigger });
+    }
+
+    fn schedule_after(&mut self, duration_ns: u64, commands: ScheduledCommands) {
         // The number makes the key unique.
         self.schedule_count += 1;
-        self.scheduled.insert(
-            (time_ns, self.schedule_count),
-            ScheduledCommands { commands, undo, left, trigger },
-        );
+        self.scheduled.insert((self.now_ns() + duration_ns, self.schedule_count), commands);
     }
 
     fn run(&mut self) -> Verdict {
@@ -313,9 +320,10 @@ impl Runner {
         None
     }
 
-    /// Whether the disk of `node` may be lost: the other disks must still hold a quorum of every shard. A run loses at
+    /// Whether a fault may happen. If it loses a disk, the other disks must still hold a quorum of every shard. A run loses at
     /// most one disk, because the lost replicas may not have been replaced yet.
-    fn may_lose_disk(&mut self, node: NodeId) -> bool {
+    fn may_happen(&mut self, fault: &Action) -> bool {
+        let [Command::LoseDisk { node }] = fault.begin[..] else { return true };
         let others: Vec<_> = nodes(&self.simulation.view());
         let others: Vec<_> = others.into_iter().filter(|other| *other != node).collect();
         let is_allowed = !self.disk_lost && self.simulation.shard_without_quorum(&others).is_none();
@@ -327,6 +335,9 @@ impl Runner {
     fn draw(&mut self) -> Option<Verdict> {
         if self.clients_are_paused() {
             return None;
+        }
+        if self.plan.merges && self.rng.chance(1, 3) {
+            return self.merge_shards();
         }
         let view = self.simulation.view_with(false);
         if self.plan.races && self.rng.chance(3, 4) {
@@ -345,9 +356,7 @@ impl Runner {
                 self.pause_clients(fault, second_fault.filter(|_| other != FaultKind::LoseDisk));
                 return None;
             }
-            if let [Command::LoseDisk { node }] = fault.begin[..]
-                && !self.may_lose_disk(node)
-            {
+            if !self.may_happen(&fault) {
                 return None;
             }
             if self.carry_out(fault, !is_lasting) && is_lasting {
@@ -384,13 +393,30 @@ impl Runner {
     fn pause_clients(&mut self, pause: Action, fault: Option<Action>) {
         self.carry_out(pause, true);
         if let Some(Action { begin: commands, end: undo }) = fault {
-            let time_ns = self.now_ns() + FAULT_DURATION_NS.1;
             let trigger = Some(Trigger { event: "replica_slept", shard: None });
-            self.schedule_count += 1;
-            self.scheduled.insert(
-                (time_ns, self.schedule_count),
+            self.schedule_after(
+                FAULT_DURATION_NS.1,
                 ScheduledCommands { commands, undo, left: 1, trigger },
             );
+        }
+    }
+
+    /// Starts one of the plan's faults for a fixed time.
+    pub(super) fn start_fault(&mut self, focus: Focus, duration_ns: u64) {
+        if self.plan.faults.is_empty() {
+            return;
+        }
+        let (view, kind) = (self.simulation.view_with(false), self.rng.choose(&self.plan.faults));
+        let mut targets = Targets { rng: &mut self.rng, view: &view, focus };
+        let Some(fault) = kind.draw(&mut targets, &self.plan.options) else { return };
+        let end = ScheduledCommands {
+            commands: fault.end.clone(),
+            undo: Vec::new(),
+            left: 0,
+            trigger: None,
+        };
+        if self.may_happen(&fault) && self.carry_out(fault, false) {
+            self.schedule_after(duration_ns, end);
         }
     }
 

@@ -4,8 +4,7 @@ use std::panic::{self, AssertUnwindSafe};
 use std::time::Duration;
 
 use shardscope_sim::{
-    AutoSplit, Budget, Checkpoint, Command, Options, Recording, ScriptFile, Simulation, Time,
-    TimedCommand,
+    Budget, Checkpoint, Command, Options, Recording, ScriptFile, Simulation, Time, TimedCommand,
 };
 
 use super::ending::Ending;
@@ -119,7 +118,7 @@ pub(super) fn check_progress(
     });
     let found = found.or_else(|| {
         // Placement must not change shards by itself, or they would differ from what the operator requested.
-        let changes_shards = options.balance || options.auto_split == AutoSplit::Split;
+        let changes_shards = options.changes_shards_automatically();
         let can_rearrange = !ending.placement_down && !ending.slow_storage && !changes_shards;
         can_rearrange.then(|| operator::rearrange(simulation, &ending.healthy, limit))?
     });

@@ -32,22 +32,31 @@ pub struct RunMode {
     pub sick: bool,
     /// Whether the faults end early, and then nothing changes for most of a minute.
     pub rest: bool,
+    /// Whether shards are merged.
+    pub merges: bool,
 }
 
 impl RunMode {
     /// The modes that tests and `cargo xtask verify` use, the usual one first. Some bugs and properties need races, sleeping
     /// shards or sick machines.
-    pub const ALL: [Self; 6] = [
+    pub const ALL: [Self; 7] = [
         Self::NONE,
         Self { races: true, ..Self::NONE },
         Self { sleep: true, ..Self::NONE },
         Self { lease_reads: true, sleep: true, ..Self::NONE },
         Self { sick: true, ..Self::NONE },
         Self { rest: true, ..Self::NONE },
+        Self { merges: true, ..Self::NONE },
     ];
 
-    const NONE: Self =
-        Self { lease_reads: false, sleep: false, races: false, sick: false, rest: false };
+    const NONE: Self = Self {
+        lease_reads: false,
+        sleep: false,
+        races: false,
+        sick: false,
+        rest: false,
+        merges: false,
+    };
 }
 
 impl fmt::Display for RunMode {
@@ -58,6 +67,7 @@ impl fmt::Display for RunMode {
             (self.races, "--races"),
             (self.sick, "--sick"),
             (self.rest, "--rest"),
+            (self.merges, "--merges"),
         ];
         let set: Vec<_> = options.iter().filter(|(is_set, _)| *is_set).map(|(_, o)| *o).collect();
         f.write_str(&set.join(" "))

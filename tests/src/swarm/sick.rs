@@ -150,6 +150,9 @@ impl Runner {
 
     /// Draws an operator's order. Most orders concern only healthy machines.
     fn draw_order(&mut self, sick: &Ending) -> Command {
+        if let Some(merge) = self.draw_merge() {
+            return merge;
+        }
         let view = self.simulation.view_with(false);
         let rng = &mut self.rng;
         let shard = rng.choose(&view.shards);

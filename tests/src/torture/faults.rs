@@ -1,5 +1,5 @@
 //! Injects faults into real processes, and rearranges shards. It kills, freezes or isolates one process at a time, slows
-//! its disk or its link, or restarts placement many times. It splits, moves and transfers shards.
+//! its disk or its link, or restarts placement many times. It splits, merges, moves and transfers shards.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -81,6 +81,7 @@ pub(super) struct FaultCounts {
     placement_restarts: u32,
     upgrades: u32,
     splits: u32,
+    merges: u32,
     moves: u32,
     transfers: u32,
 }
@@ -105,9 +106,10 @@ pub(super) async fn inject_until(
         injector.inject_until(end, &ALL_FAULTS).await
     };
     let rearrange = rearrange(end, SwarmRng::new(!seed), &addresses);
-    let (injected, FaultCounts { splits, moves, transfers, .. }) = tokio::join!(inject, rearrange);
+    let (injected, FaultCounts { splits, merges, moves, transfers, .. }) =
+        tokio::join!(inject, rearrange);
     injected?;
-    Ok(FaultCounts { splits, moves, transfers, ..injector.counts })
+    Ok(FaultCounts { splits, merges, moves, transfers, ..injector.counts })
 }
 
 fn all_processes() -> Vec<Endpoint> {
@@ -247,7 +249,7 @@ async fn milliseconds(ms: u64) {
     sleep(Duration::from_millis(ms)).await;
 }
 
-/// Splits, moves and transfers shards until `end`. Counts only accepted requests: placement may refuse a
+/// Splits, merges, moves and transfers shards until `end`. Counts only accepted requests: placement may refuse a
 /// request or be down.
 async fn rearrange(end: Instant, mut rng: SwarmRng, addresses: &Addresses) -> FaultCounts {
     let mut counts = FaultCounts::default();
@@ -261,8 +263,13 @@ async fn rearrange(end: Instant, mut rng: SwarmRng, addresses: &Addresses) -> Fa
         let mut nodes: Vec<NodeId> = (1..=NODES).map(NodeId).collect();
         rng.shuffle(&mut nodes);
         nodes.truncate(VOTERS.into());
-        let (change, count) = match rng.below(4) {
-            0 if status.shards.len() < SHARDS_MAX => {
+        let (change, count) = match rng.below(6) {
+            5 if status.shards.len() > 1 => {
+                let pair = rng.choose(&status.shards.windows(2).collect::<Vec<_>>());
+                let (shard, with) = (pair[0].descriptor.shard, pair[1].descriptor.shard);
+                (AdminRequest::Merge { shard, with }, &mut counts.merges)
+            }
+            0 | 4 if status.shards.len() < SHARDS_MAX => {
                 let key = Key(KEYS.start.0 + rng.below(KEYS.width()));
                 (AdminRequest::Split { key }, &mut counts.splits)
             }
@@ -280,12 +287,12 @@ async fn rearrange(end: Instant, mut rng: SwarmRng, addresses: &Addresses) -> Fa
 impl fmt::Display for FaultCounts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { kills, freezes, cuts, slow_disks, slow_links, placement_restarts, .. } = self;
-        let Self { upgrades, splits, moves, transfers, .. } = self;
+        let Self { upgrades, splits, merges, moves, transfers, .. } = self;
         write!(
             f,
             "{kills} kills, {freezes} freezes, {cuts} cuts, {slow_disks} slow disks, {slow_links} slow links, \
-             {placement_restarts} restarts of placement in a row, {upgrades} upgrades, {splits} splits, {moves} moves, \
-             {transfers} transfers"
+             {placement_restarts} restarts of placement in a row, {upgrades} upgrades, {splits} splits, {merges} merges, \
+             {moves} moves, {transfers} transfers"
         )
     }
 }

@@ -9,12 +9,38 @@ use super::{
     NodeBatch, Part, ReplicaAddress, Row, ShardState, Snapshot, SnapshotMeta, StateMachine,
 };
 use crate::event::EventKind;
-use crate::raft::types::{ReplicaRows, StoredSnapshot, Types};
+use crate::raft::rows;
+use crate::raft::types::{LogId, ReplicaRows, StoredSnapshot, Types};
+
+impl StateMachine {
+    /// The last snapshot on the disk.
+    pub(super) fn stored_snapshot(&self) -> Option<Snapshot> {
+        let stored = rows::snapshot(&self.0.disk, self.0.address.replica)?;
+        Some(Snapshot { meta: stored.meta.clone(), snapshot: Arc::clone(&stored.state) })
+    }
+
+    /// A batch that stores the current state as the snapshot up to `last_log_id`.
+    pub(super) fn snapshot_batch(&self, last_log_id: Option<LogId>) -> NodeBatch {
+        let applied = self.0.applied.borrow();
+        let mut batch = NodeBatch::default();
+        if let Some(state) = applied.shard.clone() {
+            let meta = SnapshotMeta { last_log_id, last_membership: applied.membership.clone() };
+            let stored = StoredSnapshot { meta, state: Arc::new(state) };
+            batch.put(self.0.address.replica.row(Part::Snapshot), Row::Snapshot(Arc::new(stored)));
+        }
+        batch
+    }
+}
 
 impl<R: AsyncRuntime> RaftSnapshotBuilder<Types<R>> for StateMachine {
     type SnapshotData = Arc<ShardState>;
 
     async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
+        // The shard was frozen after OpenRaft had decided to take a snapshot.
+        if let Some(before_freeze) = self.frozen().and_then(|_| self.stored_snapshot()) {
+            self.log().wait_until_durable().await;
+            return Ok(before_freeze);
+        }
         let ReplicaAddress { node, shard, replica } = self.0.address;
         let (meta, state) = {
             let applied = self.0.applied.borrow();

@@ -258,6 +258,10 @@ impl RunLog {
                     _ => false,
                 })
             }
+            E::ShardFrozen { .. }
+            | E::MergeApplied { .. }
+            | E::ShardFenced { .. }
+            | E::ShardThawed { .. } => self.merge_proposal(effect),
             E::MembershipApplied { descriptor, .. } => self.last_event(
                 effect.seq,
                 |kind| matches!(kind, E::PlacementStep { shard, .. } if *shard == descriptor.shard),
@@ -283,6 +287,27 @@ impl RunLog {
         }
     }
 
+    /// The proposal of the merge's step that `effect` applies. A replica that lags applies it after later steps were proposed, so
+    /// the search begins where the entry was first applied.
+    fn merge_proposal(&self, effect: &Event) -> Option<u64> {
+        use EventKind as E;
+        let entry = |kind: &EventKind| match *kind {
+            E::ShardFrozen { index, .. }
+            | E::MergeApplied { index, .. }
+            | E::ShardFenced { index, .. }
+            | E::ShardThawed { index, .. } => Some((kind.shard()?, index)),
+            _ => None,
+        };
+        let own = entry(&effect.kind)?;
+        let (mut proposed, mut found) = (None, None);
+        self.trace.for_each_since(0, |event| match event.kind {
+            E::MergeProposed { shard, .. } if shard == own.0 => proposed = Some(event.seq),
+            _ if entry(&event.kind) == Some(own) => _ = found.get_or_insert(proposed),
+            _ => {}
+        });
+        found?
+    }
+
     /// The origin of the entry that a leader sends with event `sent`: of the one that it applies next.
     fn appended(&self, shard: ShardId, node: NodeId, sent: u64) -> Option<u64> {
         let mut applied = None;
@@ -291,6 +316,10 @@ impl RunLog {
                 event.kind,
                 EventKind::WriteApplied { .. }
                     | EventKind::SplitApplied { .. }
+                    | EventKind::ShardFrozen { .. }
+                    | EventKind::MergeApplied { .. }
+                    | EventKind::ShardFenced { .. }
+                    | EventKind::ShardThawed { .. }
                     | EventKind::MembershipApplied { .. }
             );
             let is_here = (event.kind.node(), event.kind.shard()) == (Some(node), Some(shard));
@@ -331,12 +360,15 @@ impl RunLog {
             Command::Split { shard: of, .. }
             | Command::Move { shard: of, .. }
             | Command::TransferLeader { shard: of, .. } => *of == shard,
+            Command::Merge { shard: of, with } => [*of, *with].contains(&shard),
             _ => false,
         };
-        let reached = self.last_event(
-            before,
-            |kind| matches!(kind, EventKind::PlacementReached { shard: of } if *of == shard),
-        );
+        let reached = self.last_event(before, |kind| match *kind {
+            EventKind::PlacementReached { shard: of } => of == shard,
+            EventKind::MergeCompleted { left, right }
+            | EventKind::MergeCancelled { left, right, .. } => [left, right].contains(&shard),
+            _ => false,
+        });
         let command = self.starts.0.iter().rev().find(|start| match start.trigger {
             Trigger::Command(index) => {
                 let command = self.commands.get(index);

@@ -289,6 +289,13 @@ pub enum Command {
         /// At most [`CAPTION_MAX`](Self::CAPTION_MAX) characters; `**…**` marks important words.
         text: String,
     },
+    /// Merge two adjacent shards. The one with the smaller keys remains, on its nodes.
+    Merge {
+        /// One of the shards.
+        shard: ShardId,
+        /// Its neighbour.
+        with: ShardId,
+    },
 }
 
 const NODES: &str = "Nodes";
@@ -307,7 +314,7 @@ commands! {
         "restart": Restart { node } => "restart n1", "starts n1 again from its disk";
         "pause": Pause { node } => "pause n1", "pauses n1, which keeps its memory";
         "resume": Resume { node } => "resume n1", "lets n1 continue where it stopped";
-        "crash_placement": CrashPlacement {} => "crash_placement", "stops placement, which splits and moves shards";
+        "crash_placement": CrashPlacement {} => "crash_placement", "stops placement, which splits, merges and moves shards";
         "restart_placement": RestartPlacement {} => "restart_placement", "starts placement again from its disk";
     }
     NETWORK {
@@ -351,6 +358,9 @@ commands! {
     }
     SHARDS {
         "split": Split { shard, key } => "split shard_a 101", "splits shard_a: the new shard begins with key 101";
+        "merge": Merge { shard, with } =>
+            "merge shard_a shard_b",
+            "merges two neighbours: the one with the smaller keys absorbs the other, on its own nodes";
         "move": Move { shard, voters, learners } =>
             "move shard_a n1 n2 n4 learners n5",
             "moves shard_a to n1, n2 and n4, with a learner on n5";

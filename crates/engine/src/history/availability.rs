@@ -1,16 +1,17 @@
 //! Which keys have a working leader now, and the times in which some had none.
 //!
 //! This is inferred from the state of the cluster, whatever clients try. A leader works while it has committed an entry in
-//! the newest term, reaches a quorum of each configuration, does not transfer its leadership, and has no split proposed but
-//! not applied. Writes can fail all the same, for example on lossy links. Everything is computed again only after an event
+//! the newest term, reaches a quorum of each configuration, does not transfer its leadership, is not frozen, and has applied
+//! each split or merge that it has proposed. Writes can fail all the same, for example on lossy links. Everything is computed again only after an event
 //! that may change it.
 
 use std::collections::VecDeque;
 
 use litemap::LiteMap;
 
+use super::frozen::FrozenShards;
 use super::kept::Kept;
-use crate::event::{Event, EventKind, Role};
+use crate::event::{EntryKind, Event, EventKind, Role};
 use crate::id::{NodeId, ShardId};
 use crate::key::{Key, KeyRange};
 use crate::runtime::Time;
@@ -28,6 +29,8 @@ pub struct Availability {
     /// The node that was last ordered to ask for votes in each shard, and when, until it does.
     ordered: LiteMap<ShardId, (NodeId, Time)>,
     splitting: LiteMap<(NodeId, ShardId), ()>,
+    merging: LiteMap<(NodeId, ShardId), ()>,
+    frozen: FrozenShards,
     transferring: LiteMap<(NodeId, ShardId), ()>,
     /// The term of leaders that were never elected, if there are such.
     pub(super) initial_term: Option<u64>,
@@ -108,7 +111,7 @@ impl Segment {
         now.as_nanos() - self.since.as_nanos()
     }
 
-    /// The split or the leader transfer with which the current outage began.
+    /// The split, merge or leader transfer with which the current outage began.
     pub fn handover(&self) -> Option<Handover> {
         self.handover.filter(|_| !self.writable)
     }
@@ -166,6 +169,8 @@ impl Availability {
             candidates: LiteMap::new(),
             ordered: LiteMap::new(),
             splitting: LiteMap::new(),
+            merging: LiteMap::new(),
+            frozen: FrozenShards::default(),
             transferring: LiteMap::new(),
             initial_term,
             is_outdated: true,
@@ -197,6 +202,14 @@ impl Availability {
                 if role == Role::Leader && Some(term) == self.initial_term {
                     self.ready.insert((node, shard), term);
                 }
+            }
+            EventKind::MergeProposed { node, shard, .. } => {
+                _ = self.merging.insert((node, shard), ())
+            }
+            EventKind::Applied { node, shard, kind: EntryKind::Merge(_), .. }
+            | EventKind::MergeDropped { node, shard } => _ = self.merging.remove(&(node, shard)),
+            EventKind::ShardFrozen { .. } | EventKind::ShardThawed { .. } => {
+                self.frozen.note(&event.kind)
             }
             EventKind::Applied { node, shard, term, .. } => {
                 let at = (node, shard);
@@ -289,6 +302,7 @@ impl Availability {
         self.leaders.remove(&at);
         self.ready.remove(&at);
         self.splitting.remove(&at);
+        self.merging.remove(&at);
         self.transferring.remove(&at);
     }
 
@@ -303,17 +317,24 @@ impl Availability {
     /// A write to this key that began at `began_ns` has been acknowledged. That can happen without a working leader: if the
     /// leader commits but applies nothing, a follower answers the client's next attempt.
     pub(super) fn note_written(&mut self, key: Key, began_ns: u64, now_ns: u64) {
-        let segment = self.segments.iter().find(|s| s.range.contains(key) && s.handover.is_none());
-        let state = segment.and_then(Segment::outage).filter(|state| state.from_ns < began_ns);
+        let state = self.segments.iter().find(|s| s.range.contains(key)).and_then(Segment::outage);
+        let state = state.filter(|state| state.from_ns < began_ns && !state.is_handover(now_ns));
         let Some(state) = state else { return };
         self.refuted.items.retain(|one| (one.first, one.from_ns) != (state.first, state.from_ns));
         self.refuted.extend(Some(Outage { to_ns: Some(now_ns), ..state }));
     }
 
-    /// When a write to this key's range last succeeded within the time without a working leader that began at `from_ns`.
-    pub(super) fn refuted_until(&self, key: u64, from_ns: u64) -> Option<u64> {
-        let is_it = |one: &&Outage| one.from_ns == from_ns && (one.first..=one.last).contains(&key);
+    /// When a write to one of these keys last succeeded within the time without a working leader that began at `from_ns`.
+    pub(super) fn refuted_until(&self, (first, last): (u64, u64), from_ns: u64) -> Option<u64> {
+        let is_it =
+            |one: &&Outage| one.from_ns == from_ns && one.first <= last && first <= one.last;
         self.refuted.items.iter().rfind(is_it)?.to_ns
+    }
+
+    /// Whether a replica has applied a freeze of the shard, and none has applied the thaw.
+    #[must_use]
+    pub fn is_frozen(&self, shard: ShardId) -> bool {
+        self.frozen.contains(shard)
     }
 
     /// Makes the next `update` compute everything again.
@@ -329,15 +350,17 @@ impl Availability {
         }
         let ready =
             self.ready.iter().filter(|(at, term)| self.newest_terms.get(&at.1) == Some(term));
+        let ready = ready.filter(|(at, _)| !self.is_frozen(at.1));
         let leaders = ready.filter_map(|(at, _)| {
             let split = self.splitting.contains_key(at).then_some(Handover::Split);
             let transfer = self.transferring.contains_key(at).then_some(Handover::Transfer);
+            let merge = self.merging.contains_key(at).then_some(Handover::Merge);
             let (node, shard) = *at;
             Some(ReadyLeader {
                 range: range(node, shard)?,
                 shard,
                 node,
-                handover: split.or(transfer),
+                handover: split.or(merge).or(transfer),
             })
         });
         let leaders: Vec<ReadyLeader> = leaders.collect();
@@ -349,7 +372,9 @@ impl Availability {
             let reader = here.clone().next().copied();
             let was_readable = std::mem::replace(&mut segment.readable, reader.is_some());
             let writer = here.clone().find(|leader| leader.handover.is_none());
-            let handover = here.find_map(|leader| leader.handover);
+            let is_frozen = segment.shard.is_some_and(|shard| self.frozen.contains(shard));
+            let handover =
+                here.find_map(|leader| leader.handover).or(is_frozen.then_some(Handover::Merge));
             match (segment.writable, writer) {
                 (false, Some(writer)) => self.end_outage(i, *writer, now),
                 (true, None) => {
@@ -496,10 +521,10 @@ impl Availability {
         self.segments.iter().map(|s| s.recent_ns.max(s.open_gap(now))).max().unwrap_or(0)
     }
 
-    /// The worst segment in `range`: an unwritable one, if there is any.
+    /// The worst segment in `range`: an unwritable one, if there is any. Of those of a merged shard, the one that changed last.
     pub fn of(&self, range: KeyRange) -> Option<&Segment> {
         let inside = self.segments.iter().filter(|s| s.range.overlaps(&range));
-        inside.min_by_key(|s| (s.writable, std::cmp::Reverse(s.longest_ns)))
+        inside.min_by_key(|s| (s.writable, std::cmp::Reverse(s.since)))
     }
 
     /// A range of keys that cannot be written now.

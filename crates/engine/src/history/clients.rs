@@ -2,13 +2,16 @@
 //!
 //! A range has an outage while a write to it is waiting and none is acknowledged, if that lasts for [`OUTAGE_MIN_NS`] or longer.
 //! If its clients give up, the outage ends. It continues if another write follows within that time.
+//!
+//! After a merge, the two ranges become one with the next acknowledgement, which ends the outages of both. If no write is waiting,
+//! they do so at once.
 
 use litemap::LiteMap;
 
 use super::kept::Kept;
 use super::throughput::Throughput;
 use crate::event::{Event, EventKind, OperationOutcome};
-use crate::id::ClientId;
+use crate::id::{ClientId, ShardId};
 use crate::key::{Key, KeyRange};
 use crate::view::{Interruption, InterruptionKind, OUTAGE_MIN_NS, Slowdown};
 
@@ -18,6 +21,8 @@ pub struct ClientHistory {
     pending: LiteMap<(ClientId, u64), Pending>,
     /// The ranges of all shards, in order.
     ranges: Vec<RangeWrites>,
+    /// The shards that were merged away. Replicas that lag still start them, and apply their splits and merges.
+    absorbed: Vec<ShardId>,
     pub(super) ended: Kept<Interruption>,
     throughput: Throughput,
     /// How many successful operations took each time, rounded down to three digits.
@@ -60,6 +65,8 @@ struct RangeWrites {
     since_ns: u64,
     /// When the last of them gave up, if that was an outage.
     abandoned_ns: Option<u64>,
+    /// When a merge put its keys into the same shard as the range before it.
+    merged_ns: Option<u64>,
 }
 
 impl RangeWrites {
@@ -90,7 +97,14 @@ impl ClientHistory {
     pub(super) fn new(keys: KeyRange) -> Self {
         Self {
             pending: LiteMap::new(),
-            ranges: vec![RangeWrites { keys, waiting: 0, since_ns: 0, abandoned_ns: None }],
+            ranges: vec![RangeWrites {
+                keys,
+                waiting: 0,
+                since_ns: 0,
+                abandoned_ns: None,
+                merged_ns: None,
+            }],
+            absorbed: Vec::new(),
             ended: Kept::default(),
             throughput: Throughput::default(),
             latencies: LiteMap::new(),
@@ -112,10 +126,15 @@ impl ClientHistory {
             EventKind::Completed { client, serial, outcome, .. } => {
                 self.last_latency_ns = self.end((client, serial), outcome, now_ns);
             }
-            EventKind::ReplicaStarted { range: Some(range), .. } => {
-                self.divide(range.start, now_ns);
+            EventKind::ReplicaStarted { shard, range: Some(range), .. } => {
+                self.divide(shard, range.start, now_ns)
             }
-            EventKind::SplitApplied { ref child, .. } => self.divide(child.range.start, now_ns),
+            EventKind::SplitApplied { ref child, .. } => {
+                self.divide(child.shard, child.range.start, now_ns)
+            }
+            EventKind::MergeApplied { ref absorbed, .. } => {
+                self.merge(absorbed.shard, absorbed.range.start, now_ns)
+            }
             _ => {}
         }
     }
@@ -177,14 +196,54 @@ impl ClientHistory {
             }
             range.leave(range.waiting - 1, now_ns);
             self.attempted_ns = Some(now_ns);
+            if outcome == OperationOutcome::Ok {
+                while self.join(at + 1, now_ns) {}
+                (1..=at).rev().all(|at| self.join(at, now_ns));
+            }
         }
         Some(took_ns)
     }
 
-    /// A range begins at this key. Both halves inherit the time for which writes have waited.
-    fn divide(&mut self, key: Key, now_ns: u64) {
+    /// The shard that began at `key` was merged away.
+    fn merge(&mut self, shard: ShardId, key: Key, now_ns: u64) {
+        let Err(place) = self.absorbed.binary_search(&shard) else { return };
+        self.divide(shard, key, now_ns);
+        self.absorbed.insert(place, shard);
+        let at = self.position(key);
+        self.ranges[at].merged_ns = (at > 0).then_some(now_ns);
+        if self.ranges[at.saturating_sub(1)..=at].iter().all(|range| range.waiting == 0) {
+            self.join(at, now_ns);
+        }
+    }
+
+    /// Joins a merged range with the one before it, and ends their outages. Returns whether it was a merged one.
+    fn join(&mut self, at: usize, now_ns: u64) -> bool {
+        let Some(&right) = self.ranges.get(at).filter(|range| range.merged_ns.is_some()) else {
+            return false;
+        };
+        let left = self.ranges[at - 1];
+        for range in [left, right] {
+            let ended =
+                |one: Interruption| Interruption { to_ns: one.to_ns.or(Some(now_ns)), ..one };
+            self.ended.extend(range.outage(now_ns).map(ended));
+        }
+        self.ranges.remove(at);
+        let (keys, waiting) =
+            (KeyRange { end: right.keys.end, ..left.keys }, left.waiting + right.waiting);
+        self.ranges[at - 1] =
+            RangeWrites { keys, waiting, since_ns: now_ns, abandoned_ns: None, ..left };
+        true
+    }
+
+    /// The shard begins at this key. Both halves inherit the time for which writes have waited.
+    fn divide(&mut self, shard: ShardId, key: Key, now_ns: u64) {
+        if self.absorbed.binary_search(&shard).is_ok() {
+            return;
+        }
         let at = self.position(key);
         let whole = self.ranges[at];
+        // This range becomes the right half, or already begins at the key.
+        self.ranges[at].merged_ns = None;
         let Some((left, right)) = whole.keys.split_at(key) else { return };
         self.ranges.insert(at, whole);
         for (half, keys) in self.ranges[at..].iter_mut().zip([left, right]) {
@@ -192,6 +251,12 @@ impl ClientHistory {
             half.keys = keys;
             half.leave(written.filter(|key| keys.contains(*key)).count(), now_ns);
         }
+    }
+
+    /// The time of the last merge within these keys whose ranges are not joined yet; 0 without one.
+    pub(super) fn merged_ns(&self, keys: KeyRange) -> u64 {
+        let inside = &self.ranges[self.position(keys.start)..=self.position(keys.last())];
+        inside.iter().filter_map(|range| range.merged_ns).max().unwrap_or(0)
     }
 
     /// All outages, without explanations.

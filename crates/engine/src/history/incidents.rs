@@ -10,7 +10,7 @@ use std::collections::{BTreeSet, VecDeque};
 use litemap::LiteMap;
 
 use super::Availability;
-use crate::event::{Event, EventKind};
+use crate::event::{Event, EventKind, MergeStep, PlacementStep};
 use crate::id::{NodeId, ShardId};
 use crate::runtime::Time;
 use crate::traffic::{LinkFaults, Traffic};
@@ -37,6 +37,8 @@ pub struct Incidents {
     /// The links that are slow, and those that lose, repeat or reorder messages. The incident of a link ends when the link is in neither set.
     slow: BTreeSet<Traffic>,
     lossy: BTreeSet<Traffic>,
+    /// The left and the right shard of each merge whose freeze is ordered, and neither absorbed nor thawed.
+    merges: Vec<(ShardId, ShardId)>,
 }
 
 struct Incident {
@@ -57,13 +59,38 @@ impl Incidents {
     pub fn note(&mut self, event: &Event) {
         self.note_end(event);
         self.note_bad_links(event);
+        self.note_merge(&event.kind);
         if let Some(fault) = Fault::of(&event.kind) {
             self.begin(fault, event);
             let stranded = self.stranded();
             if let Some(last) = self.last.back_mut() {
                 last.stranded = stranded;
+                // A frozen shard also waits for placement, and for its left neighbour.
+                let hits_placement =
+                    matches!(last.fault, Fault::PlacementDown | Fault::NoPlacement { .. });
+                for (left, right) in &self.merges {
+                    if hits_placement || last.shards.contains(left) {
+                        last.shards.push(*right);
+                    }
+                }
             }
         }
+    }
+
+    fn note_merge(&mut self, event: &EventKind) {
+        let ended = match event {
+            EventKind::PlacementStep {
+                shard,
+                step: PlacementStep::Merge { step: MergeStep::Freeze, other },
+            } => {
+                return self.merges.push((*other, *shard));
+            }
+            EventKind::MergeApplied { absorbed, .. } => absorbed.shard,
+            EventKind::ShardThawed { descriptor, .. }
+            | EventKind::ShardFenced { descriptor, .. } => descriptor.shard,
+            _ => return,
+        };
+        self.merges.retain(|(_, right)| *right != ended);
     }
 
     /// Ends the faults that are over with this event.

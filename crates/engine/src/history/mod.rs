@@ -7,6 +7,7 @@ mod activities;
 mod availability;
 mod clients;
 mod faults;
+mod frozen;
 mod incidents;
 mod kept;
 mod throughput;
@@ -108,7 +109,8 @@ impl OutageHistory {
         }
         let measured = all.len();
         for state in self.availability.outages() {
-            let refuted_ns = self.availability.refuted_until(state.first, state.from_ns);
+            let refuted_ns =
+                self.availability.refuted_until((state.first, state.last), state.from_ns);
             let (from_ns, to_ns) =
                 (refuted_ns.unwrap_or(state.from_ns), state.to_ns.unwrap_or(now_ns));
             let inferred = Interruption { from_ns, ..Interruption::inferred(state, now_ns) };
@@ -183,7 +185,7 @@ impl OutageHistory {
         let measured = own.clone().filter(|one| one.is_measured());
         let segment = self.availability.of(range);
         let inferred_ns = segment.map_or(now_ns, |segment| segment.since.as_nanos());
-        let refuted_ns = self.availability.refuted_until(first, inferred_ns);
+        let refuted_ns = self.availability.refuted_until((first, last), inferred_ns);
         let inferred_ns = refuted_ns.unwrap_or(inferred_ns);
         let inferred = match segment {
             _ if refuted_ns.is_some_and(|ns| now_ns < ns + OUTAGE_MIN_NS) => {
@@ -205,7 +207,8 @@ impl OutageHistory {
             first,
             last,
             availability,
-            since_ns: now_ns - since_ns,
+            // Before a merge, the other part of the keys may have been written.
+            since_ns: now_ns - since_ns.max(self.clients.merged_ns(range)),
             longest_gap_ns: Interruption::worst(own, now_ns).map_or(0, |one| one.lasted_ns(now_ns)),
             handover: segment.and_then(Segment::handover),
             last_leader: segment.and_then(|segment| segment.leader).map(|node| node.0),

@@ -58,7 +58,7 @@ impl ReplayOutcome {
         all.retain(|one| one.from_ns <= until_ns && one.to_ns.is_none_or(|ns| ns > from.time_ns));
         let open = all.iter().filter(|one| one.is_open() && one.is_failure());
         let open = Interruption::longest(open, now_ns);
-        let worst = open.or(Interruption::longest(&all, now_ns));
+        let worst = open.or(Interruption::longest(all.iter().filter(|one| !one.is_open()), now_ns));
         let event = |event: &Event| ReplayEvent {
             time_ns: event.time.as_nanos(),
             text: format!("{:#}", event.kind),

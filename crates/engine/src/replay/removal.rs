@@ -9,7 +9,7 @@ use crate::error::{Error, ScriptError};
 use crate::script::{changed_options, command_text, option_text};
 
 /// The options that change how the cluster behaves, or how fast it is. The others describe its size or its load.
-pub(crate) const BEHAVIOURS: [&str; 15] = [
+pub(crate) const BEHAVIOURS: [&str; 16] = [
     "link_latency_ns",
     "far_latency_ns",
     "flush_latency_ns",
@@ -25,6 +25,7 @@ pub(crate) const BEHAVIOURS: [&str; 15] = [
     "sleep_after_ms",
     "balance",
     "auto_split",
+    "auto_merge",
 ];
 
 /// A command that a replay can leave out, or an option that it can reset. The command that ends a fault is skipped with it.

@@ -120,6 +120,9 @@ fn is_work(event: &EventKind) -> bool {
     matches!(
         event,
         EventKind::SplitProposed { .. }
+            | EventKind::MergeProposed { .. }
+            | EventKind::MergeCompleted { .. }
+            | EventKind::MergeCancelled { .. }
             | EventKind::StepRefused { .. }
             | EventKind::RoleChanged { role: Role::Leader, .. }
             | EventKind::ElectionForced { .. }

@@ -48,6 +48,7 @@ const COMMANDS: &[Syntax] = &[
     ("crash_placement", "crash_placement", &[]),
     ("restart_placement", "restart_placement", &[]),
     ("split", "split shard_a 101", &[("shard", FieldType::Shard), ("key", FieldType::Number)]),
+    ("merge", "merge shard_a shard_b", &[("shard", FieldType::Shard), ("with", FieldType::Shard)]),
     (
         "transfer_leader",
         "transfer_leader shard_a n2",

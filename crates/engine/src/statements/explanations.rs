@@ -4,7 +4,9 @@
 
 use super::circumstances::emptied_nodes;
 use super::obstacle::{obstacle, own_trouble, replica_on};
-use super::wording::{UNCONFIRMED, leader_trouble, list, node_names, number, troubles, word};
+use super::wording::{
+    FROZEN, UNCONFIRMED, leader_trouble, list, node_names, number, troubles, word,
+};
 use crate::status::LEARNER_LAG_MAX;
 use crate::view::{
     ClientView, ExplanationView, Handover, Obstacle, ReplicaView, RoleView, ShardView, View,
@@ -45,6 +47,12 @@ fn unwritable_shard(view: &View, shard: &ShardView) -> Option<ExplanationView> {
         }
         Obstacle::Handover { handover: Handover::Transfer } => {
             "Writes wait until the leader transfer is complete.".into()
+        }
+        Obstacle::Handover { handover: Handover::Merge } => {
+            "Writes wait until a step of the merge is applied.".into()
+        }
+        Obstacle::Handover { handover: Handover::Frozen } => {
+            format!("It is frozen for a merge. {FROZEN}")
         }
         Obstacle::NoQuorum { left, missing, needed } => {
             let voters = left.len() + missing.len();

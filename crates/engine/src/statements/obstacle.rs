@@ -6,6 +6,9 @@ use crate::view::{
     ReplicaView, RoleView, ShardView, Trouble, View,
 };
 
+const ENTRIES: [MessageKind; 1] = [MessageKind::Append];
+const ELECTION: [MessageKind; 2] = [MessageKind::PreVote, MessageKind::Vote];
+
 /// Why a shard cannot be written; `None` if it can.
 pub(super) fn obstacle(view: &View, shard: &ShardView) -> Option<Obstacle> {
     match shard.availability {
@@ -27,9 +30,13 @@ pub(super) fn obstacle(view: &View, shard: &ShardView) -> Option<Obstacle> {
         return Some(Obstacle::NoLeader { failed: None, next: None });
     }
     let needed = shard.voters.len() / 2 + 1;
-    let can_lead = |node: u16| reached_by(view, shard, node).len() >= needed;
+    let can_lead = |node: u16| reached_by(view, shard, node, &ENTRIES).len() >= needed;
     if !shard.voters.iter().copied().any(can_lead) {
         return Some(missing_quorum(view, shard, needed));
+    }
+    // A working leader would not be enough.
+    if let Some(handover @ Handover::Frozen) = shard.handover {
+        return Some(Obstacle::Handover { handover });
     }
     let replicas: Vec<&ReplicaView> =
         shard.voters.iter().filter_map(|node| replica_on(view, shard.id, *node)).collect();
@@ -46,6 +53,7 @@ pub(super) fn obstacle(view: &View, shard: &ShardView) -> Option<Obstacle> {
         return Some(Obstacle::Campaign { node: candidate.node, term: candidate.term });
     }
     let next = replicas.iter().filter(can_win).filter(|r| r.election_left_permille.is_some());
+    let next = next.filter(|r| reached_by(view, shard, r.node, &ELECTION).len() >= needed);
     let next = next.min_by_key(|r| r.election_left_permille).map(|r| r.node);
     let failed = shard.last_leader.filter(|node| own_trouble(view, shard, *node).is_some());
     Some(Obstacle::NoLeader { failed, next })
@@ -81,20 +89,20 @@ pub(super) fn has_lost_disk(view: &View, node: u16) -> bool {
     view.incidents.iter().any(|incident| incident.fault == lost)
 }
 
-/// Whether a link loses or holds the log entries of a shard.
-fn is_broken(link: &LinkView, from: u16, to: u16, shard: u64) -> bool {
+/// Whether a link loses or holds a shard's messages of these kinds.
+fn is_broken(link: &LinkView, from: u16, to: u16, shard: u64, kinds: &[MessageKind]) -> bool {
     let is_it = (link.from, link.to) == (from, to) && (link.cut || link.held);
-    let has_entries = link.kind.is_none_or(|kind| kind == MessageKind::Append);
-    is_it && has_entries && link.shard.is_none_or(|only| only == shard)
+    let has_kind = link.kind.is_none_or(|kind| kinds.contains(&kind));
+    is_it && has_kind && link.shard.is_none_or(|only| only == shard)
 }
 
-/// The voters that can store an entry which this node sends as their leader. One that applies nothing still stores entries.
-fn reached_by(view: &View, shard: &ShardView, by: u16) -> Vec<u16> {
+/// The voters that this node reaches with these messages, and that can store what it sends. One that applies nothing still stores entries.
+fn reached_by(view: &View, shard: &ShardView, by: u16, kinds: &[MessageKind]) -> Vec<u16> {
     let stores =
         |node: u16| own_trouble(view, shard, node).is_none_or(|t| t == Trouble::ApplyStuck);
     let is_connected = |node: u16| {
         let is_broken = |link: &LinkView| {
-            is_broken(link, by, node, shard.id) || is_broken(link, node, by, shard.id)
+            is_broken(link, by, node, shard.id, kinds) || is_broken(link, node, by, shard.id, kinds)
         };
         node == by || !view.links.iter().any(is_broken)
     };
@@ -104,8 +112,12 @@ fn reached_by(view: &View, shard: &ShardView, by: u16) -> Vec<u16> {
 
 /// No voter reaches a quorum. Names the largest group that is left, and of equal ones that of the leader.
 fn missing_quorum(view: &View, shard: &ShardView, needed: usize) -> Obstacle {
-    let groups =
-        shard.voters.iter().rev().chain(&shard.leader).map(|by| reached_by(view, shard, *by));
+    let groups = shard
+        .voters
+        .iter()
+        .rev()
+        .chain(&shard.leader)
+        .map(|by| reached_by(view, shard, *by, &ENTRIES));
     let left = groups.max_by_key(Vec::len).unwrap_or_default();
     let missing =
         shard.voters.iter().filter(|node| !left.contains(node)).map(|node| MissingVoter {

@@ -16,6 +16,7 @@ const MAJORITY: &str = "A write needs a majority of the replicas, not all of the
 const LEASE: &str =
     "The followers wait for the old leader's lease to expire, and then hold an election.";
 pub(super) const UNCONFIRMED: &str = "It may have only just been elected, its links or disks may be too slow, or clients may not reach it.";
+pub(super) const FROZEN: &str = "Reads and writes wait until the merge is complete or cancelled. Either needs a working leader of the left shard, and the thaw one of the frozen shard.";
 const NOTHING_LOST: &str = "No acknowledged write is lost: each one is on more than one disk.";
 
 /// Who leads, in a sentence.
@@ -138,7 +139,7 @@ fn writes(facts: &Circumstances) -> String {
         Writes::Undecided => "The effect of the last fault on writes is not known yet.".into(),
         Writes::Slow(percent) => format!("Throughput is down to **{percent} %**."),
         Writes::Paused if facts.has_keys => {
-            "Some keys wait for a split or a leader transfer.".into()
+            "Some keys wait for a split, a merge or a leader transfer.".into()
         }
         Writes::Paused => "Writes wait for a leader transfer.".into(),
         Writes::Waiting(ns) => format!("Some writes have been waiting for {}.", span(ns)),
@@ -186,6 +187,12 @@ fn not_writable(
         ),
         Obstacle::Handover { handover: Handover::Split } if facts.leaderless.is_empty() => {
             (format!("{shut} until the split is complete."), election(obstacle))
+        }
+        Obstacle::Handover { handover: Handover::Merge } if facts.leaderless.is_empty() => {
+            (format!("{shut} during a step of the merge."), election(obstacle))
+        }
+        Obstacle::Handover { handover: Handover::Frozen } => {
+            (format!("{shut}: they are frozen for a merge."), FROZEN.into())
         }
         Obstacle::Handover { .. } | Obstacle::NoLeader { failed: None, .. } => {
             (until_led, election(obstacle))

@@ -221,4 +221,12 @@ pub enum LogEntryKind {
     Split,
     /// `∅`
     Blank,
+    /// The right shard of a merge stops serving.
+    Freeze,
+    /// The left shard of a merge takes over the right one.
+    Absorb,
+    /// The left shard cancels a merge.
+    Fence,
+    /// The right shard serves again.
+    Thaw,
 }

@@ -252,7 +252,7 @@ pub struct ShardView {
     pub first: u64,
     /// Last key, inclusive.
     pub last: u64,
-    /// Counts splits.
+    /// Grows with splits and merges.
     pub version: u64,
     /// Counts membership changes.
     pub conf_ver: u64,
@@ -278,8 +278,14 @@ pub struct ShardView {
     pub since_ns: u64,
     /// Its longest outage since the start; without one, its longest inferred interruption.
     pub longest_gap_ns: u64,
-    /// The split or the leader transfer during which it cannot be written.
+    /// The split, merge or leader transfer during which it cannot be written.
     pub handover: Option<Handover>,
+    /// When a split or a merge gave it its present range; 0 if none did.
+    #[serde(default)]
+    pub range_since_ns: u64,
+    /// The ranges that shards had earlier, and whose first key it holds now.
+    #[serde(default)]
+    pub former_ranges: Vec<FormerRange>,
     /// The node that took its last writes.
     pub last_leader: Option<u16>,
     /// The shard for which every client waits, if this one gets no requests for that reason.
@@ -295,7 +301,7 @@ pub struct ShardView {
 pub enum Availability {
     /// It has no outage, and its leader reaches a quorum.
     Writable,
-    /// Its leader reaches a quorum, but rejects writes during a leader transfer or a split.
+    /// Its leader reaches a quorum, but rejects writes during a leader transfer, a split or a merge.
     Readable,
     /// It has an outage, or no leader that reaches a quorum.
     #[default]

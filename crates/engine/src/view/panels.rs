@@ -256,3 +256,20 @@ pub struct OriginView {
     /// First index of the new shard's log.
     pub first: u64,
 }
+
+/// The keys that a shard held until a split or a merge.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[serde(rename_all = "camelCase")]
+pub struct FormerRange {
+    /// The shard, which may no longer exist.
+    pub shard: u64,
+    /// First key.
+    pub first: u64,
+    /// Last key, inclusive.
+    pub last: u64,
+    /// When it got these keys.
+    pub from_ns: u64,
+    /// When its range changed.
+    pub to_ns: u64,
+}

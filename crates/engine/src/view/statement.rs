@@ -83,9 +83,9 @@ pub enum Obstacle {
         /// The leader.
         leader: MissingVoter,
     },
-    /// A split or a leader transfer is under way.
+    /// A split, a merge or a leader transfer is under way.
     Handover {
-        /// Which of the two.
+        /// Which of them.
         handover: Handover,
     },
     /// A replica asks for votes.

@@ -289,3 +289,20 @@ pub fn ended(
     let (client, key, attempts) = (ClientId(client), Key(key), 1);
     EventKind::Completed { client, serial, key, operation, outcome, answer, attempts }
 }
+
+/// Shard 2 of [`split`] freezes at index 10.
+pub fn frozen(node: u16) -> EventKind {
+    let ReplicaAddress { node, shard, replica } = address((node, 2, u64::from(node) + 3));
+    EventKind::ShardFrozen { node, shard, replica, index: 10, version: 2, into: ShardId(1) }
+}
+
+/// Shard 1 absorbs shard 2 of [`split`] at index 30, and gets this last key and version.
+pub fn merged(node: u16, last: u64, version: u64) -> EventKind {
+    EventKind::MergeApplied {
+        node: NodeId(node),
+        merged: Box::new(descriptor(1, (1, last), epoch(version, 1), 1)),
+        absorbed: Box::new(descriptor(2, (101, 200), epoch(2, 1), 4)),
+        replica: ReplicaId(node.into()),
+        index: 30,
+    }
+}

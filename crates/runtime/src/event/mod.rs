@@ -3,10 +3,13 @@
 //! All modules record them through `trace`; the checkers, the page and the tests read them. The
 //! digest of a run covers these values, so they contain only integers of fixed width.
 
+mod merge;
 mod properties;
 mod text;
 
 use serde::{Deserialize, Serialize};
+
+pub use merge::{MergeFailure, MergeStep};
 
 use crate::id::{ClientId, NodeId, ReplicaId, ShardId};
 use crate::key::{Descriptor, Epoch, Key, KeyRange};
@@ -39,6 +42,8 @@ pub enum EntryKind {
     Split,
     /// The empty first entry of a new leader.
     Blank,
+    /// A step of a merge.
+    Merge(MergeStep),
 }
 
 /// The raft role of a replica.
@@ -309,6 +314,37 @@ pub enum EventKind {
     StoreStuck { node: NodeId },
     /// It works again.
     StoreReleased { node: NodeId },
+    /// Placement began to merge two shards.
+    MergeStarted { left: ShardId, right: ShardId },
+    /// A leader proposed a step of a merge with the `other` shard.
+    MergeProposed { node: NodeId, shard: ShardId, step: MergeStep, other: ShardId },
+    /// The node could not commit the step that it had proposed: it does not lead, or no quorum has answered it lately.
+    MergeDropped { node: NodeId, shard: ShardId },
+    /// A replica applied the entry that freezes its shard at `version`. It serves no request from now on.
+    ShardFrozen {
+        node: NodeId,
+        shard: ShardId,
+        replica: ReplicaId,
+        index: u64,
+        version: u64,
+        into: ShardId,
+    },
+    /// A replica applied the entry that absorbs its right neighbour.
+    MergeApplied {
+        node: NodeId,
+        merged: Box<Descriptor>,
+        absorbed: Box<Descriptor>,
+        replica: ReplicaId,
+        index: u64,
+    },
+    /// A replica applied an entry that raises its shard's version, so that a merge can never apply.
+    ShardFenced { node: NodeId, descriptor: Descriptor, replica: ReplicaId, index: u64 },
+    /// A frozen replica applied the entry that thaws its shard. That raises the version too.
+    ShardThawed { node: NodeId, descriptor: Descriptor, replica: ReplicaId, index: u64 },
+    /// Placement learned that the merge is applied.
+    MergeCompleted { left: ShardId, right: ShardId },
+    /// Placement gave up a merge. Both shards remain, and neither is frozen.
+    MergeCancelled { left: ShardId, right: ShardId, why: MergeFailure },
 }
 
 /// A single change that placement orders.
@@ -332,6 +368,8 @@ pub enum PlacementStep {
     Destroy { node: NodeId, replica: ReplicaId },
     /// Remove a learner that does not catch up.
     RollBack { node: NodeId, replica: ReplicaId },
+    /// Take a step of a merge with the `other` shard.
+    Merge { step: MergeStep, other: ShardId },
 }
 
 /// Why a step was refused. Nothing was done.

@@ -52,6 +52,12 @@ impl EventKind {
             | Self::SplitDropped { node, .. }
             | Self::TransferStarted { node, .. }
             | Self::SplitApplied { node, .. }
+            | Self::MergeProposed { node, .. }
+            | Self::MergeDropped { node, .. }
+            | Self::ShardFrozen { node, .. }
+            | Self::MergeApplied { node, .. }
+            | Self::ShardFenced { node, .. }
+            | Self::ShardThawed { node, .. }
             | Self::MembershipApplied { node, .. }
             | Self::SnapshotTaken { node, .. }
             | Self::SnapshotInstalled { node, .. }
@@ -96,6 +102,12 @@ impl EventKind {
             | Self::StaleRefused { shard, .. }
             | Self::SplitProposed { shard, .. }
             | Self::SplitDropped { shard, .. }
+            | Self::MergeProposed { shard, .. }
+            | Self::MergeDropped { shard, .. }
+            | Self::ShardFrozen { shard, .. }
+            | Self::MergeStarted { left: shard, .. }
+            | Self::MergeCompleted { left: shard, .. }
+            | Self::MergeCancelled { left: shard, .. }
             | Self::TransferStarted { shard, .. }
             | Self::SnapshotTaken { shard, .. }
             | Self::SnapshotInstalled { shard, .. }
@@ -115,7 +127,10 @@ impl EventKind {
             | Self::LinkHealed { traffic }
             | Self::LinkHeld { traffic }
             | Self::LinkReleased { traffic } => traffic.shard,
-            Self::MembershipApplied { descriptor, .. } => Some(descriptor.shard),
+            Self::MembershipApplied { descriptor, .. }
+            | Self::ShardFenced { descriptor, .. }
+            | Self::ShardThawed { descriptor, .. } => Some(descriptor.shard),
+            Self::MergeApplied { merged, .. } => Some(merged.shard),
             Self::SplitApplied { parent, .. } => Some(parent.shard),
             Self::MessageSent { shard, .. } | Self::MessageDelivered { shard, .. } => *shard,
             _ => None,
@@ -207,6 +222,15 @@ names! {
     ProcessEnded: "process_ended",
     StoreStuck: "store_stuck",
     StoreReleased: "store_released",
+    MergeStarted: "merge_started",
+    MergeProposed: "merge_proposed",
+    MergeDropped: "merge_dropped",
+    ShardFrozen: "shard_frozen",
+    MergeApplied: "merge_applied",
+    ShardFenced: "shard_fenced",
+    ShardThawed: "shard_thawed",
+    MergeCompleted: "merge_completed",
+    MergeCancelled: "merge_cancelled",
 }
 
 #[cfg(test)]

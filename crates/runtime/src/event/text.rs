@@ -2,7 +2,7 @@
 
 use std::fmt::{self, Display, Formatter};
 
-use super::{DropReason, EventKind, Origin, PlacementStep, Refusal, Role};
+use super::{DropReason, EventKind, MergeStep, Origin, PlacementStep, Refusal, Role};
 use crate::id::{NodeId, ShardId, term_of};
 use crate::key::KeyRange;
 use crate::operation::WriteAnswer;
@@ -16,6 +16,7 @@ impl Display for EventKind {
         world(self, f)
             .or_else(|| replica(self, f))
             .or_else(|| entry(self, f))
+            .or_else(|| merge(self, f))
             .or_else(|| message(self, f))
             .or_else(|| fault(self, f))
             .unwrap_or_else(|| f.write_str(self.name()))
@@ -190,6 +191,43 @@ fn entry(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
     })
 }
 
+/// The course of a merge.
+fn merge(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
+    use EventKind as E;
+    Some(match event {
+        E::MergeStarted { left, right } => {
+            write!(f, "placement begins to merge {right} into {left}")
+        }
+        &E::MergeProposed { node, shard, step, other } => {
+            write!(f, "{node} proposes in {shard}: {}", PlacementStep::Merge { step, other })
+        }
+        E::MergeDropped { node, shard } => {
+            write!(
+                f,
+                "{node} could not commit its proposal in {shard}: it does not lead, or has lost its quorum"
+            )
+        }
+        E::ShardFrozen { node, shard, into, .. } => {
+            write!(f, "{node} froze {shard} for the merge into {into}")
+        }
+        E::MergeApplied { node, merged, absorbed, .. } => {
+            let (left, right) = (merged.shard, absorbed.shard);
+            write!(f, "{left} absorbed {right} on {node}: {left} {}", merged.range)
+        }
+        E::ShardFenced { node, descriptor: d, .. } => {
+            write!(f, "{node} fenced {} against the merge: version {}", d.shard, d.epoch.version)
+        }
+        E::ShardThawed { node, descriptor: d, .. } => {
+            write!(f, "{node} thawed {}: version {}", d.shard, d.epoch.version)
+        }
+        E::MergeCompleted { left, right } => write!(f, "placement: {right} is merged into {left}"),
+        E::MergeCancelled { left, right, why } => {
+            write!(f, "placement cancelled the merge of {right} into {left}, because {why}")
+        }
+        _ => return None,
+    })
+}
+
 /// Faults of links, messages, disks, clocks and replicas.
 fn fault(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
     use EventKind as E;
@@ -320,6 +358,15 @@ impl Display for PlacementStep {
             Self::Remove { nodes } => write!(f, "remove {} (joint)", list(nodes)),
             Self::LeaveJoint {} => write!(f, "leave the joint configuration"),
             Self::Destroy { node, replica } => write!(f, "destroy {replica} on {node}"),
+            Self::Merge { step, other } => {
+                let action = match step {
+                    MergeStep::Freeze => "freeze for the merge into",
+                    MergeStep::Absorb => "absorb",
+                    MergeStep::Fence => "fence against the merge of",
+                    MergeStep::Thaw => "thaw, to cancel the merge into",
+                };
+                write!(f, "{action} {other}")
+            }
             Self::RollBack { node, replica } => {
                 write!(f, "remove learner {node} ({replica}), which does not catch up")
             }

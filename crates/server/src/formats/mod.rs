@@ -123,19 +123,31 @@ fn frames_of_version_2_are_understood() {
     }
 }
 
-/// Given frames that a program with format 4 has encoded: this version reads them, and sends that program the same bytes
+/// Given frames that a program with format 4 or 5 has encoded: this version reads them, and sends that program the same bytes
 /// and no other kind of frame.
 #[test]
-fn frames_of_version_4_are_understood() {
-    let known = read("wire", "4");
+fn frames_of_versions_4_and_5_are_understood() {
+    [4, 5].into_iter().for_each(understand_frames);
+}
+
+fn understand_frames(version: u8) {
+    let known = read("wire", &version.to_string());
     for Line { what, bytes } in &known {
         let frame = Frame::from_bytes(bytes).unwrap_or_else(|error| panic!("{what}: {error}"));
-        let sent = version_4::translate(&frame.to_bytes().expect("it is short"));
+        let sent = version_4::translate(version, &frame.to_bytes().expect("it is short"));
         assert_eq!(sent.expect("it is valid").expect("it has this message"), bytes, "{what}");
     }
     for (variants, frame) in samples::<Frame>() {
-        let sent = version_4::translate(&frame.to_bytes().expect("it is short"));
-        let is_known = known.iter().any(|line| line.what == format!("frame: {variants}"));
+        let sent = version_4::translate(version, &frame.to_bytes().expect("it is short"));
+        // A new variant also changes how the samples combine the old ones.
+        let kind = format!("frame: {}", variants.split(' ').next().unwrap_or_default());
+        let old = || {
+            known
+                .iter()
+                .filter(|line| line.what.starts_with(&kind))
+                .flat_map(|line| line.what.split(' '))
+        };
+        let is_known = variants.split(' ').all(|variant| old().any(|name| name == variant));
         assert_eq!(sent.expect("it is valid").is_some(), is_known, "{variants}");
     }
 }

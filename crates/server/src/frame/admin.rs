@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::{Key, KeyRange};
 use shardscope_core::message::ShardLocation;
+use shardscope_core::placement::MergeError;
 use thiserror::Error;
 
 /// A request to placement.
@@ -33,6 +34,13 @@ pub enum AdminRequest {
         shard: ShardId,
         /// The new leader. It must be a voter of the shard.
         node: NodeId,
+    },
+    /// Merges two adjacent shards. The one with the smaller keys remains, on its nodes.
+    Merge {
+        /// One of the shards.
+        shard: ShardId,
+        /// Its neighbour.
+        with: ShardId,
     },
 }
 
@@ -110,4 +118,12 @@ pub enum AdminError {
     /// Placement's disk has failed.
     #[error("placement cannot write to its disk: see its log")]
     Disk,
+    /// The shards cannot be merged now.
+    #[error(transparent)]
+    Merge(#[from] MergeError),
+    /// The node may run a version without merges.
+    #[error(
+        "no merge starts until all nodes can merge, and {0} is down or runs an older version: start it with this one"
+    )]
+    NotUpgraded(NodeId),
 }

@@ -25,11 +25,11 @@ use crate::secret::Challenge;
 #[doc(hidden)]
 pub use crate::deprecated::frame::*;
 
-/// The protocol version. Processes of versions 2 and 4 are understood, too (`wire/version_2.rs`, `wire/version_4.rs`), and
+/// The protocol version. Processes of versions 2, 4 and 5 are understood, too (`wire/version_2.rs`, `wire/version_4.rs`), and
 /// no others.
-pub const VERSION: u8 = 5;
+pub const VERSION: u8 = 6;
 
-/// The version before it. Its frames are decoded like today's.
+/// The oldest version whose frames are decoded like today's. Later ones only add variants.
 pub(crate) const VERSION_4: u8 = 4;
 
 /// Maximum length of a frame. A snapshot is one frame, so this limits a shard to about four million keys.
@@ -130,8 +130,8 @@ impl Frame {
     /// Decodes a frame from its parts.
     pub(crate) fn from_parts(parts: impl Iterator<Item = Bytes>) -> Result<Self, FrameError> {
         match pieces::decode(parts)? {
-            ((VERSION | VERSION_4, frame), 0) => Ok(frame),
-            ((VERSION | VERSION_4, _), rest) => Err(FrameError::TrailingBytes(rest)),
+            ((VERSION_4..=VERSION, frame), 0) => Ok(frame),
+            ((VERSION_4..=VERSION, _), rest) => Err(FrameError::TrailingBytes(rest)),
             ((version, _), _) => Err(FrameError::Version(version)),
         }
     }
@@ -139,10 +139,10 @@ impl Frame {
     /// Decodes a frame, without the length.
     ///
     /// # Errors
-    /// If the bytes are not exactly one frame of this version or of version 4.
+    /// If the bytes are not exactly one frame of a version from 4 to this one.
     pub fn from_bytes(bytes: &[u8]) -> Result<Self, FrameError> {
         let (version, rest) = bytes.split_first().ok_or(FrameError::Empty)?;
-        if !matches!(*version, VERSION | VERSION_4) {
+        if !matches!(*version, VERSION_4..=VERSION) {
             return Err(FrameError::Version(*version));
         }
         match postcard::take_from_bytes(rest)? {

@@ -138,7 +138,7 @@ impl Connection {
         match Self::connect_with(VERSION, address, secret).await {
             // A process of that version closes a connection that begins with another one.
             Err(CloseReason::InvalidFrame(FrameError::Version(
-                old @ (version_2::VERSION | VERSION_4),
+                old @ (version_2::VERSION | VERSION_4..VERSION),
             ))) => Self::connect_with(old, address, secret).await,
             result => result,
         }
@@ -185,7 +185,7 @@ impl Connection {
             }
             Side::Responder => {
                 let first = receive_bytes(&mut self.frames).await?;
-                if let Some(&old @ (version_2::VERSION | VERSION_4)) = first.first() {
+                if let Some(&old @ (version_2::VERSION | VERSION_4..VERSION)) = first.first() {
                     self.version = old;
                 }
                 self.send(&Frame::Challenge(own)).await?;
@@ -207,7 +207,8 @@ impl Connection {
 
     /// Sends a frame.
     pub(crate) async fn send(&mut self, frame: &Frame) -> Result<(), CloseReason> {
-        let Some(bytes) = translate(self.version, frame.to_bytes()?)? else { return Ok(()) };
+        let bytes = translate(self.version, frame.to_bytes()?)?
+            .ok_or(FrameError::Unsupported(self.version))?;
         let sent = timeout(WRITE_TIMEOUT, self.sink.send(bytes)).await;
         Ok(sent.map_err(|_| CloseReason::Stalled)??)
     }
@@ -260,7 +261,7 @@ impl Connection {
 fn translate(version: u8, frame: Bytes) -> Result<Option<Bytes>, FrameError> {
     match version {
         version_2::VERSION => version_2::encode(Frame::from_bytes(&frame)?),
-        VERSION_4 => version_4::translate(&frame),
+        VERSION_4..VERSION => version_4::translate(version, &frame),
         _ => Ok(Some(frame)),
     }
 }

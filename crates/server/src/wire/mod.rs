@@ -136,6 +136,11 @@ impl TcpWire {
         nodes.all(|(_, link)| link.version.get() > Some(version_2::VERSION))
     }
 
+    /// The version of the protocol on the connection to `peer`; `None` without one.
+    pub(crate) fn version_of(&self, peer: Endpoint) -> Option<u8> {
+        self.0.links.borrow().get(&peer)?.version.get()
+    }
+
     /// Creates a link to every process, and keeps those connected that this process has to open. The others queue
     /// messages until the other side connects.
     pub fn connect(&self, addresses: &Addresses) {

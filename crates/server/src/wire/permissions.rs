@@ -26,6 +26,7 @@ pub(super) fn check(sender: Endpoint, message: &Message) -> Result<(), CloseReas
         | Message::OrderReply(_)
         | Message::Heartbeat(_)
         | Message::Restarted
+        | Message::CancelMerge(_)
         | Message::Join
         | Message::Sleep(_)
         | Message::SleepReply(_)

@@ -36,7 +36,7 @@ const CLIENT_ID_MAX: u64 = u16::MAX as u64;
 /// If the frame is too long, or a request that this version does not have.
 pub(crate) fn encode(frame: frame::Frame) -> Result<Option<Bytes>, FrameError> {
     let frame = match frame {
-        frame if super::version_4::lacks(&frame) => return Ok(None),
+        frame if super::version_4::lacks(VERSION, &frame) => return Ok(None),
         frame::Frame::Message(Envelope {
             payload: message::Message::Raft(RaftMessage { rpc: Rpc::HealthCheck, .. }),
             ..
@@ -223,7 +223,9 @@ impl From<message::Message> for Message {
             M::SleepReply(shards) => Self::SleepReply(shards),
             M::NodeUp { min_replica_id } => Self::NodeUp { min_replica_id },
             M::Wake => Self::Wake,
-            M::Restarted => unreachable!("`encode` drops the messages that this version lacks"),
+            M::Restarted | M::CancelMerge(_) => {
+                unreachable!("`encode` drops the messages that this version lacks")
+            }
         }
     }
 }
@@ -297,6 +299,9 @@ impl From<message::OrderReply> for OrderReply {
             O::Stale(report) => Self::Stale(report),
             O::NotLeader(leader) => Self::NotLeader(leader),
             O::Unknown(reason) => Self::Unknown(reason),
+            O::Confirmed(_) | O::Keys(_) => {
+                unreachable!("`encode` drops the messages that this version lacks")
+            }
             O::Refused(refusal) => Self::Refused(match refusal {
                 R::NoQuorum { live, voters } => Refusal::NoQuorum { live, voters },
                 R::Silent | R::Stalled => Refusal::Silent,

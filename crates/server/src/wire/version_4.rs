@@ -1,13 +1,27 @@
-//! Version 4 of the protocol. Its frames are those of today, with another version byte and without the newest messages.
+//! Versions 4 and 5 of the protocol. Their frames are those of today, with another version byte and without the newer variants.
 
 use bytes::Bytes;
-use shardscope_core::message::Message;
+use shardscope_core::event::EntryKind;
+use shardscope_core::message::{Message, OrderReply, PlacementOrder};
+use shardscope_core::raft::entry::entry_kind;
 use shardscope_core::raft::message::{RaftMessage, Rpc};
 
-use crate::frame::{Frame, FrameError, VERSION_4 as VERSION};
+use crate::frame::admin::{AdminError, AdminRequest};
+use crate::frame::watch::{ProcessStatus, WatchUpdate};
+use crate::frame::{Frame, FrameError};
 
-/// Whether `frame` is a message that this version and older ones lack. Their senders do without an answer.
-pub(super) fn lacks(frame: &Frame) -> bool {
+/// The first version with messages about restarts, slow leaders and requests to lead.
+const HAND_OVERS_SINCE: u8 = 5;
+/// The first version with merges.
+pub(crate) const MERGES_SINCE: u8 = 6;
+
+/// Whether `frame` is newer than `version`. The sender of such a message does without an answer.
+pub(super) fn lacks(version: u8, frame: &Frame) -> bool {
+    (version < HAND_OVERS_SINCE && is_about_hand_overs(frame))
+        || (version < MERGES_SINCE && is_about_merges(frame))
+}
+
+fn is_about_hand_overs(frame: &Frame) -> bool {
     let Frame::Message(envelope) = frame else { return false };
     matches!(
         envelope.payload,
@@ -19,11 +33,36 @@ pub(super) fn lacks(frame: &Frame) -> bool {
     )
 }
 
-/// Translates an encoded frame. Returns `None` for a message that this version does not have.
+fn is_about_merges(frame: &Frame) -> bool {
+    let is_step = |kind| matches!(kind, EntryKind::Merge(_));
+    match frame {
+        Frame::Message(envelope) => match &envelope.payload {
+            Message::Raft(RaftMessage { rpc: Rpc::Append(append), .. }) => {
+                append.entries.iter().map(entry_kind).any(is_step)
+            }
+            Message::CancelMerge(_)
+            | Message::Order(
+                PlacementOrder::Merge(..)
+                | PlacementOrder::Confirm { .. }
+                | PlacementOrder::CountKeys,
+            )
+            | Message::OrderReply(OrderReply::Confirmed(_) | OrderReply::Keys(_)) => true,
+            _ => false,
+        },
+        Frame::WatchUpdate(WatchUpdate { status: ProcessStatus::Node(report), .. }) => {
+            report.logs.iter().flat_map(|log| &log.entries).any(|(_, _, kind)| is_step(*kind))
+        }
+        Frame::AdminRequest(AdminRequest::Merge { .. })
+        | Frame::AdminResponse(Err(AdminError::Merge(_) | AdminError::NotUpgraded(_))) => true,
+        _ => false,
+    }
+}
+
+/// Translates an encoded frame. Returns `None` for a frame that `version` does not have.
 ///
 /// # Errors
 /// If the bytes are not a frame.
-pub(crate) fn translate(frame: &[u8]) -> Result<Option<Bytes>, FrameError> {
-    let is_known = !lacks(&Frame::from_bytes(frame)?);
-    Ok(is_known.then(|| [&[VERSION], &frame[1..]].concat().into()))
+pub(crate) fn translate(version: u8, frame: &[u8]) -> Result<Option<Bytes>, FrameError> {
+    let is_known = !lacks(version, &Frame::from_bytes(frame)?);
+    Ok(is_known.then(|| [&[version], &frame[1..]].concat().into()))
 }

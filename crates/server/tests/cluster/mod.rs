@@ -70,6 +70,13 @@ impl Cluster {
         stdout
     }
 
+    /// Runs a command, which must fail, and returns its error.
+    pub(crate) fn refusal(&self, args: &[&str]) -> String {
+        let output = self.processes.command().args(args).output().expect("the program runs");
+        assert!(!output.status.success(), "{args:?}: {}", text(&output.stdout));
+        text(&output.stderr)
+    }
+
     pub(crate) fn scan(&self) -> Vec<(u64, u64)> {
         let pair = |line: &str| {
             let (key, value) = line.split_once(' ').expect("a key and its value");

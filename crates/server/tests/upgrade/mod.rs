@@ -31,7 +31,7 @@ fn placement_can_be_upgraded_first() {
 
 /// Given a cluster of the old version with three shards, one of them unused so that it sleeps, and clients that write all
 /// the time: each process is replaced by one of this version. No write is lost, repeated or refused, and a shard moves
-/// between nodes of both versions.
+/// between nodes of both versions. Shards merge only after the last upgrade.
 fn upgrade(order: impl Iterator<Item = Endpoint>) {
     let old = old_program();
     let mut cluster = Cluster::start_with(&old);
@@ -49,6 +49,12 @@ fn upgrade(order: impl Iterator<Item = Endpoint>) {
     let counters = Counters::start(cluster.processes.addresses(), COUNTERS);
 
     for (step, process) in order.enumerate() {
+        let refusal = cluster.refusal(&["merge", "a", "b"]);
+        assert!(
+            refusal.contains("upgrade that process")
+                || refusal.contains("until all nodes can merge"),
+            "{refusal}"
+        );
         cluster.processes.kill(process);
         cluster.processes.start(process).expect("the program runs");
         cluster.wait_until("all nodes respond", is_at_rest);
@@ -64,6 +70,7 @@ fn upgrade(order: impl Iterator<Item = Endpoint>) {
         cluster.processes.set_program(PROGRAM.into());
     }
 
+    crate::merges::merge(&cluster);
     for Counter { key, value, longest_write } in counters.stop() {
         assert_eq!(cluster.run(&["get", &key.to_string()]), value.to_string(), "key {key}");
         assert!(longest_write < OUTAGE_MAX, "a write of key {key} took {longest_write:?}");

@@ -11,9 +11,9 @@ use super::history::ClusterHistory;
 use crate::checker::Violation;
 use crate::version::OPENRAFT_VERSION;
 use crate::view::{
-    CaptionView, ClientView, Interruption, KeySpaceView, LinkView, MessageView, NodeStatus,
-    NodeView, OriginView, PhaseView, ReplicaView, RoleView, RouteView, SafetyView, ScenarioView,
-    ShardView, SleepingRangeView, TrafficView, View,
+    CaptionView, ClientView, Handover, Interruption, KeySpaceView, LinkView, MessageView,
+    NodeStatus, NodeView, OriginView, PhaseView, ReplicaView, RoleView, RouteView, SafetyView,
+    ScenarioView, ShardView, SleepingRangeView, TrafficView, View,
 };
 use shardscope_core::client::ClientStatus;
 use shardscope_core::id::{ClientId, NodeId, ReplicaAddress, ShardId};
@@ -116,6 +116,7 @@ impl ClusterHistory {
         summary: CheckerSummary,
     ) -> View {
         snapshot.shards = self.all_shards(snapshot.shards);
+        self.hide_absorbed(&mut snapshot);
         let sleeping = sleeping_ranges::summarize(&mut snapshot);
         let (now, shards, replicas) = (snapshot.time, &snapshot.shards, &snapshot.replicas);
         let is_up = |id: NodeId| {
@@ -184,6 +185,15 @@ impl ClusterHistory {
         view
     }
 
+    /// Leaves out what remains of shards that were merged away: the view has no row for them.
+    fn hide_absorbed(&self, snapshot: &mut ClusterSnapshot) {
+        let exists = |shard| !self.ranges.is_absorbed(shard);
+        snapshot.replicas.retain(|replica| exists(replica.address.shard));
+        snapshot.asleep.retain(|replica| exists(ShardId(replica.shard)));
+        snapshot.destroyed.retain(|address| exists(address.shard));
+        snapshot.logs.retain(|log| exists(log.address.shard));
+    }
+
     fn shard_view(
         &self,
         d: &Descriptor,
@@ -197,6 +207,8 @@ impl ClusterHistory {
             index: *index,
             first: INITIAL_INDEX,
         });
+        let availability = self.outages.shard_view(interruptions, d.range, now);
+        let frozen = self.outages.availability.is_frozen(d.shard).then_some(Handover::Frozen);
         ShardView {
             id: d.shard.0,
             name: d.shard.to_string(),
@@ -211,7 +223,10 @@ impl ClusterHistory {
             latency_p99_ns: latency.p99_ns,
             hot: self.load.is_hot(d.range, now),
             is_joint: d.joint,
-            ..self.outages.shard_view(interruptions, d.range, now)
+            handover: frozen.or(availability.handover),
+            range_since_ns: self.ranges.since_ns(d.shard),
+            former_ranges: self.ranges.former_in(d.range),
+            ..availability
         }
     }
 

@@ -7,7 +7,7 @@ use crate::view::{
     LogEntryKind, LogEntryView, LogView, NodeView, PlacementRow, ProgressView, ReplicaView,
     RoleView,
 };
-use shardscope_core::event::{EntryKind, Role};
+use shardscope_core::event::{EntryKind, MergeStep, Role};
 use shardscope_core::id::{NodeId, ReplicaAddress, ReplicaId};
 use shardscope_core::insertion_sort;
 use shardscope_core::key::Descriptor;
@@ -137,6 +137,10 @@ fn log_view(LogTail { address, purged, entries }: LogTail) -> LogView {
             EntryKind::Membership => LogEntryKind::Membership,
             EntryKind::Split => LogEntryKind::Split,
             EntryKind::Blank => LogEntryKind::Blank,
+            EntryKind::Merge(MergeStep::Freeze) => LogEntryKind::Freeze,
+            EntryKind::Merge(MergeStep::Absorb) => LogEntryKind::Absorb,
+            EntryKind::Merge(MergeStep::Fence) => LogEntryKind::Fence,
+            EntryKind::Merge(MergeStep::Thaw) => LogEntryKind::Thaw,
         },
         text: String::new(),
     };

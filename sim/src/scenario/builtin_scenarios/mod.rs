@@ -6,6 +6,7 @@
 //! [`SCENARIOS`]; a native test runs each of them.
 
 mod faults;
+mod merge;
 mod reads;
 mod use_cases;
 
@@ -90,6 +91,7 @@ pub const SCENARIOS: &[Scenario] = &[
     faults::MINORITY,
     faults::MOVE_BACK,
     faults::CRASH_IN_SPLIT,
+    merge::MERGE,
     reads::READ_AFTER_RESTART,
     reads::STALE_LEASE_READ,
     use_cases::HORIZONTAL_SCALING,

@@ -1,0 +1,79 @@
+//! Merges small, cold neighbours (PD: `merge_checker.go`).
+//!
+//! A shard's time as a cold one starts again with each new version, and when placement restarts. So placement never undoes
+//! a fresh split.
+
+use std::time::Duration;
+
+use super::{Layout, OWNER, Placement};
+use crate::id::ShardId;
+use crate::insertion_sort;
+use crate::key::Descriptor;
+
+/// Interval of the checks. Each check looks at all shards.
+const INTERVAL: Duration = Duration::from_secs(1);
+/// Maximum number of merges at a time, because each may first have to move a shard.
+const MERGES_MAX: usize = 16;
+/// Two shards are small if they have at most this many keys together. Such a shard still moves quickly.
+const SMALL_KEYS_MAX: u64 = 100_000;
+
+impl Placement {
+    /// Lets placement merge small neighbours that have been cold for `after`. `None` means never.
+    pub fn set_auto_merge(&self, after: Option<Duration>) {
+        self.0.merge_after.set(after);
+    }
+
+    /// Starts the merges that are due.
+    pub(super) fn merge_cold_shards(&self) {
+        let now = self.0.runtime.now();
+        let Some(after) = self.0.merge_after.get().filter(|_| now >= self.0.next_merge_at.get())
+        else {
+            return;
+        };
+        self.0.next_merge_at.set(now + INTERVAL);
+        let mut shards = self.0.store.shards();
+        insertion_sort::by_key(&mut shards, |shard| shard.range.start);
+        let impaired = self.impaired_nodes();
+        let is_healthy =
+            |node| self.is_live(node) && !impaired.contains(&node) && !self.is_unstable(node);
+        let is_due = |shard: &Descriptor| {
+            self.0.load.borrow().cold_for(shard) >= Some(after)
+                && self.is_reconciled(shard.shard)
+                && shard.members.iter().all(|member| is_healthy(member.node))
+        };
+        let room = MERGES_MAX.saturating_sub(self.0.active.borrow().merges.len());
+        let pairs = shards.iter().zip(shards.iter().skip(1));
+        let due = pairs.filter(|(left, right)| {
+            is_due(left) && is_due(right) && replica_counts(left) == replica_counts(right)
+        });
+        let mut taken = None;
+        let disjoint = due.filter(|(left, right)| {
+            let is_free = taken != Some(left.shard);
+            taken = is_free.then_some(right.shard);
+            is_free
+        });
+        for (left, right) in disjoint.take(room) {
+            self.0.runtime.spawn(
+                OWNER,
+                self.clone().merge_if_small(left.shard, right.shard, right.epoch.version),
+            );
+        }
+    }
+
+    async fn merge_if_small(self, left: ShardId, right: ShardId, version: u64) {
+        let keys = self.count_merged_keys(left, right).await;
+        // The right shard may have been split meanwhile. A split of the left one would have put a shard between them.
+        let is_same = self.0.store.shard(right).is_some_and(|now| now.epoch.version == version);
+        if let (Ok(keys @ ..=SMALL_KEYS_MAX), true) = (keys, is_same) {
+            _ = self.request_merge(left, right, keys);
+        }
+        // Whatever the outcome, this pair is not tried again soon, and the right shard can try its other neighbour.
+        self.0.load.borrow_mut().restart_cold_time(left);
+    }
+}
+
+/// The numbers of voters and learners. An automatic merge must not change them for any key.
+fn replica_counts(shard: &Descriptor) -> (usize, usize) {
+    let Layout { voters, learners } = Layout::of(shard);
+    (voters.len(), learners.len())
+}

@@ -1,0 +1,222 @@
+//! Merges two adjacent shards. As in CockroachDB, every replica must be ready first, so no data travel.
+//!
+//! 1. Placement stores its intent, and moves the right shard to the nodes of the left one.
+//! 2. An entry *freezes* the right shard.
+//! 3. When every replica has confirmed that durably, an entry in the left shard *absorbs* it.
+//! 4. If anything fails, an entry *fences* the left shard, and only then another one *thaws* the right shard.
+//!
+//! The left shard's log decides: whichever of the absorb and the fence comes first makes the other one stale. Neither shard
+//! is split until the merge is over, so the left shard's version shows the outcome. Nodes rely on that when they cancel a merge
+//! without placement (`node/merge.rs`).
+
+use std::time::Duration;
+
+use futures::StreamExt;
+use futures::channel::mpsc::channel;
+
+use super::store::MergeIntent;
+use super::{Layout, MERGED_KEYS_MAX, MergeError, OWNER, Placement, STUCK_AFTER};
+use crate::event::{EventKind, MergeFailure, MergeStep, PlacementStep};
+use crate::id::{NodeId, ShardId};
+use crate::key::Descriptor;
+use crate::message::{OrderReply, PlacementOrder};
+use crate::raft::entry::Merge;
+use crate::runtime::Time;
+
+/// Delay before placement looks at the shards again. While it cancels a merge, the delay doubles up to the maximum.
+const RETRY_DELAY: Duration = Duration::from_millis(50);
+const RETRY_DELAY_MAX: Duration = Duration::from_secs(4);
+
+/// Placement's handle on the task of a merge.
+pub(super) struct MergeHandle {
+    /// The left and the right shard.
+    pub(super) shards: [ShardId; 2],
+    pub(super) started_at: Time,
+    /// What the task is doing.
+    pub(super) note: String,
+}
+
+impl Placement {
+    /// Requests a merge of two adjacent shards that have `keys` keys together. The one with the smaller keys remains, on
+    /// its nodes. Placement makes one attempt, once the request is durable.
+    ///
+    /// # Errors
+    /// Why the shards cannot be merged now.
+    pub fn request_merge(&self, one: ShardId, other: ShardId, keys: u64) -> Result<(), MergeError> {
+        let [left, right] = self.check_merge(one, other)?;
+        if keys > MERGED_KEYS_MAX {
+            return Err(MergeError::TooLarge(keys));
+        }
+        let intent = MergeIntent { left: left.shard, right: right.shard, attempt: None };
+        self.0.trace.record(EventKind::MergeStarted { left: left.shard, right: right.shard });
+        let layout = Layout::of(&left);
+        if !layout.is_reached(&right.members) {
+            self.set_layout(right.shard, layout);
+        }
+        self.0.store.set_merge(intent);
+        self.spawn_merge(intent);
+        Ok(())
+    }
+
+    /// Whether the shard takes part in a merge now.
+    pub fn is_merging(&self, shard: ShardId) -> bool {
+        self.0.active.borrow().merges.iter().any(|merge| merge.shards.contains(&shard))
+    }
+
+    /// Whether placement knows that the shard was merged away.
+    pub fn is_absorbed(&self, shard: ShardId) -> bool {
+        self.0.store.is_absorbed(shard)
+    }
+
+    pub(super) fn spawn_merge(&self, intent: MergeIntent) {
+        let MergeIntent { left, right, .. } = intent;
+        let note = format!("merging {right} into {left}");
+        let handle = MergeHandle { shards: [left, right], started_at: self.0.runtime.now(), note };
+        self.0.active.borrow_mut().merges.push(handle);
+        self.0.runtime.spawn(OWNER, self.clone().run_merge(intent));
+    }
+
+    async fn run_merge(self, mut intent: MergeIntent) {
+        let MergeIntent { left, right, .. } = intent;
+        let result = match intent.attempt {
+            None => self.attempt_merge(&mut intent).await,
+            // The nodes may have begun to cancel it.
+            Some(_) => Err(MergeFailure::PlacementRestarted),
+        };
+        if let (Err(_), Some(merge)) = (result, intent.attempt) {
+            self.cancel_merge(merge).await;
+        }
+        self.0.store.finish_merge(left);
+        self.0.store.wait_until_durable().await;
+        self.0.active.borrow_mut().merges.retain(|merge| merge.shards != [left, right]);
+        // An absorb without a reply may have come before the fence.
+        if let Some(why) = result.err().filter(|_| !self.is_absorbed(right)) {
+            return self.0.trace.record(EventKind::MergeCancelled { left, right, why });
+        }
+        self.0.heartbeats.borrow_mut().forget(right);
+        self.0.load.borrow_mut().forget(right);
+        self.0.reports.borrow_mut().forget(right);
+        self.0.trace.record(EventKind::MergeCompleted { left, right });
+    }
+
+    /// Freezes the right shard, waits for all its replicas, and lets the left shard absorb it.
+    async fn attempt_merge(&self, intent: &mut MergeIntent) -> Result<(), MergeFailure> {
+        let [left, right] = self.wait_until_ready([intent.left, intent.right]).await?;
+        let merge = Merge {
+            left: left.shard,
+            left_epoch: left.epoch,
+            right: right.shard,
+            right_epoch: right.epoch,
+        };
+        intent.attempt = Some(merge);
+        self.0.store.set_merge(*intent);
+        self.0.store.wait_until_durable().await;
+
+        self.order_merge_step(MergeStep::Freeze, merge).await?;
+        plant!(AbsorbedWithoutConfirmation => return self.order_merge_step(MergeStep::Absorb, merge).await);
+        // A quorum is not enough: each replica of the left shard needs the copy on its own node.
+        self.confirm_all(&right, true).await.map_err(MergeFailure::NotConfirmed)?;
+        self.order_merge_step(MergeStep::Absorb, merge).await
+    }
+
+    /// Waits until both shards have a leader, and up-to-date replicas on the same nodes. So nothing is frozen for a merge
+    /// that cannot succeed.
+    async fn wait_until_ready(
+        &self,
+        shards: [ShardId; 2],
+    ) -> Result<[Descriptor; 2], MergeFailure> {
+        let runtime = &self.0.runtime;
+        // A learner's snapshot is the longest part of a move.
+        let deadline = runtime.now() + self.0.policy.get().learner_timeout;
+        while shards.iter().any(|shard| self.0.active.borrow().drivers.contains_key(shard)) {
+            if runtime.now() >= deadline {
+                return Err(MergeFailure::NotColocated);
+            }
+            runtime.sleep(RETRY_DELAY).await;
+        }
+        let deadline = runtime.now() + STUCK_AFTER;
+        loop {
+            let result = self.check_ready(shards).await;
+            if result.is_ok() || runtime.now() >= deadline {
+                return result;
+            }
+            runtime.sleep(RETRY_DELAY).await;
+        }
+    }
+
+    async fn check_ready(&self, shards: [ShardId; 2]) -> Result<[Descriptor; 2], MergeFailure> {
+        let mut ready = Vec::new();
+        for shard in shards {
+            let (_, report) = self.ask_leader(shard).await.ok_or(MergeFailure::NoLeader(shard))?;
+            self.confirm_all(&report.descriptor, false).await.map_err(MergeFailure::NotReady)?;
+            ready.push(report.descriptor);
+        }
+        let is_colocated = |[left, right]: &[Descriptor; 2]| {
+            left.range.end == right.range.start
+                && !left.joint
+                && !right.joint
+                && Layout::of(left).is_reached(&right.members)
+        };
+        ready.try_into().ok().filter(is_colocated).ok_or(MergeFailure::NotColocated)
+    }
+
+    /// Asks all members at once to confirm their state. The error is the first node that does not.
+    async fn confirm_all(&self, known: &Descriptor, is_frozen: bool) -> Result<(), NodeId> {
+        let Descriptor { shard, epoch, ref members, .. } = *known;
+        let (failed, mut failures) = channel(0);
+        for node in members.iter().map(|member| member.node) {
+            let (placement, mut failed) = (self.clone(), failed.clone());
+            self.0.runtime.spawn(OWNER, async move {
+                let reply = placement
+                    .order(shard, node, PlacementOrder::Confirm { epoch, is_frozen })
+                    .await;
+                if !matches!(reply, Some(OrderReply::Confirmed(true))) {
+                    // Only the first failure is received.
+                    drop(failed.try_send(node));
+                }
+            });
+        }
+        drop(failed);
+        failures.next().await.map_or(Ok(()), Err)
+    }
+
+    /// Orders a step at the last known leader, and records the state that the leader reports.
+    async fn order_merge_step(&self, step: MergeStep, merge: Merge) -> Result<(), MergeFailure> {
+        let (shard, other) = merge.shards(step);
+        let leader = self.leader(shard).ok_or(MergeFailure::NoLeader(shard))?;
+        self.record_step(shard, PlacementStep::Merge { step, other });
+        match self.order(shard, leader, PlacementOrder::Merge(step, merge)).await {
+            Some(OrderReply::Done(now)) if self.update_shard(&now.descriptor, leader, now.term) => {
+                Ok(())
+            }
+            _ => Err(MergeFailure::NotCommitted(shard)),
+        }
+    }
+
+    /// Fences the left shard, and then thaws the right one, unless it turns out to be absorbed.
+    async fn cancel_merge(&self, merge: Merge) {
+        let Merge { left, left_epoch, right, right_epoch } = merge;
+        for handle in
+            self.0.active.borrow_mut().merges.iter_mut().filter(|m| m.shards == [left, right])
+        {
+            handle.note = format!("trying to cancel the merge of {right} into {left}");
+        }
+        for (step, shard, before) in
+            [(MergeStep::Fence, left, left_epoch), (MergeStep::Thaw, right, right_epoch)]
+        {
+            // An absorbed shard is no longer in the store.
+            let is_due =
+                || self.0.store.shard(shard).is_some_and(|now| now.epoch.version == before.version);
+            let mut delay = RETRY_DELAY;
+            while is_due() {
+                if self.ask_leader(shard).await.is_some() && is_due() {
+                    _ = self.order_merge_step(step, merge).await;
+                }
+                if is_due() {
+                    self.0.runtime.sleep(delay).await;
+                    delay = (delay * 2).min(RETRY_DELAY_MAX);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,95 @@
+//! The scenario that shows a merge. The page shows logs and code for captions whose ids begin with `merge-`.
+
+use super::{Scenario, caption};
+use crate::options::Options;
+use shardscope_core::event::{EventKind, MergeStep, PlacementStep};
+
+pub(super) const MERGE: Scenario = Scenario {
+    name: "merge",
+    title: "The load is gone: merge them again",
+    about: "One entry freezes a shard, and one more lets its neighbour absorb it.",
+    property: "S25 every replica can absorb · S26 a merge has one outcome",
+    finds: None,
+    speeds_up: false,
+    script: "phase 4\n\
+             load off\n\
+             wait 1200 ms\n\
+             merge shard_a shard_b\n\
+             when merge_completed\n\
+             after 20 ms read 150 # the client still has its route to shard_b\n\
+             wait 200 ms",
+    options: Options::default,
+    captions: &[
+        caption(
+            "merge-start",
+            [
+                "The load is gone. To merge the shards, placement first moves shard_b **to the nodes of shard_a**.",
+                "Even an idle shard costs heartbeats and memory. This move is the only step that sends data.",
+            ],
+            ["", "merge checker"],
+            |e| matches!(e, EventKind::MergeStarted { .. }),
+        ),
+        caption(
+            "merge-propose",
+            [
+                "Both shards are on the same nodes. The leader of shard_b proposes **the freeze**.",
+                "Placement has checked that every replica is up to date, and has stored the epochs of both shards.",
+            ],
+            ["raft.client_write(Proposal::Merge)", "PrepareMerge"],
+            |e| matches!(e, EventKind::MergeProposed { step: MergeStep::Freeze, .. }),
+        ),
+        caption(
+            "merge-freeze",
+            [
+                "The entry is committed, and shard_b is **frozen**: its data no longer change.",
+                "Each replica that applies the entry writes its data to the disk, and refuses reads and writes.",
+            ],
+            ["RaftStateMachine::apply", "PrepareMerge"],
+            |e| matches!(e, EventKind::ShardFrozen { .. }),
+        ),
+        caption(
+            "merge-confirm",
+            [
+                "**Every** replica has confirmed the freeze. A majority would not be enough.",
+                "Each node will use its own copy. Without an answer from one, shard_a would be fenced and shard_b thawed.",
+            ],
+            ["", ""],
+            |e| {
+                matches!(
+                    e,
+                    EventKind::PlacementStep {
+                        step: PlacementStep::Merge { step: MergeStep::Absorb, .. },
+                        ..
+                    }
+                )
+            },
+        ),
+        caption(
+            "merge-decide",
+            [
+                "The leader of shard_a proposes one entry that **absorbs** shard_b.",
+                "The entry has no data, only the ids and epochs of both shards. After a fence, it would have no effect.",
+            ],
+            ["raft.client_write(Proposal::Merge)", "CommitMerge"],
+            |e| matches!(e, EventKind::MergeProposed { step: MergeStep::Absorb, .. }),
+        ),
+        caption(
+            "merge-absorb",
+            [
+                "**One shard** again. Each replica applies the entry with the copy on its own node.",
+                "One batch writes the data and client sessions of both shards, and the tombstone of shard_b.",
+            ],
+            ["RaftStateMachine::apply", "CommitMerge"],
+            |e| matches!(e, EventKind::MergeApplied { .. }),
+        ),
+        caption(
+            "merge-route",
+            [
+                "A client with an **old route** learns of the merged shard.",
+                "The new version exceeds those of both shards, so it replaces both routes.",
+            ],
+            ["", "RegionCache"],
+            |e| matches!(e, EventKind::RouteRepaired { from, to, .. } if from < to),
+        ),
+    ],
+};

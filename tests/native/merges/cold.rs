@@ -1,0 +1,63 @@
+//! Placement merges cold neighbours by itself.
+
+use shardscope_sim::{AutoSplit, EventKind, Key, Options};
+
+use super::{APART, MERGED, ranges, two_shards};
+use crate::user_reports::{continue_with, count, observe, run};
+
+#[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
+fn two_hundred_idle_shards_merge_and_stay_merged() {
+    let options = Options {
+        initial_shards: 200,
+        sleep_after_ms: 2_000,
+        auto_merge: true,
+        auto_split: AutoSplit::Split,
+        balance: true,
+        ..Options::default()
+    };
+    let mut run = run(&options, "wait 1 s");
+    let seconds = (2..180).find(|_| {
+        continue_with(&mut run, "wait 1 s");
+        ranges(&run) == MERGED
+    });
+    println!("one shard after {} s", seconds.expect("they merge within three minutes"));
+    continue_with(&mut run, "wait 5 s");
+    let events = observe(&mut run, "", 60);
+    assert_eq!(count(&events, |e| matches!(e, EventKind::PlacementStep { .. })), 0);
+}
+
+#[test]
+fn a_fresh_split_stays_for_ten_seconds() {
+    for then in ["wait 1 s", "crash_placement for 1 s"] {
+        let options = Options { auto_merge: true, ..Options::default() };
+        let mut run =
+            run(&options, &format!("at 20 s split shard_a 101\nwait 1 s\n{then}\nat 30 s"));
+        assert_eq!(ranges(&run), APART);
+        continue_with(&mut run, "wait 5 s");
+        assert_eq!(ranges(&run), MERGED);
+    }
+}
+
+#[test]
+fn a_shard_with_load_is_merged_only_when_the_load_is_gone() {
+    let client_keys = vec![(Key(151), Key(200))];
+    let options = Options {
+        initial_shards: 4,
+        clients: 1,
+        client_keys,
+        auto_merge: true,
+        ..Options::default()
+    };
+    let mut run = run(&options, "load on\nwait 40 s");
+    assert_eq!(ranges(&run), [(1, 150), (151, 200)]);
+    continue_with(&mut run, "load off\nwait 30 s");
+    assert_eq!(ranges(&run), MERGED);
+}
+
+#[test]
+fn no_key_loses_a_replica_to_an_automatic_merge() {
+    let run =
+        run(&Options { auto_merge: true, ..two_shards(7) }, "after 1 s move shard_a n1\nwait 30 s");
+    assert_eq!(ranges(&run), APART);
+}

@@ -1,0 +1,151 @@
+//! Merges with a fault between their steps.
+
+use shardscope_sim::view::Handover;
+use shardscope_sim::{
+    Event, EventKind, MergeFailure, NodeId, Options, ReadFrom, ReadPolicy, ShardId, Simulation,
+};
+
+use super::{APART, MERGE, MERGED, assert_serves, ranges, two_shards, under_load};
+use crate::user_reports::{continue_with, count, observe, run};
+
+fn position(events: &[Event], name: &str) -> Option<usize> {
+    events.iter().position(|event| event.kind.name() == name)
+}
+
+fn failure(events: &[Event]) -> Option<MergeFailure> {
+    events.iter().find_map(|event| match event.kind {
+        EventKind::MergeCancelled { why, .. } => Some(why),
+        _ => None,
+    })
+}
+
+#[test]
+fn nothing_is_frozen_while_a_replica_is_not_ready() {
+    let mut run = under_load(&two_shards(7));
+    let events = observe(&mut run, &format!("hold_apply n3 shard_a\n{MERGE}"), 5);
+    assert_eq!(failure(&events), Some(MergeFailure::NotReady(NodeId(3))));
+    assert_eq!(run.interruptions(), []);
+}
+
+#[test]
+fn a_replica_that_misses_the_freeze_cancels_the_merge() {
+    let mut run = under_load(&two_shards(7));
+    let events = observe(&mut run, &format!("{MERGE}\nwhen merge_proposed crash n3"), 3);
+    assert_eq!(failure(&events), Some(MergeFailure::NotConfirmed(NodeId(3))));
+    assert_serves(&run, APART);
+    continue_with(&mut run, &format!("restart n3\nafter 1 s {MERGE}\nwait 1 s"));
+    assert_serves(&run, MERGED);
+}
+
+#[test]
+fn a_frozen_shard_serves_no_read_and_thaws_without_placement() {
+    use {ReadFrom::*, ReadPolicy::*};
+    for (read_from, read_policy) in [(Leader, ReadIndex), (Leader, Lease), (Follower, Lease)] {
+        let mut run =
+            run(&Options { read_from, read_policy, ..two_shards(7) }, "write 150 7\nwait 1 s");
+        let script = format!("{MERGE}\nwhen shard_frozen crash_placement\nafter 20 ms read 150");
+        assert_eq!(position(&observe(&mut run, &script, 1), "completed"), None);
+        assert_eq!(run.view().shards[1].handover, Some(Handover::Frozen));
+        let events = observe(&mut run, "", 2);
+        let order = ["shard_fenced", "shard_thawed", "completed"]
+            .map(|name| position(&events, name).expect(name));
+        assert!(order.is_sorted());
+        assert_serves(&run, APART);
+        assert_eq!(run.view().incidents[0].hit, Some((101, 200)), "placement is the suspect");
+    }
+}
+
+/// Runs `fault` at each moment of a merge, 4 ms apart. Both outcomes must occur.
+fn interrupt_each_step(fault: &str) {
+    let mut outcomes = Vec::new();
+    for ms in (0..80).step_by(4) {
+        let mut run = under_load(&Options { clients: 2, think_ns: 30_000_000, ..two_shards(ms) });
+        continue_with(&mut run, &format!("{MERGE}\nwait {ms} ms\n{fault}\nwait 8 s"));
+        outcomes.push(ranges(&run).len());
+        assert_serves(&run, if ranges(&run).len() == 1 { MERGED } else { APART });
+        assert_eq!(run.view().placement_note, "", "{fault} after {ms} ms");
+    }
+    assert!(outcomes.contains(&1) && outcomes.contains(&2), "{fault}: {outcomes:?}");
+}
+
+#[test]
+fn placement_can_restart_at_each_step() {
+    interrupt_each_step("crash_placement for 5 ms");
+}
+
+#[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
+fn nodes_can_crash_at_each_step() {
+    interrupt_each_step("crash n1 for 3 s");
+    interrupt_each_step("crash n2 for 3 s");
+    interrupt_each_step("lose_disk n3\nrestart n3");
+    interrupt_each_step("crash n1\ncrash n2\ncrash n3\nrestart n1\nrestart n2\nrestart n3");
+}
+
+#[test]
+fn placement_can_restart_at_each_step_of_a_cancellation() {
+    for event in ["shard_frozen", "shard_fenced", "shard_thawed"] {
+        let mut run = under_load(&two_shards(7));
+        let script = format!(
+            "{MERGE}\nwhen merge_proposed crash_placement for 1 ms\nwhen {event} crash_placement for 1 ms"
+        );
+        assert_eq!(failure(&observe(&mut run, &script, 1)), Some(MergeFailure::PlacementRestarted));
+        assert_serves(&run, APART);
+    }
+}
+
+/// n3 confirms the freeze and crashes. After the merge comes `then`, and the log is purged.
+fn miss_the_merge(then: &str) -> Simulation {
+    let mut run = under_load(&Options { snapshot_every: 8, log_kept: 0, ..two_shards(7) });
+    let script = format!(
+        "{MERGE}\nwhen shard_frozen\nwhen merge_proposed crash n3\nwhen merge_completed {then}\nwait 2 s"
+    );
+    continue_with(&mut run, &script);
+    let events = observe(&mut run, "restart n3", 3);
+    assert_eq!(position(&events, "merge_applied"), None, "n3 gets a snapshot instead");
+    assert_eq!(
+        count(&events, |e| matches!(e, EventKind::ReplicaDestroyed { shard: ShardId(2), .. })),
+        1
+    );
+    // Without n1, every write needs n3.
+    continue_with(&mut run, "crash n1\nwait 5 s");
+    run
+}
+
+#[test]
+fn a_replica_learns_of_the_merge_from_a_snapshot() {
+    assert_serves(&miss_the_merge("crash_placement"), MERGED);
+}
+
+#[test]
+fn a_replica_misses_the_merge_and_the_next_split() {
+    for key in [51, 101, 151] {
+        assert_serves(
+            &miss_the_merge(&format!("split shard_a {key}")),
+            &[(1, key - 1), (key, 200)],
+        );
+    }
+}
+
+/// Two of its three replicas remain, so the right shard could still commit a thaw.
+#[test]
+fn an_absorbed_shard_never_thaws() {
+    let mut run = under_load(&two_shards(7));
+    let script = format!("{MERGE}\nwhen shard_frozen hold_apply n2 shard_a\nhold_apply n3 shard_a");
+    let events = observe(&mut run, &script, 5);
+    assert_eq!(position(&events, "shard_thawed"), None);
+    let events = observe(&mut run, "release_apply n2 shard_a\ncrash n3 for 1 ms", 2);
+    assert_eq!(count(&events, |e| matches!(e, EventKind::MergeApplied { .. })), 2);
+    assert_serves(&run, MERGED);
+}
+
+#[test]
+fn a_write_that_is_retried_after_the_merge_takes_effect_once() {
+    let mut run = run(&two_shards(7), "wait 1 s");
+    let script = format!("write 150 7\nwhen write_applied cut_off n2 from=clients\n{MERGE}");
+    let events = observe(&mut run, &script, 2);
+    assert!(position(&events, "merge_completed") < position(&events, "completed"));
+    let writes = count(&events, |e| matches!(e, EventKind::WriteApplied { fresh: true, .. }));
+    assert_eq!(writes, 3, "one on each replica");
+    assert_serves(&run, MERGED);
+}

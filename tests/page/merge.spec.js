@@ -1,0 +1,37 @@
+// Merges on the page: the scenario with its logs and code, and the button.
+
+import { button, expect, open, test } from './scope.js';
+
+test('the merge scenario shows each entry in the logs, with its code', async ({ page }) => {
+  await open(page, '?speed=1/10#scenario=merge&at=2.8s');
+  const headline = page.locator('#headline');
+  const next = async (/** @type {string} */ id) => {
+    await page.keyboard.press('ArrowDown');
+    await expect(headline).toHaveAttribute('data-caption', `merge-${id}`);
+    await expect(headline).not.toHaveAttribute('aria-busy');
+  };
+  const rows = page.locator('table[data-testid="placement"] tbody tr');
+  await next('start');
+  await next('propose');
+  await expect(page.locator('.entry.freeze.open')).toHaveCount(1);
+  await next('freeze');
+  await expect(page.locator('.entry.freeze.applied')).toHaveCount(1);
+  await next('confirm');
+  await expect(page.locator('.entry.freeze.applied')).toHaveCount(3);
+  await next('decide');
+  await expect(page.locator('.entry.absorb.open')).toHaveCount(1);
+  await expect(rows).toHaveCount(2);
+  await next('absorb');
+  await expect(rows).toHaveCount(1);
+  // The timeline keeps the band of the absorbed shard.
+  await expect(page.locator('.bands .band')).toHaveCount(2);
+  await button(page, 'Code: apply_absorb').click();
+  await expect(page.getByRole('dialog')).toContainText('fn apply_absorb');
+});
+
+test('a selected shard can be merged with its neighbour', async ({ page }) => {
+  await open(page, '?shards=3&speed=1');
+  await page.locator('.range').last().click();
+  await button(page, 'Merge').click();
+  await expect(page.locator('.range')).toHaveCount(2);
+});

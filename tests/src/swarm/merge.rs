@@ -1,0 +1,60 @@
+//! Merges shards, with a fault at one of the merge's steps. A merge is too short for faults at random times to hit it.
+
+use shardscope_sim::{Command, Descriptor, Key, ShardId};
+
+use super::run::{Runner, Trigger};
+use super::verdict::Verdict;
+
+/// The events of a merge without faults, in order.
+const STEPS: [&str; 5] =
+    ["merge_proposed", "shard_frozen", "placement_step", "merge_proposed", "merge_applied"];
+
+/// How long the run waits for each step.
+const STEP_NS: u64 = 400_000_000;
+
+/// How long the fault lasts. The longer times let the nodes cancel the merge, and clients exceed their bound.
+const FAULT_NS: [u64; 6] =
+    [5_000_000, 50_000_000, 300_000_000, 700_000_000, 2_500_000_000, 7_000_000_000];
+
+impl Runner {
+    /// Merges two neighbours, and often splits them again at the same key. Splits the only shard.
+    pub(super) fn merge_shards(&mut self) -> Option<Verdict> {
+        let Some(pair) = self.draw_neighbours() else {
+            let key = Key(2 + self.rng.below(self.plan.options.last_key - 1));
+            self.submit(Command::Split { shard: ShardId(1), key });
+            return None;
+        };
+        let (shard, key) = (pair[0].shard, pair[1].range.start);
+        if !self.submit(Command::Merge { shard, with: pair[1].shard }) {
+            return None;
+        }
+        let steps = &STEPS[..self.rng.choose(&[0, 1, 1, 2, 2, 3, 4, 5])];
+        steps.iter().find_map(|event| self.wait_for_step(event)).or_else(|| {
+            let target = self.rng.choose(&pair);
+            let focus = Some((self.rng.choose(&target.members).node, target.shard));
+            let duration_ns = self.rng.choose(&FAULT_NS);
+            self.start_fault(focus, duration_ns);
+            let found = self.wait_for_step("merge_completed");
+            if self.rng.chance(1, 2) {
+                self.submit(Command::Split { shard, key });
+            }
+            found
+        })
+    }
+
+    /// Draws a merge for one of three orders, if the plan has merges.
+    pub(super) fn draw_merge(&mut self) -> Option<Command> {
+        let pair =
+            (self.plan.merges && self.rng.chance(1, 3)).then(|| self.draw_neighbours())??;
+        Some(Command::Merge { shard: pair[0].shard, with: pair[1].shard })
+    }
+
+    fn draw_neighbours(&mut self) -> Option<Vec<Descriptor>> {
+        let pairs: Vec<_> = self.simulation.descriptors().windows(2).map(<[_]>::to_vec).collect();
+        (!pairs.is_empty()).then(|| self.rng.choose(&pairs))
+    }
+
+    fn wait_for_step(&mut self, event: &'static str) -> Option<Verdict> {
+        self.advance_to_trigger(self.now_ns() + STEP_NS, Some(&Trigger { event, shard: None }))
+    }
+}
