@@ -341,7 +341,8 @@ impl Claims<'_> {
     fn check_incidents(&mut self) {
         for incident in &self.view.incidents {
             let can_stop_writes =
-                !matches!(incident.fault, Fault::PlacementDown | Fault::NoPlacement { .. });
+                !matches!(incident.fault, Fault::PlacementDown | Fault::NoPlacement { .. })
+                    || self.ledger.awaited_placement(Time::from_nanos(incident.at_ns));
             let has_effect = incident.hit.is_some();
             self.expect(can_stop_writes || !has_effect, || {
                 format!("{} stops writes", incident.what)

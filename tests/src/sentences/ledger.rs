@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use shardscope_sim::{
-    ClientId, Event, EventKind, ExternalPeer, MessageKind, NodeId, Operation, OperationOutcome,
-    Role, ShardId, Time, Traffic,
+    ClientId, Event, EventKind, ExternalPeer, MergeStep, MessageKind, NodeId, Operation,
+    OperationOutcome, PlacementStep, Role, ShardId, Time, Traffic,
 };
 
 use super::oracle::Oracle;
@@ -33,6 +33,8 @@ pub(super) struct Ledger {
     /// The shards and versions that some replica has frozen, and that some replica has thawed.
     frozen: BTreeSet<(u64, u64)>,
     thawed: BTreeSet<(u64, u64)>,
+    /// The right shard of each merge, and the time from the order to freeze it until the end of the merge.
+    merges: Vec<(ShardId, Time, Time)>,
 }
 
 /// What is wrong with a node.
@@ -57,12 +59,39 @@ pub(super) struct Answered {
 }
 
 impl Ledger {
+    /// Whether a shard was frozen at that time, or could still become so.
+    pub(super) fn awaited_placement(&self, at: Time) -> bool {
+        self.merges.iter().any(|(_, from, to)| (*from..=*to).contains(&at))
+    }
+
+    fn note_merge(&mut self, event: &Event) {
+        match event.kind {
+            EventKind::ShardFrozen { shard, version, .. } => {
+                _ = self.frozen.insert((shard.0, version))
+            }
+            EventKind::ShardThawed { descriptor: ref d, .. } => {
+                _ = self.thawed.insert((d.shard.0, d.epoch.version - 1))
+            }
+            EventKind::PlacementStep {
+                shard,
+                step: PlacementStep::Merge { step: MergeStep::Freeze, .. },
+            } => self.merges.push((shard, event.time, Time::MAX)),
+            EventKind::MergeCompleted { right, .. } | EventKind::MergeCancelled { right, .. } => {
+                for (_, _, to) in self.merges.iter_mut().filter(|merge| merge.0 == right) {
+                    *to = event.time.min(*to);
+                }
+            }
+            _ => {}
+        }
+    }
+
     pub(super) fn is_frozen(&self, shard: u64) -> bool {
         self.frozen.difference(&self.thawed).any(|(frozen, _)| *frozen == shard)
     }
 
     pub(super) fn note(&mut self, event: &Event) {
         self.oracle.note(event);
+        self.note_merge(event);
         if is_disturbance(&event.kind) {
             self.disturbed = event.time;
         }
@@ -74,12 +103,6 @@ impl Ledger {
                 let facts = self.node(node);
                 (facts.is_down, facts.is_paused) = (true, false);
                 self.roles.retain(|(on, _), _| *on != node);
-            }
-            EventKind::ShardFrozen { shard, version, .. } => {
-                _ = self.frozen.insert((shard.0, version))
-            }
-            EventKind::ShardThawed { descriptor: ref d, .. } => {
-                _ = self.thawed.insert((d.shard.0, d.epoch.version - 1))
             }
             EventKind::NodePaused { node } => self.node(node).is_paused = true,
             EventKind::NodeResumed { node } => self.node(node).is_paused = false,
