@@ -66,7 +66,7 @@ export function shardOf(view, { kind, id }) {
  */
 export function shardName(view, id) {
   // A shard that was merged away, or that sleeps among many, is not in the view.
-  const name = `shard_${id >= 1 && id <= 26 ? (id + 9).toString(36) : id}`;
+  const name = `shard_${id && id <= 26 ? (id + 9).toString(36) : id}`;
   return view.shards.find((shard) => shard.id === id)?.name ?? name;
 }
 

@@ -24,10 +24,11 @@ fn ms(ms: u64) -> Duration {
     Duration::from_millis(ms)
 }
 
-/// Properties that the four phases do not check. They concern lease reads, votes before a split,
+/// Properties that the four phases do not check. They concern lease reads, votes before a split, merges,
 /// sleeping shards, retries, changes that take longer, and stuck or distant machines. All occur in swarm runs.
-const NOT_CHECKED: [&str; 12] =
-    ["S6", "S15", "S19", "T2", "T3", "T4", "T5", "T6", "T7", "T8", "T9", "T10"];
+const NOT_CHECKED: [&str; 15] = [
+    "S6", "S15", "S19", "S24", "S25", "S26", "T2", "T3", "T4", "T5", "T6", "T7", "T8", "T9", "T10",
+];
 
 #[test]
 fn the_four_phases_check_most_properties() {

@@ -1,6 +1,6 @@
 // Merges on the page: the scenario with its logs and code, and the button.
 
-import { button, expect, open, test } from './scope.js';
+import { button, expect, open, select, test } from './scope.js';
 
 test('the merge scenario shows each entry in the logs, with its code', async ({ page }) => {
   await open(page, '?speed=1/10#scenario=merge&at=2.8s');
@@ -31,7 +31,7 @@ test('the merge scenario shows each entry in the logs, with its code', async ({ 
 
 test('a selected shard can be merged with its neighbour', async ({ page }) => {
   await open(page, '?shards=3&speed=1');
-  await page.locator('.range').last().click();
+  await select(page, 'shard:3');
   await button(page, 'Merge').click();
   await expect(page.locator('.range')).toHaveCount(2);
 });

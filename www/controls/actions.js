@@ -247,7 +247,8 @@ const ACTIONS = {
       'Merge',
       'Merge the shard with its left neighbour, or the first shard with its right one',
       ({ shard }, { view }) => ({ type: 'merge', shard, with: neighbourOf(view, shard) ?? shard }),
-      ({ view }, { shard }) => neighbourOf(view, shard) === undefined && 'No neighbour of it is shown',
+      ({ view }, { shard }) =>
+        neighbourOf(view, shard) === undefined && 'No neighbour of it is shown',
     ],
     [
       'Write',

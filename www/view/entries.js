@@ -4,7 +4,16 @@
 
 /** The selector after a symbol keeps phones from drawing an emoji. */
 /** @type {Record<LogEntry['kind'], string>} */
-export const GLYPHS = { data: '·', membership: '⚙\ufe0e', split: '✂\ufe0e', blank: '∅', freeze: '❄\ufe0e', absorb: '⋈', fence: '⊘', thaw: '↺' };
+export const GLYPHS = {
+  data: '·',
+  membership: '⚙\ufe0e',
+  split: '✂\ufe0e',
+  blank: '∅',
+  freeze: '❄\ufe0e',
+  absorb: '⋈',
+  fence: '⊘',
+  thaw: '↺',
+};
 
 /**
  * How far an entry has come on a replica.

@@ -16,7 +16,7 @@ const WORDS = [
     'epoch',
     'a shard’s version and configuration version, which splits, merges and membership changes raise (TiKV: RegionEpoch)',
   ],
-['frozen shard', 'serves nothing until its left neighbour absorbs it, or the merge is cancelled'],
+  ['frozen shard', 'serves nothing until its left neighbour absorbs it, or the merge is cancelled'],
   ['descriptor', 'id, range, epoch and replicas of a shard'],
   ['leader', 'the replica that proposes entries and answers reads; at most one in each term'],
   ['voter', 'a replica with a vote; a majority of the voters must store each entry'],

@@ -18,7 +18,11 @@ const ABOUT_LOGS = [
   'promote',
   'leave-joint',
   'remove',
-'merge-propose','merge-freeze','merge-confirm','merge-decide','merge-absorb',
+  'merge-propose',
+  'merge-freeze',
+  'merge-confirm',
+  'merge-decide',
+  'merge-absorb',
 ];
 
 /**

@@ -44,7 +44,10 @@ const ENTRIES = [
   ['committed', 'data', 'committed'],
   ['applied', 'data', 'applied'],
   ['applied', 'split', 'split'],
-['applied','freeze','merge: freeze'],['applied','absorb','merge: absorb'],['applied','fence','cancelled merge: fence'],['applied','thaw','cancelled merge: thaw'],
+  ['applied', 'freeze', 'merge: freeze'],
+  ['applied', 'absorb', 'merge: absorb'],
+  ['applied', 'fence', 'cancelled merge: fence'],
+  ['applied', 'thaw', 'cancelled merge: thaw'],
   ['applied', 'membership', 'membership change'],
   ['applied', 'blank', "a new leader's blank entry"],
 ];

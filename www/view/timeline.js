@@ -261,7 +261,10 @@ export function scaleOf({ headNs, spanNs, phaseEndNs, branches }, now, width) {
  * @returns {HeldRange[]}
  */
 function rangesOf({ id, first, last, rangeSinceNs, formerRanges }) {
-  return [...formerRanges, { shard: id, first, last, fromNs: rangeSinceNs, toNs: Number.POSITIVE_INFINITY }];
+  return [
+    ...formerRanges,
+    { shard: id, first, last, fromNs: rangeSinceNs, toNs: Number.POSITIVE_INFINITY },
+  ];
 }
 
 /**

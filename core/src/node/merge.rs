@@ -92,7 +92,7 @@ mod tests {
         for order in orders.iter().cloned() {
             let leader = cluster.nodes[0].replica(shard).expect("n1 has the shard");
             cluster.runtime.spawn(Owner { node: 1, scope: 0 }, async move {
-                drop(leader.execute_order(order).await)
+                drop(leader.execute_order(order).await);
             });
         }
         cluster.advance(Duration::from_millis(100));

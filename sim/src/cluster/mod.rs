@@ -100,19 +100,7 @@ impl Cluster {
                 Client::new(ClientId(c), runtime, network, trace, load, &first)
             };
             let clients = (1..=options.clients.into()).map(client).collect();
-            let next_replica = u64::from(options.initial_shards) * u64::from(options.voters) + 1;
-            let latency = Duration::from_nanos(options.flush_latency_ns);
-            let medium = SimulatedMedium::new(runtime.clone(), placement::OWNER, latency);
-            let placement = Placement::new(
-                runtime.clone(),
-                network.clone(),
-                trace.clone(),
-                PlacementDisk::with_medium(Rc::new(medium)),
-                &first,
-                next_replica,
-            );
-            placement.set_policy(options.placement_policy());
-            placement.set_auto_merge(options.merge_after());
+            let placement = start_placement(&runtime, &network, &trace, options, &first);
             Self {
                 options: options.clone(),
                 runtime,
@@ -392,6 +380,24 @@ fn connect(
     let (runtime, trace) = (runtime.clone(), trace.clone());
     let wire = SimulatedWire::new(runtime, trace, options.links(), Rc::clone(&dispatcher));
     (wire.clone(), Network::new(Rc::new(wire), dispatcher))
+}
+
+fn start_placement(
+    runtime: &Runtime,
+    network: &Network<Message>,
+    trace: &Trace,
+    options: &Options,
+    shards: &[ShardLocation],
+) -> Placement {
+    let next_replica = u64::from(options.initial_shards) * u64::from(options.voters) + 1;
+    let latency = Duration::from_nanos(options.flush_latency_ns);
+    let medium = SimulatedMedium::new(runtime.clone(), placement::OWNER, latency);
+    let disk = PlacementDisk::with_medium(Rc::new(medium));
+    let placement =
+        Placement::new(runtime.clone(), network.clone(), trace.clone(), disk, shards, next_replica);
+    placement.set_policy(options.placement_policy());
+    placement.set_auto_merge(options.merge_after());
+    placement
 }
 
 /// The initial shards, with leaders spread over the nodes.

@@ -106,7 +106,7 @@ impl Phases {
             completed: self.completed(),
             running: self.running(),
             names: PhasePlan::names(),
-            next: self.next_view(&cluster.options),
+            next: self.next_view(cluster),
             waiting_for: self.waiting_for(&cluster.placement),
             costs: self.costs.iter().map(|cost| cost.view(observer, now)).collect(),
         };
@@ -135,9 +135,10 @@ impl Phases {
         self.captions.note(event, self.last_started());
     }
 
-    /// What the next phase does; `None` if the run's options do not fit the phases.
-    fn next_view(&self, options: &Options) -> Option<NextPhaseView> {
-        if self.scenario.is_some() || !options.supports_phases() {
+    /// What the next phase does; `None` if the run's options or shards do not fit the phases.
+    fn next_view(&self, cluster: &Cluster) -> Option<NextPhaseView> {
+        let options = &cluster.options;
+        if self.scenario.is_some() || !options.supports_phases() || is_child_gone(cluster) {
             return None;
         }
         plan(options).next(self.completed)
@@ -191,6 +192,9 @@ impl Phases {
         }
         if phase != self.next_phase() {
             return refuse(format!("phase {} comes next", self.next_phase()));
+        }
+        if phase > 1 && is_child_gone(cluster) {
+            return refuse(UnmetCondition::Merged.to_string());
         }
         Self::submit(phase, cluster)?;
         observer.history.forget_gaps();
@@ -297,6 +301,11 @@ fn restore_layout(phase: u8, cluster: &Cluster) {
     }
 }
 
+/// Whether the shard that the phases create and move was merged away.
+fn is_child_gone(cluster: &Cluster) -> bool {
+    cluster.placement.is_absorbed(PhasePlan::CHILD)
+}
+
 fn plan(options: &Options) -> PhasePlan {
     PhasePlan { space: options.key_space() }
 }
@@ -316,6 +325,8 @@ enum UnmetCondition {
     PlacementDown,
     /// A command has split off this shard, so the phase cannot end.
     OtherSplit(ShardId),
+    /// The second shard was merged away, so the phase cannot end.
+    Merged,
     /// A command has moved this shard away from its nodes in this phase.
     Moved(ShardId, u8),
     /// A replica is not where it must be.
@@ -335,6 +346,7 @@ impl fmt::Display for UnmetCondition {
             Self::NotHot(shard) => write!(f, "{shard} is not hot yet"),
             Self::Placement => f.write_str("placement is still working"),
             Self::PlacementDown => f.write_str("placement is down and must be restarted"),
+            Self::Merged => f.write_str("shard_b was merged away: reset to see the phases"),
             Self::OtherSplit(shard) => {
                 write!(f, "a command has split off {shard}: reset to see the phases")
             }
@@ -365,6 +377,9 @@ fn unmet_condition(
     observer: &Observer,
     is_heated: bool,
 ) -> Option<UnmetCondition> {
+    if phase > 1 && is_child_gone(cluster) {
+        return Some(UnmetCondition::Merged);
+    }
     let is_needed = |node: NodeId| PhasePlan::nodes(phase).any(|needed| needed == node);
     let mut nodes = cluster.nodes.iter().filter(|node| is_needed(node.id()));
     if let Some(node) = nodes.find(|node| node.status() != NodeStatus::Up) {

@@ -131,3 +131,16 @@ fn an_impossible_merge_is_refused_with_its_reason() {
         assert!(refused.contains(reason) && run.digest() == digest, "{refused}");
     }
 }
+
+#[test]
+fn the_phases_end_when_their_second_shard_is_merged_away() {
+    let mut run = run(
+        &Options::default(),
+        &format!("phase 1\nsplit shard_a 51\nafter 1 s {MERGE}\nwait 1 s"),
+    );
+    assert_eq!(run.view().phase.next, None);
+    let refused = run.submit(Command::NextPhase).expect_err("no split can create shard_b again");
+    assert!(refused.to_string().contains("shard_b was merged away"), "{refused}");
+    continue_with(&mut run, "wait 1 s");
+    assert_eq!(ranges(&run), MERGED);
+}

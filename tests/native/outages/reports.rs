@@ -80,7 +80,7 @@ fn a_short_outage_does_not_hide_a_long_time_without_a_leader() {
     let script = "phase 2\nload off\nafter 1 s crash n1\nafter 500 ms crash n2\nafter 4 s restart n2\nafter 4 s write 17 4\nwait 2 s";
     let expected = [
         "Its keys had a leader all the time",
-        "The longest time without a leader (keys ",
+        "The longest time without a working leader (keys ",
         "are both needed",
         "| unchanged | 4.",
         "\"five replicas\" helps most",

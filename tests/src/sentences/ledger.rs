@@ -67,10 +67,10 @@ impl Ledger {
     fn note_merge(&mut self, event: &Event) {
         match event.kind {
             EventKind::ShardFrozen { shard, version, .. } => {
-                _ = self.frozen.insert((shard.0, version))
+                _ = self.frozen.insert((shard.0, version));
             }
             EventKind::ShardThawed { descriptor: ref d, .. } => {
-                _ = self.thawed.insert((d.shard.0, d.epoch.version - 1))
+                _ = self.thawed.insert((d.shard.0, d.epoch.version - 1));
             }
             EventKind::PlacementStep {
                 shard,

@@ -187,29 +187,15 @@ impl Availability {
     pub fn note(&mut self, event: &Event) {
         match event.kind {
             EventKind::RoleChanged { node, shard, role, term, .. } => {
-                if role == Role::Candidate {
-                    self.note_campaign(node, shard, term, event.time);
-                } else if role == Role::Follower {
-                    self.note_deposed(node, shard, term);
-                }
-                self.forget(node, shard);
-                if role == Role::Leader {
-                    self.leaders.insert((node, shard), term);
-                    let newest = self.newest_terms.entry(shard).or_default();
-                    *newest = term.max(*newest);
-                }
-                // It starts with all entries committed.
-                if role == Role::Leader && Some(term) == self.initial_term {
-                    self.ready.insert((node, shard), term);
-                }
+                self.note_role((node, shard), role, term, event.time);
             }
             EventKind::MergeProposed { node, shard, .. } => {
-                _ = self.merging.insert((node, shard), ())
+                _ = self.merging.insert((node, shard), ());
             }
             EventKind::Applied { node, shard, kind: EntryKind::Merge(_), .. }
             | EventKind::MergeDropped { node, shard } => _ = self.merging.remove(&(node, shard)),
             EventKind::ShardFrozen { .. } | EventKind::ShardThawed { .. } => {
-                self.frozen.note(&event.kind)
+                self.frozen.note(&event.kind);
             }
             EventKind::Applied { node, shard, term, .. } => {
                 let at = (node, shard);
@@ -262,6 +248,24 @@ impl Availability {
             _ => return,
         }
         self.is_outdated = true;
+    }
+
+    fn note_role(&mut self, (node, shard): (NodeId, ShardId), role: Role, term: u64, at: Time) {
+        if role == Role::Candidate {
+            self.note_campaign(node, shard, term, at);
+        } else if role == Role::Follower {
+            self.note_deposed(node, shard, term);
+        }
+        self.forget(node, shard);
+        if role == Role::Leader {
+            self.leaders.insert((node, shard), term);
+            let newest = self.newest_terms.entry(shard).or_default();
+            *newest = term.max(*newest);
+        }
+        // It starts with all entries committed.
+        if role == Role::Leader && Some(term) == self.initial_term {
+            self.ready.insert((node, shard), term);
+        }
     }
 
     /// Remembers a candidate, and when a replica of a shard without a leader first asked for votes.

@@ -127,13 +127,13 @@ impl ClientHistory {
                 self.last_latency_ns = self.end((client, serial), outcome, now_ns);
             }
             EventKind::ReplicaStarted { shard, range: Some(range), .. } => {
-                self.divide(shard, range.start, now_ns)
+                self.divide(shard, range.start, now_ns);
             }
             EventKind::SplitApplied { ref child, .. } => {
-                self.divide(child.shard, child.range.start, now_ns)
+                self.divide(child.shard, child.range.start, now_ns);
             }
             EventKind::MergeApplied { ref absorbed, .. } => {
-                self.merge(absorbed.shard, absorbed.range.start, now_ns)
+                self.merge(absorbed.shard, absorbed.range.start, now_ns);
             }
             _ => {}
         }

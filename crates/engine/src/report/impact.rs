@@ -40,7 +40,7 @@ impl Facts {
         }
         if self.failures.iter().any(|one| !one.is_measured()) {
             text.push(match self.clients {
-                Some(_) => "\"No working leader\" is inferred from roles, links and disks. It is listed where writes were not \
+                Some(_) => "\"No working leader\" is inferred from roles, links, disks and frozen shards. It is listed where writes were not \
                             waiting for all of that time.".into(),
                 None => "\"No working leader\" means that no entry could be committed, as far as the recordings show.".into(),
             });

@@ -1,13 +1,14 @@
 //! Explains an outage: how long each step of the recovery took, and which part has no known cause.
 
 use super::facts::Facts;
+use crate::statements::BEGAN_IN_MERGE;
 use crate::time_text::{clock, span};
 use crate::view::{Fault, IncidentView, Interruption, OUTAGE_MIN_NS, Outage};
 
 /// Sentences about the course of one interruption.
 pub(super) fn describe(outage: &Interruption, facts: &Facts) -> Vec<String> {
     let (from_ns, to_ns) = (outage.from_ns, outage.to_ns.unwrap_or(facts.now_ns));
-    let name = if outage.is_measured() { "outage" } else { "time without a leader" };
+    let name = if outage.is_measured() { "outage" } else { "time without a working leader" };
     let alike = facts.failures.iter().filter(|one| one.kind == outage.kind).count();
     let name = if alike > 1 { format!("longest {name}") } else { name.into() };
     let is_elsewhere = |one: &Interruption| (one.first, one.last) != (outage.first, outage.last);
@@ -71,6 +72,7 @@ pub(super) fn describe(outage: &Interruption, facts: &Facts) -> Vec<String> {
     let steps: Vec<String> = steps.iter().map(after).collect();
     let steps = if steps.is_empty() { String::new() } else { format!(": {}", steps.join("; ")) };
     let mut sentences = vec![format!("The {name} began at {}{steps}.", clock(from_ns))];
+    sentences.extend(outage.began_in_merge().then(|| BEGAN_IN_MERGE.into()));
     sentences.extend(deposed.map(|text| text + "."));
     sentences.extend(facts.lease_ns.and_then(|lease_ns| lease_of(&state, &lasting, lease_ns)));
     sentences

@@ -79,6 +79,8 @@ pub(super) struct Circumstances {
     /// Whether the statement's past interruptions were measured, and whether all of them had the same keys.
     pub(super) is_measured: bool,
     pub(super) is_one_range: bool,
+    /// Whether all of them began with a step of a merge.
+    pub(super) began_in_merge: bool,
     /// When the first of them began.
     pub(super) recent_since_ns: u64,
 }
@@ -122,6 +124,7 @@ impl Circumstances {
             emptied,
             is_awaited: node.is_some() && node == awaited,
             is_asked: node.is_some() && view.clients.iter().any(|client| client.asks == node),
+            began_in_merge: !recent.is_empty() && recent.iter().all(Interruption::began_in_merge),
             recent_since_ns: recent.iter().map(|one| one.from_ns).min().unwrap_or(0),
             is_measured: recent.iter().any(Interruption::is_measured),
             is_one_range: recent

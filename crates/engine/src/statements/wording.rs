@@ -16,7 +16,8 @@ const MAJORITY: &str = "A write needs a majority of the replicas, not all of the
 const LEASE: &str =
     "The followers wait for the old leader's lease to expire, and then hold an election.";
 pub(super) const UNCONFIRMED: &str = "It may have only just been elected, its links or disks may be too slow, or clients may not reach it.";
-pub(super) const FROZEN: &str = "Reads and writes wait until the merge is complete or cancelled. Either needs a working leader of the left shard, and the thaw one of the frozen shard.";
+pub(super) const FROZEN: &str = "Reads and writes wait until the merge is complete or cancelled, which needs a working leader of the left shard.";
+pub(crate) const BEGAN_IN_MERGE: &str = "That began during a merge. Until a merge is decided, even a healthy leader may have to refuse writes.";
 const NOTHING_LOST: &str = "No acknowledged write is lost: each one is on more than one disk.";
 
 /// Who leads, in a sentence.
@@ -72,6 +73,7 @@ pub(super) fn words(statement: &Statement, facts: &Circumstances) -> (String, St
                     "n{node} had started an election in a higher term, which forced the leader to step down."
                 ),
                 None if matches!(facts.writes, Writes::Slow(_)) => writes,
+                None if facts.began_in_merge => BEGAN_IN_MERGE.into(),
                 None if facts.is_everything_kept => NOTHING_LOST.into(),
                 None => writes,
             };

@@ -107,6 +107,11 @@ impl Interruption {
         self.explanation.filter(|state| state.from_ns <= self.from_ns + OUTAGE_MIN_NS)
     }
 
+    /// Whether it began with a step of a merge.
+    pub(crate) fn began_in_merge(&self) -> bool {
+        self.onset().is_some_and(|state| state.handover == Some(super::Handover::Merge))
+    }
+
     /// The same times with their explanation, in one record.
     #[must_use]
     pub fn to_outage(&self) -> Outage {

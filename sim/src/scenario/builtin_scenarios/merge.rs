@@ -23,7 +23,7 @@ pub(super) const MERGE: Scenario = Scenario {
         caption(
             "merge-start",
             [
-                "The load is gone. To merge the shards, placement first moves shard_b **to the nodes of shard_a**.",
+                "The load is gone. First, placement moves shard_b **to the nodes of shard_a**.",
                 "Even an idle shard costs heartbeats and memory. This move is the only step that sends data.",
             ],
             ["", "merge checker"],
@@ -32,7 +32,7 @@ pub(super) const MERGE: Scenario = Scenario {
         caption(
             "merge-propose",
             [
-                "Both shards are on the same nodes. The leader of shard_b proposes **the freeze**.",
+                "The shards share their nodes. The leader of shard_b proposes **the freeze**.",
                 "Placement has checked that every replica is up to date, and has stored the epochs of both shards.",
             ],
             ["raft.client_write(Proposal::Merge)", "PrepareMerge"],
@@ -76,7 +76,7 @@ pub(super) const MERGE: Scenario = Scenario {
         caption(
             "merge-absorb",
             [
-                "**One shard** again. Each replica applies the entry with the copy on its own node.",
+                "**One shard** again. Each replica absorbs the copy on its own node.",
                 "One batch writes the data and client sessions of both shards, and the tombstone of shard_b.",
             ],
             ["RaftStateMachine::apply", "CommitMerge"],
