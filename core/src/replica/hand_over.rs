@@ -79,10 +79,17 @@ impl Replica {
         let faster =
             self.check_members(&raft, &successors, check, &|passed| !passed.is_empty()).await;
         let Some(&to) = faster.first() else { return };
+        let grace = Duration::from_millis(context.raft.election_timeout_min);
+        self.0.hands_over_until.set(context.runtime.now() + grace);
         if raft.check_transfer_target(to).await.is_ok() && Self::may_transfer(&raft) {
             // Fails only if the replica has stopped meanwhile.
             drop(self.start_transfer(&raft, to).await);
         }
+    }
+
+    /// Whether this slow leader has just found a faster one. If it stepped down now, it could win the next election again.
+    pub(crate) fn has_faster_successor(&self) -> bool {
+        self.0.context.runtime.now() < self.0.hands_over_until.get()
     }
 
     /// Answers a [`Rpc::SpeedCheck`]. A candidate must also store its vote in time.

@@ -118,6 +118,8 @@ struct ReplicaState {
     freeze: StallDetector,
     /// When a slow leader may next look for a faster one.
     next_speed_check: Cell<Time>,
+    /// Until when a slow leader that has found a faster one may take for the transfer.
+    hands_over_until: Cell<Time>,
 }
 
 /// Whether a replica's raft is running.
@@ -170,6 +172,7 @@ impl Replica {
             apply_stall: StallDetector::default(),
             freeze: StallDetector::default(),
             next_speed_check: Cell::default(),
+            hands_over_until: Cell::default(),
         }))
     }
 

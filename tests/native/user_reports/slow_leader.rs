@@ -29,6 +29,17 @@ fn a_slow_leader_hands_over() {
     }
 }
 
+/// Its heartbeats time out. If it stepped down, it would be the first to campaign, and win again.
+#[test]
+fn an_idle_slow_leader_with_slow_disks_hands_over() {
+    for (flush_ms, wait_ms) in [(60, 2_000), (60, 2_100), (74, 2_000), (74, 2_300)] {
+        let options = Options { flush_latency_ns: flush_ms * 1_000_000, ..Options::default() };
+        let mut simulation = run(&options, &format!("wait {wait_ms} ms"));
+        observe(&mut simulation, &slow_links(&[(1, 2), (1, 3)], 90), 3);
+        assert!(matches!(leader(&simulation), Some(2 | 3)), "{flush_ms} ms, at {wait_ms} ms");
+    }
+}
+
 #[test]
 fn a_leader_stays_if_no_follower_would_be_faster() {
     for pairs in [&[(1, 2), (1, 3), (2, 3)][..], &[(1, 2)]] {
