@@ -323,7 +323,14 @@ impl Availability {
     pub(super) fn note_written(&mut self, key: Key, began_ns: u64, now_ns: u64) {
         let state = self.segments.iter().find(|s| s.range.contains(key)).and_then(Segment::outage);
         let state = state.filter(|state| state.from_ns < began_ns && !state.is_handover(now_ns));
-        let Some(state) = state else { return };
+        let Some(mut state) = state else { return };
+        // A merged shard has several segments.
+        for other in self.segments.iter().filter_map(Segment::outage) {
+            if (other.shard, other.from_ns) == (state.shard, state.from_ns) {
+                (state.first, state.last) =
+                    (state.first.min(other.first), state.last.max(other.last));
+            }
+        }
         self.refuted.items.retain(|one| (one.first, one.from_ns) != (state.first, state.from_ns));
         self.refuted.extend(Some(Outage { to_ns: Some(now_ns), ..state }));
     }
@@ -333,6 +340,12 @@ impl Availability {
         let is_it =
             |one: &&Outage| one.from_ns == from_ns && one.first <= last && first <= one.last;
         self.refuted.items.iter().rfind(is_it)?.to_ns
+    }
+
+    /// Two outages as one, if they differ only in their keys. A write to one shard proves nothing about its neighbour.
+    fn joined(&self, one: Option<&Outage>, next: &Outage) -> Option<Outage> {
+        let refuted = |it: &Outage| self.refuted_until((it.first, it.last), it.from_ns);
+        one.filter(|one| refuted(one) == refuted(next))?.joined(next)
     }
 
     /// Whether a replica has applied a freeze of the shard, and none has applied the thaw.
@@ -419,8 +432,8 @@ impl Availability {
         let Some(outage) = outage else { return };
         let ended =
             Outage { to_ns: Some(now.as_nanos()), leader_after: Some(leader.node.0), ..outage };
-        if let Some(last) = self.ended.items.last_mut()
-            && let Some(both) = last.joined(&ended)
+        if let Some(both) = self.joined(self.ended.items.last(), &ended)
+            && let Some(last) = self.ended.items.last_mut()
         {
             *last = both;
             return;
@@ -454,7 +467,7 @@ impl Availability {
         let mut outages = self.ended.items.clone();
         let over = outages.len();
         for open in self.segments.iter().filter_map(Segment::outage) {
-            match outages[over..].last_mut().and_then(|last| Some((last.joined(&open)?, last))) {
+            match self.joined(outages[over..].last(), &open).zip(outages.last_mut()) {
                 Some((both, last)) => *last = both,
                 None => outages.push(open),
             }
