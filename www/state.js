@@ -21,6 +21,7 @@ const GLYPHS = [
   [/^node_crashed/, '✕', 7],
   [/^split_applied/, '✂', 6],
   [/^merge_applied/, '⋈', 6],
+  [/^merge_cancelled/, '↺', 6],
   [/^link_(cut|held|slowed|spoiled)|^node_paused|^disk_(held|filled)|^apply_held/, '⌁', 6],
   [/^links?_(healed|released)|^node_(re|sta)|^disk_(rel|freed)|^apply_rel/, '↑', 5],
   [/^role_changed.* leads /, 'L', 4],

@@ -3,7 +3,7 @@
 import { button, expect, open, select, test } from './scope.js';
 
 test('the merge scenario shows each entry in the logs, with its code', async ({ page }) => {
-  await open(page, '?speed=1/10#scenario=merge&at=2.8s');
+  await open(page, '?speed=1/10#scenario=merge&at=90ms');
   const headline = page.locator('#headline');
   const next = async (/** @type {string} */ id) => {
     await page.keyboard.press('ArrowDown');

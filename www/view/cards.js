@@ -113,7 +113,8 @@ export class Cards {
         id === hotNode && `hot ${hue(shard?.id ?? null)}`,
         isSelected && 'chosen',
       ];
-      const isUnused = isEmpty(node) && !nextNodes.includes(id) && !faultOf(node);
+      const hasTombstone = view.replicas.some((replica) => replica.node === id);
+      const isUnused = isEmpty(node) && !hasTombstone && !nextNodes.includes(id) && !faultOf(node);
       return { node, look: look.filter(Boolean).join(' '), isSelected, isUnused };
     });
     renderSvg(

@@ -217,7 +217,7 @@ export class Inspector {
       selection,
       this.store.state.interruptions,
     );
-    const { title, facts } = description ?? describeGone(view, selection.node);
+    const { title, facts } = description ?? describeGone(view, selection);
     const choice = (/** @type {Choice} */ { pick, text, label, isSelected }) => {
       const select = () => this.store.set(selectionFor(view, pick));
       return html`<button type="button" aria-label=${label} aria-pressed=${isSelected} @click=${select}>${text}</button>`;
@@ -232,10 +232,15 @@ export class Inspector {
 /**
  * For a selection that no longer exists.
  * @param {View} view
- * @param {number} id the node that it was on
+ * @param {Selection} selection
  * @returns {Description}
  */
-function describeGone(view, id) {
+function describeGone(view, { kind, id: shard, node: id }) {
+  const isAbsorbed = view.shards.some((s) =>
+    s.formerRanges.some((former) => former.shard === shard),
+  );
+  if (kind === 'shard' && isAbsorbed)
+    return { title: `${shardName(view, shard)} was merged away`, facts: [] };
   if (view.nodes.find((n) => n.id === id)?.status !== 'down')
     return { title: 'It no longer exists', facts: [] };
   return {

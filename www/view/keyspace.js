@@ -245,7 +245,8 @@ class Range {
     // The keys matter more than the load.
     const reserved = shortKeys.length * LETTER + 10;
     room -= reserved;
-    if (shut) write(this.rate, 'unavailable for writes', 'unavailable', '✕');
+    if (shard.handover === 'frozen') write(this.rate, 'frozen for a merge', 'frozen', '✕');
+    else if (shut) write(this.rate, 'unavailable for writes', 'unavailable', '✕');
     else if (waits) write(this.rate, waits, 'no requests');
     else
       write(

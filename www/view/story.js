@@ -86,7 +86,9 @@ export class Story {
     const words = emphasize(text, view);
     render(text.length > LONG ? html`<span class="long">${words}</span>` : words, this.headline);
     render(drawNames(headline, view), this.facts);
-    this.#drawCaptions(state, captions, index);
+    // A statement changes with time, and the list must not contradict the headline.
+    const current = captions.map((caption) => (caption.id === id ? { ...caption, text } : caption));
+    this.#drawCaptions(state, current, index);
   }
 
   /**

@@ -70,10 +70,17 @@ impl Placement {
 
     pub(super) fn spawn_merge(&self, intent: MergeIntent) {
         let MergeIntent { left, right, .. } = intent;
-        let note = format!("merging {right} into {left}");
+        let note = format!("merging {right} into {left}, once all their replicas are ready");
         let handle = MergeHandle { shards: [left, right], started_at: self.0.runtime.now(), note };
         self.0.active.borrow_mut().merges.push(handle);
         self.0.runtime.spawn(OWNER, self.clone().run_merge(intent));
+    }
+
+    fn set_merge_note(&self, &Merge { left, right, .. }: &Merge, activity: &str) {
+        let merges = &mut self.0.active.borrow_mut().merges;
+        if let Some(handle) = merges.iter_mut().find(|merge| merge.shards == [left, right]) {
+            handle.note = format!("{activity} {right} into {left}");
+        }
     }
 
     async fn run_merge(self, mut intent: MergeIntent) {
@@ -83,7 +90,7 @@ impl Placement {
             // The nodes may have begun to cancel it.
             Some(_) => Err(MergeFailure::PlacementRestarted),
         };
-        if let (Err(_), Some(merge)) = (result, intent.attempt) {
+        if let (Err(_), Some(merge)) = (&result, intent.attempt) {
             self.cancel_merge(merge).await;
         }
         self.0.store.finish_merge(left);
@@ -109,6 +116,7 @@ impl Placement {
             right_epoch: right.epoch,
         };
         intent.attempt = Some(merge);
+        self.set_merge_note(&merge, "merging");
         self.0.store.set_merge(*intent);
         self.0.store.wait_until_durable().await;
 
@@ -160,8 +168,8 @@ impl Placement {
         ready.try_into().ok().filter(is_colocated).ok_or(MergeFailure::NotColocated)
     }
 
-    /// Asks all members at once to confirm their state. The error is the first node that does not.
-    async fn confirm_all(&self, known: &Descriptor, is_frozen: bool) -> Result<(), NodeId> {
+    /// Asks all members at once to confirm their state. The error has all that do not, because one sick node can hold up others.
+    async fn confirm_all(&self, known: &Descriptor, is_frozen: bool) -> Result<(), Vec<NodeId>> {
         let Descriptor { shard, epoch, ref members, .. } = *known;
         let (failed, mut failures) = channel(0);
         for node in members.iter().map(|member| member.node) {
@@ -171,13 +179,17 @@ impl Placement {
                     .order(shard, node, PlacementOrder::Confirm { epoch, is_frozen })
                     .await;
                 if !matches!(reply, Some(OrderReply::Confirmed(true))) {
-                    // Only the first failure is received.
+                    // Each sender has room for one message.
                     drop(failed.try_send(node));
                 }
             });
         }
         drop(failed);
-        failures.next().await.map_or(Ok(()), Err)
+        let mut nodes = Vec::new();
+        while let Some(node) = failures.next().await {
+            nodes.insert(nodes.partition_point(|other| *other < node), node);
+        }
+        if nodes.is_empty() { Ok(()) } else { Err(nodes) }
     }
 
     /// Orders a step at the last known leader, and records the state that the leader reports.
@@ -196,11 +208,7 @@ impl Placement {
     /// Fences the left shard, and then thaws the right one, unless it turns out to be absorbed.
     async fn cancel_merge(&self, merge: Merge) {
         let Merge { left, left_epoch, right, right_epoch } = merge;
-        for handle in
-            self.0.active.borrow_mut().merges.iter_mut().filter(|m| m.shards == [left, right])
-        {
-            handle.note = format!("trying to cancel the merge of {right} into {left}");
-        }
+        self.set_merge_note(&merge, "trying to cancel the merge of");
         for (step, shard, before) in
             [(MergeStep::Fence, left, left_epoch), (MergeStep::Thaw, right, right_epoch)]
         {

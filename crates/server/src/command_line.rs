@@ -420,7 +420,11 @@ fn value_or_none(value: Option<u64>) -> String {
 }
 
 async fn request(addresses: &Addresses, request: AdminRequest) -> CommandResult {
+    let is_merge = matches!(request, AdminRequest::Merge { .. });
     match admin::request(addresses, request).await? {
+        AdminResponse::Started { .. } if is_merge => println!(
+            "started: run `status` to see the progress; if both shards remain, placement's log says why"
+        ),
         AdminResponse::Status(status) => print_status(&status),
         AdminResponse::Started { child: Some(child) } => {
             println!("started to split off {child}: run `status` to see the progress");

@@ -97,11 +97,20 @@ impl Cluster {
         if self.placement.is_up() { Ok(()) } else { Err(CommandError::PlacementDown) }
     }
 
+    fn check_not_absorbed(&self, shard: ShardId) -> Result<(), CommandError> {
+        if self.placement.is_absorbed(shard) { self.shard(shard).map(drop) } else { Ok(()) }
+    }
+
     fn elect(&self, shard: ShardId, node: NodeId) -> Result<(), CommandError> {
+        self.check_not_absorbed(shard)?;
         self.running_node(node)?.elect(shard).map_err(|why| refusal(why, shard, node))
     }
 
     fn hold_apply(&self, node: NodeId, shard: ShardId, hold: bool) -> Result<(), CommandError> {
+        // A frozen copy outlives its shard on a node that lags.
+        if hold {
+            self.check_not_absorbed(shard)?;
+        }
         self.running_node(node)?.hold_apply(shard, hold).map_err(|why| refusal(why, shard, node))
     }
 

@@ -2,7 +2,8 @@
 
 use shardscope_sim::view::Handover;
 use shardscope_sim::{
-    Event, EventKind, MergeFailure, NodeId, Options, ReadFrom, ReadPolicy, ShardId, Simulation,
+    Event, EventKind, MergeFailure, NodeId, Options, ReadFrom, ReadPolicy, ReplayPlan, ShardId,
+    Simulation,
 };
 
 use super::{APART, MERGE, MERGED, assert_serves, ranges, two_shards, under_load};
@@ -13,8 +14,8 @@ fn position(events: &[Event], name: &str) -> Option<usize> {
 }
 
 fn failure(events: &[Event]) -> Option<MergeFailure> {
-    events.iter().find_map(|event| match event.kind {
-        EventKind::MergeCancelled { why, .. } => Some(why),
+    events.iter().find_map(|event| match &event.kind {
+        EventKind::MergeCancelled { why, .. } => Some(why.clone()),
         _ => None,
     })
 }
@@ -23,7 +24,7 @@ fn failure(events: &[Event]) -> Option<MergeFailure> {
 fn nothing_is_frozen_while_a_replica_is_not_ready() {
     let mut run = under_load(&two_shards(7));
     let events = observe(&mut run, &format!("hold_apply n3 shard_a\n{MERGE}"), 5);
-    assert_eq!(failure(&events), Some(MergeFailure::NotReady(NodeId(3))));
+    assert_eq!(failure(&events), Some(MergeFailure::NotReady(vec![NodeId(3)])));
     assert_eq!(run.interruptions(), []);
 }
 
@@ -31,7 +32,7 @@ fn nothing_is_frozen_while_a_replica_is_not_ready() {
 fn a_replica_that_misses_the_freeze_cancels_the_merge() {
     let mut run = under_load(&two_shards(7));
     let events = observe(&mut run, &format!("{MERGE}\nwhen merge_proposed crash n3"), 3);
-    assert_eq!(failure(&events), Some(MergeFailure::NotConfirmed(NodeId(3))));
+    assert_eq!(failure(&events), Some(MergeFailure::NotConfirmed(vec![NodeId(3)])));
     assert_serves(&run, APART);
     continue_with(&mut run, &format!("restart n3\nafter 1 s {MERGE}\nwait 1 s"));
     assert_serves(&run, MERGED);
@@ -148,4 +149,24 @@ fn a_write_that_is_retried_after_the_merge_takes_effect_once() {
     let writes = count(&events, |e| matches!(e, EventKind::WriteApplied { fresh: true, .. }));
     assert_eq!(writes, 3, "one on each replica");
     assert_serves(&run, MERGED);
+}
+
+/// The other replicas cannot confirm either, because they never hear of the commit.
+#[test]
+fn the_reason_of_a_cancellation_names_the_node_that_crashed() {
+    let mut run = under_load(&two_shards(7));
+    let events = observe(&mut run, &format!("{MERGE}\nwhen shard_frozen crash n2"), 8);
+    let why = failure(&events);
+    assert!(
+        matches!(&why, Some(MergeFailure::NotConfirmed(nodes)) if nodes.contains(&NodeId(2))),
+        "{why:?}"
+    );
+}
+
+#[test]
+fn a_change_of_a_replay_does_not_move_a_fault_past_the_merge() {
+    let script = format!("load on\nwait 2 s\n{MERGE}\nwhen merge_proposed crash n3\nwait 3 s");
+    let plan = ReplayPlan::from_run(&run(&two_shards(7), &script));
+    let outcome = plan.with_change("read 1").and_then(|plan| plan.replay(7)).expect("it runs");
+    assert!(outcome.outage_ns > 1_000_000_000, "{outcome:?}");
 }

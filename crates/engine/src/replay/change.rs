@@ -86,7 +86,11 @@ impl<O: RunOptions> ReplayPlan<O> {
         let Some(first) = self.commands.iter().position(|planned| !planned.led.is_empty()) else {
             return;
         };
-        for at in (first..self.commands.len()).rev() {
+        // Counted from the end, because an insertion can shift earlier commands too.
+        let mut later = 0;
+        while first + later < self.commands.len() {
+            later += 1;
+            let at = self.commands.len() - later;
             let PlannedCommand { command, led, .. } = &self.commands[at];
             let stops = matches!(command, Some(Command::Crash { .. } | Command::Pause { .. }));
             let hands_over = command.as_ref().and_then(Command::harmed_node);
@@ -122,19 +126,26 @@ impl<O: RunOptions> ReplayPlan<O> {
         }
     }
 
-    /// Inserts commands one second before another one. If there is less room, that one and all later ones are delayed.
+    /// Inserts commands one second before another one, or before a merge that closely precedes it. If there is less room,
+    /// that one and all later ones are delayed.
     fn insert_before(&mut self, at: usize, added: Vec<PlannedCommand>) {
         if added.is_empty() {
             return;
         }
+        // Bind the node before the added commands: the fault must hit that node even if it no
+        // longer leads.
+        let binding = self.commands[at].binding.take();
+        // A delayed fault would miss a merge that it has hit, and the change would get the credit for that.
+        let since_ns = self.commands[at].time_ns.saturating_sub(LEAD_TIME_NS);
+        let is_recent_merge = |planned: &PlannedCommand| {
+            planned.time_ns > since_ns && matches!(planned.command, Some(Command::Merge { .. }))
+        };
+        let at = self.commands[..at].iter().rposition(is_recent_merge).unwrap_or(at);
         let due_ns = self.commands[at].time_ns;
         let before = self.commands[..at].iter().map(|planned| &planned.time_ns);
         let free_ns = before.chain(self.phase_ends.iter().filter(|end| **end <= due_ns)).max();
         let time_ns = due_ns.saturating_sub(LEAD_TIME_NS).max(free_ns.copied().unwrap_or(0));
         let delay_ns = time_ns + LEAD_TIME_NS - due_ns;
-        // Bind the node before the added commands: the fault must hit that node even if it no
-        // longer leads.
-        let binding = self.commands[at].binding.take();
         let binding = PlannedCommand { time_ns, binding, ..Default::default() };
         let later = self.commands[at..].iter_mut().map(|planned| &mut planned.time_ns);
         let ends = self.phase_ends.iter_mut().filter(|end| **end > due_ns);

@@ -120,6 +120,7 @@ fn is_work(event: &EventKind) -> bool {
     matches!(
         event,
         EventKind::SplitProposed { .. }
+            | EventKind::MergeStarted { .. }
             | EventKind::MergeProposed { .. }
             | EventKind::MergeCompleted { .. }
             | EventKind::MergeCancelled { .. }

@@ -37,7 +37,8 @@ pub(super) fn describe(outage: &Interruption, facts: &Facts) -> Vec<String> {
     let lost = lost_ns.map(|ns| (ns, "no leader was working any more".into()));
     let campaign = state.campaign_ns.map(|ns| (ns, "a node started an election".into()));
     let led = state.to_ns.zip(state.leader_after);
-    let led = led.map(|(ns, node)| (ns, format!("n{node} was a working leader")));
+    let works = if outage.began_in_merge() { "could take writes" } else { "was a working leader" };
+    let led = led.map(|(ns, node)| (ns, format!("n{node} {works}")));
     // At the same moment, the end of a fault comes before its effect.
     let mut steps: Vec<(u64, String)> = Vec::new();
     steps.extend(

@@ -223,6 +223,10 @@ impl ScriptRunner {
             let reason = format!("say which {role}: {names}");
             return Some(NextStep::Refuse(ScriptError { line, reason }));
         }
+        if !shards.contains(&shard) && simulation.history().availability.is_frozen(shard) {
+            let reason = format!("{shard} has no {role}, because its neighbour has absorbed it");
+            return Some(NextStep::Refuse(ScriptError { line, reason }));
+        }
         let is_transfer = matches!(self.steps[0].command, Some(Command::TransferLeader { .. }));
         let healthy = is_transfer.then(|| healthy_follower(binding.is, simulation)).flatten();
         let Some(found) = healthy.or_else(|| find_node(binding.is, simulation)) else {

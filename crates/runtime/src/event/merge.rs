@@ -4,6 +4,7 @@ use std::fmt::{self, Display, Formatter};
 
 use serde::{Deserialize, Serialize};
 
+use super::text::list;
 use crate::id::{NodeId, ShardId};
 
 /// A step of a merge: one log entry in one of the two shards. A merge takes the first two. The others cancel it.
@@ -21,18 +22,18 @@ pub enum MergeStep {
 }
 
 /// Why placement cancelled a merge.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum MergeFailure {
     /// The shards did not reach the same nodes.
     NotColocated,
     /// No leader of this shard answered.
     NoLeader(ShardId),
-    /// This node did not confirm that its replicas are up to date.
-    NotReady(NodeId),
-    /// This node did not confirm that its replica is durably frozen.
-    NotConfirmed(NodeId),
-    /// No leader of this shard confirmed its step.
+    /// These nodes did not confirm that their replicas are up to date.
+    NotReady(Vec<NodeId>),
+    /// These nodes did not confirm that their replicas are durably frozen.
+    NotConfirmed(Vec<NodeId>),
+    /// The leader of this shard did not confirm its entry.
     NotCommitted(ShardId),
     /// Placement restarted between two steps.
     PlacementRestarted,
@@ -43,10 +44,14 @@ impl Display for MergeFailure {
         match self {
             Self::NotColocated => write!(f, "the shards did not reach the same nodes"),
             Self::NoLeader(shard) => write!(f, "no leader of {shard} answered"),
-            Self::NotReady(node) => write!(f, "{node} did not confirm that it is ready"),
-            Self::NotConfirmed(node) => write!(f, "{node} did not confirm the freeze"),
-            Self::NotCommitted(shard) => write!(f, "no leader of {shard} confirmed its step"),
-            Self::PlacementRestarted => write!(f, "placement restarted in the middle of it"),
+            Self::NotReady(nodes) => write!(f, "{} did not confirm being ready", list(nodes)),
+            Self::NotConfirmed(nodes) => {
+                write!(f, "{} did not confirm the freeze in time", list(nodes))
+            }
+            Self::NotCommitted(shard) => {
+                write!(f, "the leader of {shard} did not confirm its merge entry")
+            }
+            Self::PlacementRestarted => write!(f, "placement went down in the middle of it"),
         }
     }
 }

@@ -208,7 +208,7 @@ fn merge(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
             )
         }
         E::ShardFrozen { node, shard, into, .. } => {
-            write!(f, "{node} froze {shard} for the merge into {into}")
+            write!(f, "{node} applied the freeze of {shard} for the merge into {into}")
         }
         E::MergeApplied { node, merged, absorbed, .. } => {
             let (left, right) = (merged.shard, absorbed.shard);
@@ -222,7 +222,7 @@ fn merge(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
         }
         E::MergeCompleted { left, right } => write!(f, "placement: {right} is merged into {left}"),
         E::MergeCancelled { left, right, why } => {
-            write!(f, "placement cancelled the merge of {right} into {left}, because {why}")
+            write!(f, "the merge of {right} into {left} is cancelled, because {why}")
         }
         _ => return None,
     })
@@ -363,7 +363,7 @@ impl Display for PlacementStep {
                     MergeStep::Freeze => "freeze for the merge into",
                     MergeStep::Absorb => "absorb",
                     MergeStep::Fence => "fence against the merge of",
-                    MergeStep::Thaw => "thaw, to cancel the merge into",
+                    MergeStep::Thaw => "cancel the merge into",
                 };
                 write!(f, "{action} {other}")
             }
@@ -399,7 +399,7 @@ fn value(value: Option<u64>) -> String {
     value.map_or_else(|| "absent".into(), |value| value.to_string())
 }
 
-fn list(nodes: &[NodeId]) -> String {
+pub(super) fn list(nodes: &[NodeId]) -> String {
     nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
 }
 

@@ -123,7 +123,7 @@ pub enum AdminError {
     Merge(#[from] MergeError),
     /// The node may run a version without merges.
     #[error(
-        "no merge starts until all nodes can merge, and {0} is down or runs an older version: start it with this one"
+        "no merge starts until all nodes can merge, and {0} is down or runs an older version: start it with this version"
     )]
     NotUpgraded(NodeId),
 }

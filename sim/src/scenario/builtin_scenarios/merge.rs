@@ -11,20 +11,19 @@ pub(super) const MERGE: Scenario = Scenario {
     property: "S25 every replica can absorb · S26 a merge has one outcome",
     finds: None,
     speeds_up: false,
-    script: "phase 4\n\
-             load off\n\
-             wait 1200 ms\n\
+    script: "after 50 ms read 150\n\
+             wait 50 ms\n\
              merge shard_a shard_b\n\
              when merge_completed\n\
              after 20 ms read 150 # the client still has its route to shard_b\n\
-             wait 200 ms",
-    options: Options::default,
+             wait 100 ms",
+    options: || Options { initial_shards: 2, ..Options::default() },
     captions: &[
         caption(
             "merge-start",
             [
-                "The load is gone. First, placement moves shard_b **to the nodes of shard_a**.",
-                "Even an idle shard costs heartbeats and memory. This move is the only step that sends data.",
+                "Both shards are idle, so placement is asked to **merge** them.",
+                "Even an idle shard costs heartbeats and memory. If shard_b were on other nodes, it would move first.",
             ],
             ["", "merge checker"],
             |e| matches!(e, EventKind::MergeStarted { .. }),
@@ -41,7 +40,7 @@ pub(super) const MERGE: Scenario = Scenario {
         caption(
             "merge-freeze",
             [
-                "The entry is committed, and shard_b is **frozen**: its data no longer change.",
+                "The entry is committed, and shard_b is **frozen**: it takes no more writes.",
                 "Each replica that applies the entry writes its data to the disk, and refuses reads and writes.",
             ],
             ["RaftStateMachine::apply", "PrepareMerge"],
