@@ -15,6 +15,7 @@ use xtask::files::{copy_file, files_below};
 use xtask::project::{ENGINE, Project};
 use xtask::{process, step};
 
+use crate::function_order;
 use crate::single_file;
 use crate::versions;
 use shardscope_single_file::SCRIPT;
@@ -51,9 +52,7 @@ const WASM_FEATURES: [&str; 8] = [
     "--enable-simd",
 ];
 
-/// The passes of wasm-opt. Sorted by name, the instances of one generic function are neighbours. As gzip only finds
-/// repetitions within 32 KB, this makes the download 4 % smaller. Inlining would move functions away from their
-/// neighbours, and cost 2 %.
+/// The first passes of wasm-opt. Inlining would make the instances of a generic function less alike, and the download larger.
 const WASM_PASSES: [&str; 4] = [
     "-O2",
     "--one-caller-inline-max-function-size=0",
@@ -90,17 +89,29 @@ pub(crate) fn write(project: &Project, out: &Path) -> Result<()> {
 /// Writes the files of the page to the folder `out`, each as small as possible.
 pub(crate) fn write_page(project: &Project, out: &Path) -> Result<Scripts> {
     let scripts = write_bundled(project, out)?;
-    step::step("wasm-opt", || {
-        let wasm = out.join(ENGINE);
-        let command = cmd!(project.npm_program("wasm-opt"), &wasm, "-o", &wasm);
-        let arguments = [&WASM_FEATURES[..], &WASM_PASSES].concat();
-        let command = command.before_spawn(move |process| {
+    let wasm = out.join(ENGINE);
+    step::step("wasm-opt", || wasm_opt(project, &wasm, &WASM_PASSES))?;
+    step::step("order the functions", || {
+        let mut module = fs::read(&wasm)?;
+        function_order::name_by_position(&mut module)?;
+        fs::write(&wasm, module)?;
+        wasm_opt(
+            project,
+            &wasm,
+            &["--reorder-functions-by-name", "--generate-stack-ir", "--optimize-stack-ir"],
+        )
+    })?;
+    Ok(scripts)
+}
+
+fn wasm_opt(project: &Project, wasm: &Path, passes: &[&'static str]) -> Result<()> {
+    let arguments = [&WASM_FEATURES[..], passes].concat();
+    let command =
+        cmd!(project.npm_program("wasm-opt"), wasm, "-o", wasm).before_spawn(move |process| {
             process.args(&arguments);
             Ok(())
         });
-        process::run(&command, "wasm-opt")
-    })?;
-    Ok(scripts)
+    process::run(&command, "wasm-opt")
 }
 
 /// Writes the files of the page to the folder `out`: scripts and styles as they are published, and the engine as it was built.

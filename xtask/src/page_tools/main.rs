@@ -8,6 +8,7 @@ extern crate shardscope_io;
 
 mod compressed;
 mod dist;
+mod function_order;
 mod single_file;
 mod versions;
 
