@@ -87,12 +87,16 @@ impl PlantSearch {
 }
 
 /// The modes in which to search for a bug, beginning with the one that detected it `before`. Properties `T4` to `T7` and `T9` compare little without machines that stay
-/// sick, `T8` and `T10` while faults never end.
+/// sick, `T8` and `T10` while faults never end, and `S24` to `S26` without merges.
 fn modes(plant: Plant, before: Option<RunMode>) -> Vec<RunMode> {
     let needs = |ids: &[&str]| plant.makes_false().iter().any(|id| ids.contains(id));
-    let (sick, rest) = (needs(&["T4", "T5", "T6", "T7", "T9"]), needs(&["T8", "T10"]));
+    let best = (
+        needs(&["T4", "T5", "T6", "T7", "T9"]),
+        needs(&["T8", "T10"]),
+        needs(&["S24", "S25", "S26"]),
+    );
     let mut modes = RunMode::ALL.to_vec();
-    modes.sort_by_key(|mode| (Some(*mode) != before, (mode.sick, mode.rest) != (sick, rest)));
+    modes.sort_by_key(|mode| (Some(*mode) != before, (mode.sick, mode.rest, mode.merges) != best));
     modes
 }
 
