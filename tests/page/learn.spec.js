@@ -10,6 +10,7 @@ const SCENARIOS = [
   'minority',
   'move-back',
   'crash-in-split',
+  'merge',
   'read-after-restart',
   'stale-lease-read',
   'horizontal-scaling',

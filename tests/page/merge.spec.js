@@ -19,13 +19,14 @@ test('the merge scenario shows each entry in the logs, with its code', async ({ 
   await next('confirm');
   await expect(page.locator('.entry.freeze.applied')).toHaveCount(3);
   await next('decide');
+  await expect(page.locator('.exhibit')).toContainText('⋈ absorb');
   await expect(page.locator('.entry.absorb.open')).toHaveCount(1);
   await expect(rows).toHaveCount(2);
   await next('absorb');
   await expect(rows).toHaveCount(1);
   // The timeline keeps the band of the absorbed shard.
   await expect(page.locator('.bands .band')).toHaveCount(2);
-  await button(page, 'Code: apply_absorb').click();
+  await button(page, 'Code: apply_absorb()').click();
   await expect(page.getByRole('dialog')).toContainText('fn apply_absorb');
 });
 
@@ -33,5 +34,6 @@ test('a selected shard can be merged with its neighbour', async ({ page }) => {
   await open(page, '?shards=3&speed=1');
   await select(page, 'shard:3');
   await button(page, 'Merge').click();
+  await button(page, 'Play').click();
   await expect(page.locator('.range')).toHaveCount(2);
 });

@@ -62,10 +62,8 @@ function drawLegend({ phase, scenario }) {
     html`<span><i class="key hue-0 ${state}"></i>${word}</span>`;
   const at = phase.running || phase.completed;
   const ofPhase = at === 4 ? `${GLYPHS.membership} membership` : `${GLYPHS.split} split`;
-  const special = scenario
-    ? `${GLYPHS.membership} membership, ${GLYPHS.freeze} freeze, ${GLYPHS.absorb} absorb`
-    : ofPhase;
-  return html`<b>Log entries:</b>${cell('open', 'appended')}${cell('committed', 'committed')}${cell('applied', 'applied')}${at > 1 ? html`<span>${special}</span>` : nothing}`;
+  const special = scenario ? `${GLYPHS.freeze} freeze, ${GLYPHS.absorb} absorb` : ofPhase;
+  return html`<b>Log entries:</b>${cell('open', 'appended')}${cell('committed', 'committed')}${cell('applied', 'applied')}${at > 1 || scenario ? html`<span>${special}</span>` : nothing}`;
 }
 
 /**

@@ -361,9 +361,7 @@ async fn execute_command(command: Command, addresses: &Addresses) -> CommandResu
         }
         Command::Status { json: false } => request(addresses, AdminRequest::Status).await,
         Command::Split { key } => request(addresses, AdminRequest::Split { key: Key(key) }).await,
-        Command::Merge { shard, neighbour } => {
-            request(addresses, AdminRequest::Merge { shard, with: neighbour }).await
-        }
+        Command::Merge { shard, neighbour } => merge(addresses, shard, neighbour).await,
         Command::Move { shard, nodes, learners } => {
             request(addresses, AdminRequest::Move { shard, voters: nodes, learners }).await
         }
@@ -420,11 +418,7 @@ fn value_or_none(value: Option<u64>) -> String {
 }
 
 async fn request(addresses: &Addresses, request: AdminRequest) -> CommandResult {
-    let is_merge = matches!(request, AdminRequest::Merge { .. });
     match admin::request(addresses, request).await? {
-        AdminResponse::Started { .. } if is_merge => println!(
-            "started: run `status` to see the progress; if both shards remain, placement's log says why"
-        ),
         AdminResponse::Status(status) => print_status(&status),
         AdminResponse::Started { child: Some(child) } => {
             println!("started to split off {child}: run `status` to see the progress");
@@ -434,6 +428,14 @@ async fn request(addresses: &Addresses, request: AdminRequest) -> CommandResult 
         }
         AdminResponse::Session(number) => println!("session {number}"),
     }
+    Ok(ExitCode::SUCCESS)
+}
+
+async fn merge(addresses: &Addresses, shard: ShardId, with: ShardId) -> CommandResult {
+    admin::request(addresses, AdminRequest::Merge { shard, with }).await?;
+    println!(
+        "started to merge {shard} and {with}: run `status` to see the progress; if both remain, placement's log says why"
+    );
     Ok(ExitCode::SUCCESS)
 }
 

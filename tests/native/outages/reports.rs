@@ -188,3 +188,16 @@ fn a_write_without_a_working_leader_proves_nothing_about_the_next_shard() {
     let right = run.interruptions().into_iter().rfind(|one| one.last == 200);
     assert_eq!(right.map(|one| (one.first, one.from_ns)), Some((101, 2_000 * MS)));
 }
+
+/// Without the merge, the crash stops only shard_a.
+#[test]
+fn an_outage_of_other_keys_does_not_stand_in_for_the_longest_one() {
+    let script = "phase 2\ntransfer_leader shard_b n2\nafter 300 ms merge shard_a shard_b\nwhen shard_frozen crash n1\nwait 4 s";
+    assert_has(
+        &text(script),
+        &[
+            "Only keys 101–200 count.",
+            "\"merge shard_a shard_b\" at 1.701 s and \"crash n1\" at 1.733 s are both needed",
+        ],
+    );
+}

@@ -8,7 +8,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::change::SINCE;
+use super::change::{SAME_KEYS, SINCE};
 use super::{ConfidenceInterval, MeasuredReplay, Removal, ReplayPlan, Subject, Symptom};
 use crate::cluster::RunOptions;
 use crate::view::OUTAGE_MIN_NS;
@@ -147,7 +147,8 @@ impl CauseSearch {
     fn common_change(&self) -> String {
         let later = (!self.later.is_empty()).then(|| Removal::change_for(&self.later) + ";");
         let since = (self.since_ns > 0).then(|| format!("{SINCE}{};", self.since_ns));
-        later.into_iter().chain(since).collect()
+        let keys = self.subject.and_then(|subject| subject.keys).map(|_| format!("{SAME_KEYS};"));
+        later.into_iter().chain(since).chain(keys).collect()
     }
 
     /// The search as text.

@@ -24,6 +24,8 @@ pub(super) const DRAIN: &str = "drain";
 pub(super) const CATCH_UP: &str = "catch_up";
 /// Begins a time in nanoseconds. Outages that end before it do not count.
 pub(super) const SINCE: &str = "since ";
+/// Only outages of the keys of the run's worst one count.
+pub(super) const SAME_KEYS: &str = "same_keys";
 /// Begins a command that is given before all faults.
 pub(super) const FIRST: &str = "first ";
 
@@ -36,6 +38,7 @@ impl<O: RunOptions> ReplayPlan<O> {
     /// * `drain`: each leader hands over its shards one second before it is stopped.
     /// * `catch_up`: after a crash or a move, no node is stopped until all copies have caught up.
     /// * `since 5000000000`: outages that end before this time of the run, in nanoseconds, do not count.
+    /// * `same_keys`: only outages of the keys of the run's worst one count.
     /// * `without 3 5` leaves out commands of the run: see [`removals`](Self::removals).
     ///
     /// # Errors
@@ -46,6 +49,7 @@ impl<O: RunOptions> ReplayPlan<O> {
         let mut changed = self.clone();
         changed.options = change.options;
         changed.since_ns = change.since_ns.max(self.since_ns);
+        changed.has_same_keys |= change.has_same_keys;
         changed.leave_out(&change.left_out)?;
         if let Some(at) = self.last_faults() {
             changed.insert_before(at, planned(change.commands));
@@ -175,6 +179,7 @@ struct Change<O> {
     /// Commands to give before all faults.
     first_commands: Vec<ScriptStep>,
     since_ns: u64,
+    has_same_keys: bool,
     drains: bool,
     catches_up: bool,
     /// The numbers of commands to leave out, each with its line.
@@ -211,6 +216,8 @@ impl<O: RunOptions> Change<O> {
             })?;
         } else if let Some(ns) = text.strip_prefix(SINCE).and_then(|ns| ns.parse().ok()) {
             self.since_ns = ns;
+        } else if text == SAME_KEYS {
+            self.has_same_keys = true;
         } else if text == DRAIN {
             self.drains = true;
         } else if text == CATCH_UP {

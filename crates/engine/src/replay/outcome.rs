@@ -48,14 +48,20 @@ impl ReplayOutcome {
     pub fn of(run: &impl SimulatedCluster, from: u64) -> Self {
         let events = run.log().major_events_since(from);
         let time_ns = events.first().filter(|_| from > 0).map_or(0, |e| e.time.as_nanos());
-        Self::between(run, Moment { time_ns, event: from, ..Moment::default() }, u64::MAX)
+        Self::between(run, Moment { time_ns, event: from, ..Moment::default() }, u64::MAX, None)
     }
 
-    /// The outcome of a run from a moment on, with the interruptions that began until `until_ns`.
-    pub(super) fn between(run: &impl SimulatedCluster, from: Moment, until_ns: u64) -> Self {
+    /// The outcome of a run from a moment on, with the interruptions of `keys`, or of all keys, that began until `until_ns`.
+    pub(super) fn between(
+        run: &impl SimulatedCluster,
+        from: Moment,
+        until_ns: u64,
+        keys: Option<(u64, u64)>,
+    ) -> Self {
         let (outcome, now_ns) = (run.outcome_view(), run.log().time().as_nanos());
         let mut all = run.interruptions();
         all.retain(|one| one.from_ns <= until_ns && one.to_ns.is_none_or(|ns| ns > from.time_ns));
+        all.retain(|one| keys.is_none_or(|(first, last)| one.touches(first, last)));
         let open = all.iter().filter(|one| one.is_open() && one.is_failure());
         let open = Interruption::longest(open, now_ns);
         let worst = open.or(Interruption::longest(all.iter().filter(|one| !one.is_open()), now_ns));

@@ -75,6 +75,9 @@ pub struct ReplayPlan<O> {
     /// Outages that end before this time of the run do not count.
     #[serde(default)]
     pub(super) since_ns: u64,
+    /// Whether only the outages of the subject's keys count.
+    #[serde(default)]
+    pub(super) has_same_keys: bool,
     /// Whether faults were left out, so that some commands have nothing to repair.
     #[serde(default)]
     pub(super) skips_repairs: bool,
@@ -157,6 +160,7 @@ impl<O: RunOptions> ReplayPlan<O> {
             has_lost_leader: run.interruptions().iter().any(has_lost_leader),
             subject: Subject::of(run),
             since_ns: 0,
+            has_same_keys: false,
             skips_repairs: false,
         }
     }
@@ -327,10 +331,11 @@ impl<O: RunOptions> ReplayPlan<O> {
             advance(run, end_ns + patience_ns);
         }
         let from = Moment { time_ns: from.time_ns.max(self.since_in(run)), ..from };
+        let keys = self.subject.and_then(|subject| subject.keys).filter(|_| self.has_same_keys);
         (
             ReplayOutcome {
                 is_refused: refusal.is_some(),
-                ..ReplayOutcome::between(run, from, end_ns)
+                ..ReplayOutcome::between(run, from, end_ns, keys)
             },
             refusal,
         )

@@ -14,6 +14,9 @@ pub(crate) struct Subject {
     pub(crate) is_inferred: bool,
     /// Whether another interruption had ended before it began.
     pub(crate) is_preceded: bool,
+    /// Its first and last key, if other keys can fail apart from them.
+    #[serde(default)]
+    pub(crate) keys: Option<(u64, u64)>,
 }
 
 impl Subject {
@@ -26,12 +29,16 @@ impl Subject {
                 to_ns: Some(at_ns),
                 is_inferred: false,
                 is_preceded: false,
+                keys: None,
             });
         }
         let (all, now_ns) = (run.interruptions(), run.log().time().as_nanos());
         let failures = all.iter().filter(|one| one.is_failure());
         let worst = failures.clone().max_by_key(|one| (one.is_open(), one.lasted_ns(now_ns)))?;
+        let has_other_keys =
+            run.shards().len() > 1 || all.iter().any(|one| !one.touches(worst.first, worst.last));
         Some(Self {
+            keys: has_other_keys.then_some((worst.first, worst.last)),
             from_ns: worst.from_ns,
             to_ns: worst.to_ns,
             is_inferred: !worst.is_measured(),

@@ -77,6 +77,9 @@ impl ReportSection {
 
 /// Which failure of the run the search is about, and a space.
 fn subject(search: &CauseSearch) -> String {
+    let keys = search.subject.and_then(|subject| subject.keys);
+    let keys =
+        keys.map(|(first, last)| format!("Only keys {first}–{last} count. ")).unwrap_or_default();
     match (search.subject, search.symptom()) {
         (_, Symptom::SlowOperation { .. }) => "This is about the longest wait of a client. ".into(),
         (None, _) => String::new(),
@@ -84,11 +87,11 @@ fn subject(search: &CauseSearch) -> String {
             format!("This is about the violation at {}. ", clock(from_ns))
         }
         (Some(Subject { from_ns, is_inferred: true, .. }), _) => format!(
-            "This is about the time without a working leader that began at {}. Here, such a time counts as an outage. ",
+            "This is about the time without a working leader that began at {}. Here, such a time counts as an outage. {keys}",
             clock(from_ns)
         ),
         (Some(Subject { from_ns, .. }), _) => {
-            format!("This is about the outage that began at {}. ", clock(from_ns))
+            format!("This is about the outage that began at {}. {keys}", clock(from_ns))
         }
     }
 }

@@ -152,7 +152,9 @@ pub(super) fn parse(words: &[&str]) -> Result<Command, String> {
         } else {
             let Some((word, tail)) = rest.split_first() else {
                 let missing = type_name(*field_type);
-                return Err(format!("{name} needs a {missing}, for example: {example}"));
+                let is_second = fields[0].0 != *field && type_name(fields[0].1) == missing;
+                let second = if is_second { "second " } else { "" };
+                return Err(format!("{name} needs a {second}{missing}, for example: {example}"));
             };
             rest = tail;
             let value = word.strip_prefix(field).and_then(|word| word.strip_prefix('='));

@@ -4,6 +4,7 @@ use serde::Serialize;
 use shardscope_engine::cluster::SimulatedCluster as _;
 use shardscope_engine::history::OperationCounts;
 use shardscope_runtime::time_text::{milliseconds, seconds, span};
+use shardscope_sim::view::Handover;
 use shardscope_sim::view::{Interruption, InterruptionKind, OUTAGE_MIN_NS, Slowdown, View};
 use shardscope_sim::{Report, Simulation, Violation};
 
@@ -132,7 +133,9 @@ pub(super) fn print_end(run: &Simulation) {
     for row in &view.placement {
         let shard = view.shards.iter().find(|s| s.id == row.shard);
         let range = shard.map(|s| format!("[{}..{}] v{}", s.first, s.last, s.version));
-        println!("  {} {}: {}", row.name, range.unwrap_or_default(), row.cells.join(" "));
+        let is_frozen = shard.is_some_and(|s| s.handover == Some(Handover::Frozen));
+        let state = if is_frozen { " (frozen for a merge)" } else { "" };
+        println!("  {} {}: {}{state}", row.name, range.unwrap_or_default(), row.cells.join(" "));
     }
     let stopped: Vec<&str> = view.nodes.iter().filter(|n| !n.is_up()).map(|n| &*n.name).collect();
     if !stopped.is_empty() {
