@@ -71,6 +71,7 @@ const REPLACE_AFTER_DEFAULT: u32 = 300;
 
 /// Long enough for the load to arrive that an operator has split a shard for.
 const MERGE_AFTER_DEFAULT: u32 = 600;
+
 /// A snapshot of the largest shard can take 100 s.
 const LEARNER_TIMEOUT: Duration = Duration::from_secs(120);
 

@@ -196,7 +196,7 @@ fn an_outage_of_other_keys_does_not_stand_in_for_the_longest_one() {
     assert_has(
         &text(script),
         &[
-            "Only keys 101–200 count.",
+            "Only keys 101–200 count.", "n2 thawed shard_b",
             "\"merge shard_a shard_b\" at 1.701 s and \"crash n1\" at 1.733 s are both needed",
         ],
     );

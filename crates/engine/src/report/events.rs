@@ -85,6 +85,17 @@ pub(super) fn work(run: &impl SimulatedCluster) -> (Vec<(u64, String)>, Option<T
         matches!(event.kind, EventKind::LinkReleased { .. } | EventKind::LinkHealed { .. })
             && faults.iter().all(|fault| fault.ended_ns != Some(event.time.as_nanos()))
     };
+    // Each replica applies the entry that ends a freeze. The first one decides.
+    let mut ends = Vec::new();
+    events.retain(|event| match event.kind {
+        EventKind::MergeApplied { index, .. } | EventKind::ShardThawed { index, .. } => {
+            let entry = (event.kind.shard(), index);
+            let is_first = !ends.contains(&entry);
+            ends.push(entry);
+            is_first
+        }
+        _ => true,
+    });
     events.retain(|event| {
         event.time.as_nanos() >= START_NS && is_work(&event.kind)
             || is_spurious(event)
@@ -122,6 +133,8 @@ fn is_work(event: &EventKind) -> bool {
         EventKind::SplitProposed { .. }
             | EventKind::MergeStarted { .. }
             | EventKind::MergeProposed { .. }
+            | EventKind::MergeApplied { .. }
+            | EventKind::ShardThawed { .. }
             | EventKind::MergeCompleted { .. }
             | EventKind::MergeCancelled { .. }
             | EventKind::StepRefused { .. }

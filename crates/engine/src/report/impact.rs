@@ -34,7 +34,7 @@ impl Facts {
                 (_, false) => format!("No outage was measured: no write waited for {shortest} while its range acknowledged none."),
                 (_, true) => format!(
                     "An outage is a time of {shortest} or more in which a write to a range was waiting, and none was acknowledged. \
-                     It counts from the last acknowledgement, so it can begin shortly before its fault."
+                     It counts from the last acknowledgement, or from the next write if none was waiting then, so it can begin shortly before its fault."
                 ),
             });
         }

@@ -4,8 +4,9 @@ use serde::Serialize;
 use shardscope_engine::cluster::SimulatedCluster as _;
 use shardscope_engine::history::OperationCounts;
 use shardscope_runtime::time_text::{milliseconds, seconds, span};
-use shardscope_sim::view::Handover;
-use shardscope_sim::view::{Interruption, InterruptionKind, OUTAGE_MIN_NS, Slowdown, View};
+use shardscope_sim::view::{
+    Handover, Interruption, InterruptionKind, OUTAGE_MIN_NS, Slowdown, View,
+};
 use shardscope_sim::{Report, Simulation, Violation};
 
 use super::FileKind;
