@@ -196,8 +196,16 @@ fn an_outage_of_other_keys_does_not_stand_in_for_the_longest_one() {
     assert_has(
         &text(script),
         &[
-            "Only keys 101–200 count.", "n2 thawed shard_b",
+            "Only keys 101–200 count.",
+            "n2 thawed shard_b",
             "\"merge shard_a shard_b\" at 1.701 s and \"crash n1\" at 1.733 s are both needed",
         ],
     );
+}
+
+#[test]
+fn a_change_can_name_the_shard_of_a_recent_split() {
+    let plan = ReplayPlan::from_run(&run("at 1 s split shard_a 101\nat 2 s crash n3\nwait 1 s"));
+    let outcome = plan.with_change("move shard_b n1 n2 n4").and_then(|plan| plan.replay(7));
+    assert!(!outcome.expect("it runs").is_refused);
 }

@@ -17,6 +17,8 @@ use crate::script::{Script, ScriptStep, check_option_name, option_text, parse_va
 
 /// How long before a fault the commands of a change are given.
 const LEAD_TIME_NS: u64 = 1_000_000_000;
+/// How long the commands of a change wait after a split, because they may name the new shard.
+const SPLIT_NS: u64 = 200_000_000;
 
 /// Before a leader stops, it hands over the shards that it leads.
 pub(super) const DRAIN: &str = "drain";
@@ -146,9 +148,13 @@ impl<O: RunOptions> ReplayPlan<O> {
         };
         let at = self.commands[..at].iter().rposition(is_recent_merge).unwrap_or(at);
         let due_ns = self.commands[at].time_ns;
-        let before = self.commands[..at].iter().map(|planned| &planned.time_ns);
-        let free_ns = before.chain(self.phase_ends.iter().filter(|end| **end <= due_ns)).max();
-        let time_ns = due_ns.saturating_sub(LEAD_TIME_NS).max(free_ns.copied().unwrap_or(0));
+        let done_ns = |planned: &PlannedCommand| match planned.command {
+            Some(Command::Split { .. }) => planned.time_ns + SPLIT_NS,
+            _ => planned.time_ns,
+        };
+        let phase_ends = self.phase_ends.iter().copied().filter(|end| *end <= due_ns);
+        let busy = self.commands[..at].iter().map(done_ns).chain(phase_ends);
+        let time_ns = busy.fold(due_ns.saturating_sub(LEAD_TIME_NS), u64::max);
         let delay_ns = time_ns + LEAD_TIME_NS - due_ns;
         let binding = PlannedCommand { time_ns, binding, ..Default::default() };
         let later = self.commands[at..].iter_mut().map(|planned| &mut planned.time_ns);

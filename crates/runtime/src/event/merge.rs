@@ -46,7 +46,7 @@ impl Display for MergeFailure {
             Self::NoLeader(shard) => write!(f, "no leader of {shard} answered"),
             Self::NotReady(nodes) => write!(f, "{} did not confirm being ready", list(nodes)),
             Self::NotConfirmed(nodes) => {
-                write!(f, "{} did not confirm the freeze", list(nodes))
+                write!(f, "{} did not confirm the freeze when asked", list(nodes))
             }
             Self::NotCommitted(shard) => {
                 write!(f, "the leader of {shard} did not confirm its merge entry")
