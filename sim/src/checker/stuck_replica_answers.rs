@@ -1,5 +1,7 @@
 //! T9, a stuck replica answers: while a replica applies no entries, but its node runs and can write, it answers the
 //! raft messages of other replicas. Its shard may need its log and its vote.
+//!
+//! Only a leader's heartbeats count. The notice that wakes a sleeping shard is of the same kind, but has no reply.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -8,7 +10,7 @@ use litemap::LiteMap;
 
 use super::{Property, PropertyInfo, Topic};
 use crate::options::Options;
-use shardscope_core::event::{Event, EventKind};
+use shardscope_core::event::{Event, EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::runtime::Time;
 use shardscope_core::traffic::{Endpoint, MessageKind};
@@ -26,6 +28,8 @@ pub(crate) struct StuckReplicaAnswers {
     stuck: LiteMap<(NodeId, ShardId), Option<Time>>,
     /// The nodes that do not run, or whose disks are stuck or slow.
     sick: BTreeSet<NodeId>,
+    /// Whether each replica leads.
+    leads: LiteMap<(NodeId, ShardId), bool>,
 }
 
 impl StuckReplicaAnswers {
@@ -33,7 +37,13 @@ impl StuckReplicaAnswers {
         let bound = Duration::from_millis(options.election_timeout_ms.1) * ELECTION_TIMEOUTS;
         let stuck = Default::default();
         let sick = Default::default();
-        Self { bound, flush_latency_ns: options.flush_latency_ns, stuck, sick }
+        Self {
+            bound,
+            flush_latency_ns: options.flush_latency_ns,
+            stuck,
+            sick,
+            leads: LiteMap::new(),
+        }
     }
 
     /// Records that a node has recovered or got sick. Either way, replies may take longer.
@@ -78,6 +88,15 @@ impl Property for StuckReplicaAnswers {
     fn check_event(&mut self, event: &Event, compared: &mut u64) -> Result<(), String> {
         use EventKind as E;
         match event.kind {
+            E::RoleChanged { node, shard, role, .. } => {
+                self.leads.insert((node, shard), role == Role::Leader);
+            }
+            E::MessageDelivered {
+                kind: MessageKind::Heartbeat,
+                shard: Some(shard),
+                from: Endpoint::Node(from),
+                ..
+            } if self.leads.get(&(from, shard)) == Some(&false) => {}
             E::MessageDelivered { kind, reply: false, shard, to: Endpoint::Node(node), .. } => {
                 use MessageKind::{Append, Heartbeat, PreVote, Vote};
                 if let Some(shard) = shard
@@ -164,6 +183,24 @@ mod tests {
                 checker.accepts(append());
             }
         }
+    }
+
+    #[test]
+    fn only_the_heartbeats_of_a_leader_need_a_reply() {
+        let (node, replica) = (NodeId(1), ReplicaId(1));
+        let (from, to) = (Endpoint::Node(node), Endpoint::Node(NODE));
+        let (kind, shard) = (MessageKind::Heartbeat, Some(SHARD));
+        let heartbeat =
+            || EventKind::MessageDelivered { id: 1, kind, reply: false, shard, from, to };
+        let role = |role| EventKind::RoleChanged { node, shard: SHARD, replica, role, term: 5 };
+        let mut checker = with_stuck_replica();
+        checker.accepts(role(Role::Learner));
+        checker.accepts(heartbeat());
+        checker.at(4_000_000);
+        checker.accepts(role(Role::Leader));
+        checker.accepts(heartbeat());
+        checker.at(8_000_000);
+        checker.rejects(heartbeat(), "has answered no raft message");
     }
 
     #[test]
