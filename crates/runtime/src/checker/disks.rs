@@ -28,6 +28,23 @@ struct DiskState {
     durable: Image,
     /// What was durable on the disk that the node lost last.
     lost: Image,
+    /// What was durable of the replicas that the node destroyed last, oldest first.
+    destroyed: Vec<(ReplicaId, Rows)>,
+}
+
+/// Maximum number of destroyed replicas whose rows are remembered for each node.
+const DESTROYED_MAX: usize = 16;
+
+impl DiskState {
+    fn make_durable(&mut self, rows: &[RowFact]) {
+        for row in rows {
+            if let RowFact::Deleted { replica } = *row {
+                self.destroyed.extend(self.durable.remove(&replica).map(|rows| (replica, rows)));
+                self.destroyed.drain(..self.destroyed.len().saturating_sub(DESTROYED_MAX));
+            }
+        }
+        apply(&mut self.durable, rows);
+    }
 }
 
 /// The rows on one disk, by replica.
@@ -60,7 +77,7 @@ impl Disks {
     pub fn on_fact(&mut self, fact: &Fact) {
         match fact {
             Fact::Written { node, rows, .. } => apply(&mut self.node(*node).written, rows),
-            Fact::Durable { node, rows } => apply(&mut self.node(*node).durable, rows),
+            Fact::Durable { node, rows } => self.node(*node).make_durable(rows),
             Fact::Crashed { node } => {
                 let disk = self.node(*node);
                 disk.written = disk.durable.clone();
@@ -103,6 +120,13 @@ impl Disks {
     pub fn once_durable(&self, node: NodeId, replica: ReplicaId) -> Option<&Rows> {
         let lost = || self.nodes.get(&node)?.lost.get(&replica);
         self.durable(node, replica).or_else(lost)
+    }
+
+    /// Whether an entry is durable on a replica, or was so when the replica was lost or destroyed.
+    pub(crate) fn has_stored(&self, node: NodeId, replica: ReplicaId, at: LogPoint) -> bool {
+        let mut destroyed = self.nodes.get(&node).into_iter().flat_map(|disk| &disk.destroyed);
+        self.once_durable(node, replica).is_some_and(|rows| rows.has_entry(at))
+            || destroyed.any(|(id, rows)| *id == replica && rows.has_entry(at))
     }
 }
 

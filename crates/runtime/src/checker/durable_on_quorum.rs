@@ -4,7 +4,8 @@
 //! counts itself only once its own write is durable).
 //!
 //! Checks the disks of all nodes, also of those that are down, and what was durable on disks that
-//! were lost since: the leader has counted those acknowledgements. A snapshot covers its entries.
+//! were lost since, or of replicas that were destroyed since, as a merge does with voters: the leader has counted those
+//! acknowledgements. A snapshot covers its entries.
 //!
 //! A configuration takes effect when it is appended, so a later configuration in the leader's log
 //! may rightly commit an earlier entry. Any configuration after the entry, in a log that has the
@@ -57,9 +58,7 @@ impl Property for DurableOnQuorum {
         };
         *compared += 1;
         let durable = |config: &Config| {
-            config.has_quorum(|replica, node| {
-                disks.once_durable(node, replica).is_some_and(|rows| rows.has_entry(at))
-            })
+            config.has_quorum(|replica, node| disks.has_stored(node, replica, at))
         };
         if durable(config) {
             return Ok(());
@@ -70,9 +69,8 @@ impl Property for DurableOnQuorum {
         if later.any(|config| durable(config)) {
             return Ok(());
         }
-        let holders = config.nodes.iter().filter(|(replica, node)| {
-            disks.once_durable(*node, *replica).is_some_and(|rows| rows.has_entry(at))
-        });
+        let holders =
+            config.nodes.iter().filter(|(replica, node)| disks.has_stored(*node, *replica, at));
         let holders: Vec<String> = holders.map(|(replica, _)| replica.to_string()).collect();
         let LogPoint { term, index } = at;
         Err(format!(
@@ -145,6 +143,16 @@ mod tests {
                 checker.rejects_fact(&applied, "durable only on [r1]");
             }
         }
+    }
+
+    #[test]
+    fn a_destroyed_replica_counts_only_for_what_it_had_stored() {
+        let mut checker = new_checker();
+        both(&mut checker, 1, vec![entry(1, 7, 6), entry(1, 8, 6)]);
+        both(&mut checker, 2, vec![entry(2, 7, 6)]);
+        both(&mut checker, 2, vec![RowFact::Deleted { replica: crate::id::ReplicaId(2) }]);
+        checker.accepts_fact(&entry_applied(AT, 7, 6));
+        checker.rejects_fact(&entry_applied(AT, 8, 6), "durable only on [r1]");
     }
 
     #[test]
