@@ -22,7 +22,7 @@ pub(super) const MERGE: Scenario = Scenario {
         caption(
             "merge-start",
             [
-                "Both shards are idle, so placement is asked to **merge** them.",
+                "Both shards are idle. Placement begins to **merge** them.",
                 "Even an idle shard costs heartbeats and memory. If shard_b were on other nodes, it would move first.",
             ],
             ["", "merge checker"],
@@ -31,7 +31,7 @@ pub(super) const MERGE: Scenario = Scenario {
         caption(
             "merge-propose",
             [
-                "The shards share their nodes. The leader of shard_b proposes **the freeze**.",
+                "The leader of shard_b proposes one entry: **the freeze**.",
                 "Placement has checked that every replica is up to date, and has stored the epochs of both shards.",
             ],
             ["raft.client_write(Proposal::Merge)", "PrepareMerge"],
@@ -40,7 +40,7 @@ pub(super) const MERGE: Scenario = Scenario {
         caption(
             "merge-freeze",
             [
-                "The entry is committed, and shard_b is **frozen**: it takes no more writes.",
+                "The entry is committed, and shard_b is **frozen**.",
                 "Each replica that applies the entry writes its data to the disk, and refuses reads and writes.",
             ],
             ["RaftStateMachine::apply", "PrepareMerge"],
@@ -49,8 +49,8 @@ pub(super) const MERGE: Scenario = Scenario {
         caption(
             "merge-confirm",
             [
-                "**Every** replica has confirmed the freeze. A majority would not be enough.",
-                "Each node will use its own copy. Without an answer from one, shard_a would be fenced and shard_b thawed.",
+                "**Every** replica has confirmed the freeze.",
+                "A majority would not be enough, because each node will use its own copy.",
             ],
             ["", ""],
             |e| {
