@@ -317,7 +317,7 @@ export class Session {
 
   /** Plays the next phase to its end. */
   nextPhase() {
-    return this.runToPhase((this.store.state.view?.phase.completed ?? 0) + 1);
+    return this.#inTurn(() => this.#runToPhase((this.store.state.view?.phase.completed ?? 0) + 1));
   }
 
   /**
@@ -325,16 +325,19 @@ export class Session {
    * @param {number} phase
    */
   runToPhase(phase) {
-    return this.#inTurn(async () => {
-      const { view, phaseEndNs } = this.store.state;
-      // A scenario has no phases to choose from.
-      if (!view || view.scenario) return;
-      const end = phaseEndNs[phase];
-      if (phase > view.phase.completed) {
-        this.targetPhase = phase;
-        await this.#playToTarget();
-      } else if (end !== undefined && end < view.timeNs) await this.#seek(end);
-    });
+    return this.#inTurn(() => this.#runToPhase(phase));
+  }
+
+  /** @param {number} phase */
+  async #runToPhase(phase) {
+    const { view, phaseEndNs } = this.store.state;
+    // A scenario has no phases to choose from.
+    if (!view || view.scenario) return;
+    const end = phaseEndNs[phase];
+    if (phase > view.phase.completed) {
+      this.targetPhase = phase;
+      await this.#playToTarget();
+    } else if (end !== undefined && end < view.timeNs) await this.#seek(end);
   }
 
   /** Pauses once the effect of commands has been shown, and starts the next phase on the way to a later one. */

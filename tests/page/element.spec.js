@@ -148,6 +148,40 @@ test('slides go through a scenario caption by caption', async ({ page, baseURL }
   await showsNext('elect a new leader');
 });
 
+test('calls take effect in their order, however quickly they come', async ({ page, baseURL }) => {
+  const { element, inside } = await openSlides(
+    page,
+    `src="${baseURL}/?speed=10" scenario="leader-crash" at="1.4s"`,
+  );
+  const headline = inside.locator('#headline:not([aria-busy])');
+  await element.evaluate((slide) => [slide.next(), slide.next(), slide.next()]);
+  await expect(headline).toContainText('find the new leader', { timeout: 30_000 });
+  await element.evaluate((slide) => [slide.seek('2s'), slide.next()]);
+  await expect(headline).toContainText('elect a new leader');
+});
+
+test('the next phase after a seek is the one that follows that moment', async ({
+  page,
+  baseURL,
+}) => {
+  const { element, inside } = await openSlides(page, `src="${baseURL}/?speed=10"`);
+  const endsPhase = async (phase) => {
+    await expect(element).toHaveAttribute(
+      'data-phase',
+      JSON.stringify({ phase, isRunning: false }),
+    );
+    await expect(inside.getByRole('button', { name: 'Play' })).toBeVisible();
+  };
+  for (const phase of [2, 3]) {
+    await call(page, 'next');
+    await endsPhase(phase);
+  }
+  await call(page, 'seek', '2s');
+  await endsPhase(1);
+  await element.evaluate((slide) => [slide.seek('3s'), slide.next()]);
+  await endsPhase(4);
+});
+
 test('the page ignores messages of others', async ({ page, baseURL }) => {
   const { inside } = await openSlides(page, `src="${baseURL}/"`);
   const play = () => {

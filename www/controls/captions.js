@@ -27,13 +27,16 @@ export class CaptionSteps {
   }
 
   /**
-   * Shows the caption before or after the headline, once earlier moves are complete.
+   * Shows the caption before or after the headline, once earlier moves and actions are complete.
    * @param {1 | -1} by
    */
   move(by) {
     if (by < 0 && this.playing) this.cancel();
     const { cancellations } = this;
-    const move = () => (cancellations === this.cancellations ? this.#move(by) : undefined);
+    const move = async () => {
+      await this.session.lastAction;
+      if (cancellations === this.cancellations) await this.#move(by);
+    };
     const lastMove = this.lastMove.then(move, move);
     this.lastMove = lastMove;
     // The run can pass the caption and go back to it, so the headline is final only in the frame after the move.

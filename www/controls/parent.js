@@ -61,10 +61,10 @@ export class ParentPage {
     const { shardscope: name, at } = /** @type {{ shardscope?: unknown, at?: unknown }} */ (
       message ?? {}
     );
-    this.captions.cancel();
+    if (name === 'next') this.#next();
+    else this.captions.cancel();
     if (name === 'play') this.session.play();
     if (name === 'pause') this.session.pause();
-    if (name === 'next') this.#next();
     if (name !== 'seek') return;
     try {
       this.session.seek(nanoseconds(String(at)), true);
