@@ -59,7 +59,7 @@ impl PlantSearch {
         let known = before.iter().find(|known| known.plant == plant);
         if let Some(known) = known {
             let run = run(known.seed, &known.settings());
-            if run.verdict.name() == known.found {
+            if run.verdict.name() == known.found && !fails_without_plant(&run, &known.settings()) {
                 let detection = Some(Detection::of(run, limits));
                 return Self { plant, mode: known.mode, tried: known.seed, detection };
             }
@@ -84,6 +84,18 @@ impl PlantSearch {
             write_recording(&out.join(format!("{}.json", self.plant.name())), recording, true);
         }
     }
+}
+
+/// Whether the seed fails in the same way without the planted bug. Such a failure is reported, but is no detection.
+fn fails_without_plant(failed: &SwarmRun, settings: &RunSettings) -> bool {
+    let unplanted = RunSettings { plant: None, ..*settings };
+    let fails = settings.plant.is_some()
+        && run(failed.seed, &unplanted).verdict.name() == failed.verdict.name();
+    if fails {
+        let SwarmRun { seed, verdict, .. } = failed;
+        eprintln!("seed {seed} {} also fails without a planted bug: {verdict}", settings.mode);
+    }
+    fails
 }
 
 /// The modes in which to search for a bug, beginning with the one that detected it `before`. Properties `T4` to `T7` and `T9` compare little without machines that stay
@@ -115,6 +127,7 @@ impl Detection {
             let run = run(seed, settings);
             match run.verdict {
                 Verdict::Passed | Verdict::Sentence { .. } => {}
+                _ if fails_without_plant(&run, settings) => {}
                 Verdict::Crash { .. } => crashed = crashed.or(Some(run)),
                 Verdict::Safety { .. } | Verdict::Liveness { .. } => {
                     return (tried, Some(Self::of(run, limits)));
