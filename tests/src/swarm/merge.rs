@@ -16,6 +16,12 @@ const STEP_NS: u64 = 400_000_000;
 const FAULT_NS: [u64; 6] =
     [5_000_000, 50_000_000, 300_000_000, 700_000_000, 2_500_000_000, 7_000_000_000];
 
+/// How long a healed cluster gets to elect leaders, and to move two neighbours to the same nodes.
+const RECOVERY_NS: u64 = 3_000_000_000;
+
+/// How long a merge is left without placement: longer than `T1` lets a client wait.
+const ABANDONED_NS: u64 = 7_000_000_000;
+
 impl Runner {
     /// Merges two neighbours, and often splits them again at the same key. Splits the only shard.
     pub(super) fn merge_shards(&mut self) -> Option<Verdict> {
@@ -39,6 +45,25 @@ impl Runner {
                 self.submit(Command::Split { shard, key });
             }
             found
+        })
+    }
+
+    /// In one of four runs with merges, ends all faults, and crashes placement while a shard is frozen. Amid other faults,
+    /// `T1` would rarely notice a shard that stays frozen.
+    pub(super) fn abandon_merge(&mut self) -> Option<Verdict> {
+        if !(self.plan.merges && self.rng.chance(1, 4)) {
+            return None;
+        }
+        self.end_faults();
+        self.advance(self.now_ns() + RECOVERY_NS).or_else(|| {
+            let pair = self.draw_neighbours()?;
+            self.submit(Command::Merge { shard: pair[0].shard, with: pair[1].shard });
+            let frozen = Trigger { event: "shard_frozen", shard: Some(pair[1].shard) };
+            self.advance_to_trigger(self.now_ns() + RECOVERY_NS, Some(&frozen)).or_else(|| {
+                self.submit(Command::CrashPlacement);
+                self.submit(Command::Write { key: pair[1].range.start, value: 1 });
+                self.advance(self.now_ns() + ABANDONED_NS)
+            })
         })
     }
 

@@ -281,7 +281,7 @@ impl Runner {
         let found = match &self.plan {
             RunPlan { rests: true, .. } => self.rest_phase(),
             RunPlan { sick: true, .. } => self.sick_phase(),
-            _ => self.safety_phase(),
+            _ => self.safety_phase().or_else(|| self.abandon_merge()),
         };
         let found = found.or_else(|| self.liveness_phase());
         found.unwrap_or(Verdict::Passed)
@@ -459,7 +459,7 @@ impl Runner {
         found
     }
 
-    fn end_faults(&mut self) {
+    pub(super) fn end_faults(&mut self) {
         let view = self.simulation.view();
         let all_healthy = Ending { healthy: nodes(&view), ..Ending::default() };
         self.submit(Command::Load { on: false });
