@@ -326,8 +326,10 @@ impl Store {
         left: &Descriptor,
         batch: &mut Batch<PlacementRowKey, PlacementRow>,
     ) -> Vec<(ReplicaId, ReplicaLocation)> {
-        let intent = self.merges().into_iter().find(|intent| intent.left == left.shard);
-        let right = intent.and_then(|intent| self.shard(intent.right));
+        let right = match self.disk.get(&PlacementRowKey::Merge(left.shard)) {
+            Some(PlacementRow::Merge(intent)) => self.shard(intent.right),
+            _ => None,
+        };
         let Some(right) = right.filter(|right| left.supersedes(right)) else { return Vec::new() };
         let shard = right.shard;
         let mut gone = Vec::new();

@@ -1,4 +1,4 @@
-//! Requests to placement: show the cluster, or split, merge, move and transfer shards. Each uses a connection of its own.
+//! Requests to placement: show the cluster, or split, merge, move and transfer shards. Each request opens a new connection.
 
 use std::time::Duration;
 

@@ -151,7 +151,7 @@ fn a_write_that_is_retried_after_the_merge_takes_effect_once() {
     assert_serves(&run, MERGED);
 }
 
-/// The other replicas cannot confirm either, because they never hear of the commit.
+/// The other replicas cannot confirm either, because they do not learn that the freeze is committed.
 #[test]
 fn the_reason_of_a_cancellation_names_the_node_that_crashed() {
     let mut run = under_load(&two_shards(7));

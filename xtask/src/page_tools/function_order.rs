@@ -7,7 +7,7 @@ use wasmparser::{Parser, Payload, TypeRef};
 
 /// Functions are compared by their *fragments*: all sequences of this many bytes.
 const FRAGMENT_BYTES: usize = 6;
-/// A fragment that more functions contain is always near, whatever the order.
+/// Fragments that occur in more functions compress well in any order.
 const USERS_MAX: usize = 200;
 /// How much of the preceding code counts. The rest of gzip's window is for the next function itself.
 const WINDOW_BYTES: usize = 24_000;
