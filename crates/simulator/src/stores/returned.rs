@@ -1,4 +1,4 @@
-//! Compares the ids and memberships that the stores of a node return with those that they were given.
+//! Checks that a node's stores return log ids and memberships unchanged.
 
 use super::NodeStores;
 use crate::raft::{Applied, LogId};

@@ -197,6 +197,22 @@ fn a_run_is_shown_to_this_machine_only() {
     test.wait().expect("it was killed");
 }
 
+#[test]
+fn a_later_check_of_a_test_can_be_shown() {
+    let mut test = Command::new(std::env::current_exe().expect("this is a program"))
+        .args(["--exact", "stores::the_usual_stores_pass"])
+        .envs([("SHOW", "2"), ("SHOW_CHECK", "2"), ("SHOW_PORT", "0")])
+        .stderr(Stdio::piped())
+        .spawn()
+        .expect("it starts");
+    let mut lines = BufReader::new(test.stderr.take().expect("it is piped")).lines();
+    let mut prints = |text| lines.any(|line| line.is_ok_and(|line| line.contains(text)));
+    let printed = ["check 1 is skipped", "http://"].map(&mut prints);
+    test.kill().expect("it was started");
+    test.wait().expect("it was killed");
+    assert_eq!(printed, [true, true]);
+}
+
 /// The faults of an incident, as a report writes them for other applications.
 const OUTAGE: &str = "
     at 2 s cut n1 n2 for 3 s
