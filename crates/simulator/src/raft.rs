@@ -50,6 +50,13 @@ pub(crate) fn entry_text(id: Option<LogId>) -> String {
     id.map_or("no entry".to_owned(), |id| format!("entry {id}"))
 }
 
+/// Names a membership by its entry.
+pub(crate) fn membership_text(id: Option<LogId>) -> String {
+    id.map_or("a membership without a log id".to_owned(), |id| {
+        format!("the membership of entry {id}")
+    })
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Vote {
     /// See [`Leader::number`].
@@ -69,7 +76,11 @@ impl Vote {
 impl fmt::Display for Vote {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let committed = if self.is_committed { "committed " } else { "" };
-        write!(f, "a {committed}vote for n{} in term {}", self.candidate, term_of(self.number))
+        let term = term_of(self.number);
+        match self.candidate {
+            0 => write!(f, "a {committed}vote in term {term} that names no node of the cluster"),
+            node => write!(f, "a {committed}vote for n{node} in term {term}"),
+        }
     }
 }
 
@@ -127,6 +138,38 @@ pub(crate) struct Applied {
     pub(crate) digest: u64,
 }
 
+/// Where the snapshot ends that a state machine returns.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum SnapshotEnd {
+    #[default]
+    Missing,
+    Empty,
+    At(LogId),
+}
+
+impl SnapshotEnd {
+    pub(crate) fn of(snapshot: Option<&Applied>) -> Self {
+        snapshot.map_or(Self::Missing, |snapshot| snapshot.last.map_or(Self::Empty, Self::At))
+    }
+
+    pub(crate) fn last(self) -> Option<LogId> {
+        match self {
+            Self::At(last) => Some(last),
+            Self::Missing | Self::Empty => None,
+        }
+    }
+}
+
+impl fmt::Display for SnapshotEnd {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Missing => f.write_str("no snapshot"),
+            Self::Empty => f.write_str("a snapshot whose `last_log_id` is `None`"),
+            Self::At(last) => write!(f, "a snapshot up to entry {last}"),
+        }
+    }
+}
+
 /// An entry of the log.
 #[derive(Clone)]
 pub(crate) struct Entry {
@@ -139,6 +182,23 @@ pub(crate) struct Entry {
 
     /// Its request or membership in the application's words. Empty if nobody will read it.
     pub(crate) text: String,
+}
+
+impl Entry {
+    /// Describes this entry and a changed copy of it, so that the first difference is visible.
+    pub(crate) fn contrast(&self, changed: &Self) -> [String; 2] {
+        if self.text == changed.text {
+            return [self.to_string(), "it with different content".to_owned()];
+        }
+        let equal = self.text.chars().zip(changed.text.chars()).take_while(|(a, b)| a == b).count();
+        [self, changed].map(|entry| match equal.checked_sub(QUOTED_CHARS_MAX / 2) {
+            None | Some(0) => entry.to_string(),
+            Some(skipped) => {
+                let text = "…".chars().chain(entry.text.chars().skip(skipped)).collect();
+                Self { text, ..entry.clone() }.to_string()
+            }
+        })
+    }
 }
 
 impl fmt::Display for Entry {
@@ -194,5 +254,25 @@ impl Status {
     /// The leader that it follows. Early versions of 0.9 do not name one that has become a learner, although it still leads.
     pub(crate) fn leader(&self) -> Option<u16> {
         self.vote.is_committed.then_some(self.vote.candidate)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_difference_at_the_end_of_a_long_entry_is_visible() {
+        let entry = |end| Entry {
+            id: LogId { leader: Leader { number: 1, name: "T1" }, index: 5 },
+            digest: 0,
+            kind: LogEntryKind::Data,
+            members: None,
+            members_digest: 0,
+            text: "é".repeat(500) + end,
+        };
+        let [old, new] = entry("old").contrast(&entry("new"));
+        assert!(old.starts_with("entry T1.5 (…é") && old.ends_with("éold)"), "{old}");
+        assert!(new.ends_with("énew)"), "{new}");
     }
 }

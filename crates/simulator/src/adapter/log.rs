@@ -184,11 +184,7 @@ pub(super) async fn checked_read<C: SimulatedTypes, E: Display>(
             let read = found.iter().map(|entry| names.entry(entry, stores.has_reader()));
             let changed = stores.log.borrow().first_changed(read);
             let Some((read, appended)) = changed else { return found };
-            let read = if read.text == appended.text {
-                "it with another content".to_owned()
-            } else {
-                read.to_string()
-            };
+            let [appended, read] = appended.contrast(&read);
             stores.report(
                 "entries stay the same",
                 format_args!("had appended {appended}, but its {name} returned {read}"),

@@ -15,7 +15,7 @@ use crate::fault::StoreCall;
 use crate::observer::State;
 use crate::problem::Kind;
 use crate::raft::{Applied, Entry, entry_text};
-use crate::stores::Undropped;
+use crate::stores::{BUILD_SNAPSHOT, Undropped};
 
 /// The application's state machine on a simulated node.
 pub struct SimulatedMachine<C: SimulatedTypes, S: 'static> {
@@ -109,7 +109,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
             stores.report(
                 "a batch is applied whole",
                 format_args!(
-                    "'s `apply` got {} entries, but it {} {taken}",
+                    "'s `apply` got a batch of length {}, but the number of {} is {taken}",
                     entries.len(),
                     super::version::TAKES
                 ),
@@ -188,7 +188,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedBuilder<C, S> {
         stores.disk.flush().await;
         let begun = stores.begin(StoreCall::BuildSnapshot);
         let snapshot =
-            stores.call("`build_snapshot`", async { self.builder.build_snapshot().await }).await;
+            stores.call(BUILD_SNAPSHOT, async { self.builder.build_snapshot().await }).await;
         stores.end(begun).await;
         // It may rightly keep a newer snapshot that it has installed meanwhile.
         let current = self.machine.snapshot_end().await;

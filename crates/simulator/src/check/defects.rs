@@ -15,7 +15,7 @@ const DEFECTS: [Defect; 2] = [
     Defect {
         versions: "0.9",
         signs: &["replication channel closed"],
-        description: "a leader stops if it begins to send a snapshot right after that node has answered with a higher vote",
+        description: "a leader stops if it begins to send a snapshot to a node that has just answered with a higher vote",
     },
     Defect {
         versions: "0.10.0-alpha.",

@@ -59,7 +59,8 @@ impl Test {
             if number == wanted {
                 self.show(&shown);
             }
-            self.name.say(format_args!("check {number} is skipped, because SHOW_CHECK is {wanted}."));
+            self.name
+                .say(format_args!("check {number} is skipped, because SHOW_CHECK is {wanted}."));
             return;
         }
         let started = Instant::now();

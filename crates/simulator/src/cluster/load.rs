@@ -93,7 +93,7 @@ impl Load {
         self.is_over.get()
     }
 
-    /// Whether all nodes that have joined run and have applied the same entries.
+    /// Whether all nodes that have joined run, have applied the same entries, and have finished their snapshots.
     fn is_settled(&self) -> bool {
         let joined = self.group.nodes().filter(|(_, state)| state.has_started());
         let reached = |node| {
@@ -101,7 +101,12 @@ impl Load {
         };
         let reached: Vec<_> = joined.map(|(node, _)| reached(node)).collect();
         self.group.0.changes.get() == 0
+            && !self.is_building_snapshot()
             && reached.iter().all(|one| one.is_some() && *one == reached[0])
+    }
+
+    fn is_building_snapshot(&self) -> bool {
+        self.group.nodes().any(|(_, node)| node.stores.is_building_snapshot())
     }
 
     /// Reports a cluster that has not recovered in time.
@@ -112,8 +117,9 @@ impl Load {
         let group = &self.group;
         let problem = match CLIENTS - self.stopped.get() {
             0 if group.0.changes.get() > 0 => "a membership change is not complete".to_owned(),
+            0 if self.is_building_snapshot() => "a snapshot is still being built".to_owned(),
             0 => "the nodes have not applied the same entries".to_owned(),
-            waiting => format!("{waiting} of {CLIENTS} clients have got no answer since"),
+            waiting => format!("there is still no answer for {waiting} of {CLIENTS} clients"),
         };
         let joined = group.nodes().filter(|(_, state)| state.has_started());
         let nodes: Vec<_> = joined.map(|(node, _)| self.describe(node)).collect();

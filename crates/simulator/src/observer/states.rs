@@ -126,7 +126,9 @@ impl States {
         let (first_node, first) = states.entry(index).or_insert_with(|| (node, state.clone()));
         (first.digest != state.digest).then(|| {
             let (from, label) = match *first_node == node {
-                true => ("the one that it had there before".to_owned(), format!("{node} before")),
+                true => {
+                    ("its earlier state at the same index".to_owned(), format!("{node} before"))
+                }
                 false => (format!("that of {first_node}"), first_node.to_string()),
             };
             Difference { from, values: difference((&label, first), (&node.to_string(), state)) }
@@ -143,10 +145,10 @@ pub(crate) struct Difference {
     pub(crate) values: String,
 }
 
-/// Shows both states, without most of what is equal. It is empty if nobody will read it.
+/// Shows both states, without most of what is equal. It is empty if the listed values do not differ.
 fn difference(one: (&str, &State), other: (&str, &State)) -> String {
     let (a, b) = (&one.1.values, &other.1.values);
-    if a.is_empty() && b.is_empty() {
+    if a == b {
         return String::new();
     }
     let same = |(a, b): &(&String, &String)| a == b;
@@ -182,7 +184,7 @@ mod tests {
         let expected = "\n  n1: … 6 \"c7\" 7 \"c8\" 8 …\n  n3: … 6 \"c7\" 70 \"c8\" 8 …";
         assert_eq!((&*difference.from, &*difference.values), ("that of n1", expected));
         let own = states.compare(5, NodeId(1), &state(70)).expect("they differ");
-        assert_eq!(own.from, "the one that it had there before");
+        assert_eq!(own.from, "its earlier state at the same index");
         assert!(own.values.starts_with("\n  n1 before: "), "{own:?}");
     }
 }

@@ -20,6 +20,9 @@ const INSTALL_OPERATIONS: u64 = 8;
 /// A call that takes longer in virtual time hangs.
 const CALL_MAX: Duration = Duration::from_secs(20);
 
+/// The only call that OpenRaft does not wait for.
+pub(crate) const BUILD_SNAPSHOT: &str = "`build_snapshot`";
+
 /// The faults that wait for a call of any node, and the calls so far.
 #[derive(Default)]
 pub(crate) struct CallFaults {
@@ -69,7 +72,9 @@ impl NodeStores {
             let poll = if self.host.is_stopping() {
                 Poll::Pending
             } else {
-                in_call(name, || call.as_mut().poll(context))
+                let poll = in_call(name, || call.as_mut().poll(context));
+                self.host.forget_caught_panic();
+                poll
             };
             if poll.is_pending() && !files.exist() {
                 files.count_step();
@@ -101,6 +106,10 @@ impl NodeStores {
     pub(crate) fn hanging_call(&self) -> Option<&'static str> {
         let (name, since) = *self.open_calls.borrow().first()?;
         (self.observer.runtime.now().since(since) > CALL_MAX).then_some(name)
+    }
+
+    pub(crate) fn is_building_snapshot(&self) -> bool {
+        self.open_calls.borrow().iter().any(|(name, _)| *name == BUILD_SNAPSHOT)
     }
 
     /// A call that changes a store begins.

@@ -24,6 +24,8 @@ pub(crate) struct LogModel {
     removed: Vec<KnownEntry>,
     /// All entries that truncations have removed since the last restart.
     truncated: BTreeSet<LogId>,
+    /// The first index of the last truncation.
+    truncated_from: Option<u64>,
     /// The last entry that a call of `purge` has named.
     pub(crate) purged: Option<LogId>,
     vote: Option<Vote>,
@@ -124,6 +126,7 @@ impl LogModel {
         self.last_call += 1;
         self.removals += 1;
         let (removed, call) = (self.entries.split_off(&from), self.last_call);
+        self.truncated_from = Some(from);
         self.truncated.extend(removed.values().map(|known| known.entry.id));
         self.removed.extend(removed.into_values().map(|known| KnownEntry { call, ..known }));
         self.readable_end = self.readable_end.min(from);
@@ -184,7 +187,7 @@ impl LogModel {
             .find_map(|(known, id)| known.filter(|known| Some(known.id) != id))
     }
 
-    /// The first of these entries that was appended with another content, and that one.
+    /// The first of these entries that was appended with different content, and that one.
     pub(crate) fn first_changed(
         &self,
         mut read: impl Iterator<Item = Entry>,
@@ -272,24 +275,24 @@ impl LogModel {
         Ok(())
     }
 
-    fn check_vote(&self, found: Option<Vote>) -> Result<(), Breach> {
+    fn check_vote(&self, returned: Option<Vote>) -> Result<(), Breach> {
         // Nobody campaigns in term 0, so such a vote is as good as none.
         let real = |vote: Option<Vote>| vote.filter(|vote| vote.number > 0);
-        let (found, saved) = (real(found), real(self.vote));
+        let (found, saved) = (real(returned), real(self.vote));
         if found == saved || found.is_some() && found == self.new_vote {
             return Ok(());
         }
         let text = |vote: Option<Vote>| vote.map_or("none".to_owned(), |vote| vote.to_string());
         let votes = format!(
             "`save_vote` had saved {}, and `read_vote` returns {}",
-            text(saved),
-            text(found)
+            text(self.vote),
+            text(returned)
         );
         let number = |vote: Option<Vote>| vote.map(|vote| vote.number);
         if number(found) >= number(saved) {
             return Err((
                 "the vote stays the same",
-                format!("has another vote after a restart: {votes}"),
+                format!("has a different vote after a restart: {votes}"),
             ));
         }
         Err((
@@ -308,11 +311,14 @@ impl LogModel {
             if found.get(index).is_none_or(|found| found.id != entry.id) {
                 let instead =
                     found.get(index).map(|found| format!(". It has {found} in its place"));
+                let truncation = (self.truncated_from == Some(index + 1)).then(|| {
+                    ". The last truncation should have removed only the entries after it".to_owned()
+                });
                 return Err((
                     "acknowledged entries are kept",
                     format!(
                         "restarts without {entry}, which its log store had acknowledged{}",
-                        instead.unwrap_or_default()
+                        instead.or(truncation).unwrap_or_default()
                     ),
                 ));
             }
@@ -324,9 +330,10 @@ impl LogModel {
             match candidates.find(|known| known.entry.id == entry.id).map(|known| &known.entry) {
                 Some(known) if known.digest == entry.digest => {}
                 Some(known) => {
+                    let [known, entry] = known.contrast(entry);
                     return Err((
                         "entries stay the same",
-                        format!("has {entry} after a restart, but had appended {known}"),
+                        format!("had appended {known}, but has {entry} after a restart"),
                     ));
                 }
                 None if !self.truncated.contains(&entry.id) => {

@@ -7,7 +7,7 @@ use shardscope_runtime::probe::{Fact, LogPoint, RowFact, SnapshotFact};
 
 use super::{NodeStores, RANGE};
 use crate::observer::{Difference, State};
-use crate::raft::{Applied, Entry, LogId, entry_text, next_index};
+use crate::raft::{Applied, Entry, LogId, SnapshotEnd, entry_text, membership_text, next_index};
 
 impl NodeStores {
     /// Whether the state machine gets the next entries one at a time, so that the states after all of them can be compared.
@@ -76,13 +76,22 @@ impl NodeStores {
 
     /// `build_snapshot` has returned `built`, and `get_current_snapshot` then `current`. That may be a newer one.
     pub(crate) fn snapshot_built(&self, built: &Applied, current: Option<&Applied>) {
+        if let Some(last) = built.last.filter(|last| last.index > self.given.get()) {
+            self.report("a snapshot has only given entries", format_args!(
+                "'s `build_snapshot` returns a snapshot up to entry {last}, but its state machine got only the entries up to {}",
+                self.given.get()
+            ));
+        }
         let expected = self.observer.membership_at(built.last);
         if next_index(built.membership) < next_index(expected) {
-            self.report("a snapshot has the membership", format_args!(
-                "built a snapshot with the membership of {}, but the last membership up to its end is in {}",
-                entry_text(built.membership),
-                entry_text(expected)
-            ));
+            self.report(
+                "a snapshot has the membership",
+                format_args!(
+                    "built a snapshot with {}, but the last membership up to its end is in {}",
+                    membership_text(built.membership),
+                    entry_text(expected)
+                ),
+            );
         }
         self.check_applied("`build_snapshot`", built);
         self.has_current_snapshot("build_snapshot", built, current);
@@ -110,7 +119,7 @@ impl NodeStores {
             );
         } else if found != snapshot {
             self.report("its membership is installed", format_args!(
-                "has installed a snapshot up to {last}, but `applied_state` returns another membership than the snapshot has"
+                "has installed a snapshot up to {last}, but `applied_state` does not return the snapshot's membership"
             ));
         }
         self.installed.set(snapshot.last);
@@ -142,10 +151,10 @@ impl NodeStores {
     fn has_current_snapshot(&self, call: &str, stored: &Applied, current: Option<&Applied>) {
         self.has_snapshot(Some(stored));
         self.has_snapshot(current);
-        if next_index(self.snapshot.get()) < next_index(stored.last) {
+        if next_index(self.snapshot.get().last()) < next_index(stored.last) {
             self.report("a snapshot is stored", format_args!(
-                "'s `get_current_snapshot` returns {} right after `{call}` with a snapshot up to {}",
-                snapshot_text(self.snapshot.get()),
+                "'s `get_current_snapshot` returns {} right after `{call}` has completed a snapshot up to {}",
+                self.snapshot.get(),
                 entry_text(stored.last)
             ));
         }
@@ -155,10 +164,11 @@ impl NodeStores {
     /// The state machine has this snapshot now.
     pub(crate) fn has_snapshot(&self, snapshot: Option<&Applied>) {
         snapshot.inspect(|snapshot| self.check_applied("`get_current_snapshot`", snapshot));
-        self.snapshot.set(snapshot.and_then(|snapshot| snapshot.last));
-        let is_newer = next_index(self.snapshot.get()) > next_index(self.newest_snapshot.get());
+        let end = SnapshotEnd::of(snapshot);
+        self.snapshot.set(end);
+        let is_newer = next_index(end.last()) > next_index(self.newest_snapshot.get());
         if let Some(row) = snapshot.filter(|_| is_newer).and_then(|one| self.snapshot_row(one)) {
-            self.newest_snapshot.set(self.snapshot.get());
+            self.newest_snapshot.set(end.last());
             self.write_durably(vec![row]);
             self.wake_waiting();
         }
@@ -171,18 +181,12 @@ impl NodeStores {
 
     pub(super) fn check_snapshot_covers_purged(&self) {
         let (purged, current) = (self.log.borrow().purged, self.snapshot.get());
-        if next_index(current) < next_index(purged) {
+        if next_index(current.last()) < next_index(purged) {
             self.report("a snapshot covers what is purged", format_args!(
-                "had a snapshot up to {}, and has purged its log up to {}. But now `get_current_snapshot` returns {}",
+                "had a snapshot up to {}, and has purged its log up to {}. But now `get_current_snapshot` returns {current}",
                 entry_text(self.newest_snapshot.get()),
-                entry_text(purged),
-                snapshot_text(current)
+                entry_text(purged)
             ));
         }
     }
-}
-
-/// Such as "a snapshot up to entry T1-N1.5" or "no snapshot".
-pub(super) fn snapshot_text(last: Option<LogId>) -> String {
-    last.map_or("no snapshot".to_owned(), |last| format!("a snapshot up to entry {last}"))
 }

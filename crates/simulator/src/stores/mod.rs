@@ -24,10 +24,10 @@ use shardscope_runtime::runtime::{Owner, Rng, Time};
 
 use crate::observer::Observer;
 use crate::problem::Kind;
-use crate::raft::LogId;
+use crate::raft::{LogId, SnapshotEnd};
 use crate::system::Host;
 
-pub(crate) use calls::CallFaults;
+pub(crate) use calls::{BUILD_SNAPSHOT, CallFaults};
 pub(crate) use disk::{Disk, FLUSH};
 pub(crate) use log::Append;
 pub(crate) use log_model::{FoundLog, LogModel};
@@ -65,8 +65,8 @@ pub(crate) struct NodeStores {
     given: Cell<u64>,
     /// After a crash, the state machine may have applied parts of the entries up to this one.
     unsure_until: Cell<u64>,
-    /// The last entry in the snapshot that the state machine has now.
-    snapshot: Cell<Option<LogId>>,
+    /// The snapshot that the state machine has now.
+    snapshot: Cell<SnapshotEnd>,
     /// The last entry in the newest snapshot that it has had since the node started.
     newest_snapshot: Cell<Option<LogId>>,
     /// The last entry in the last snapshot that it has installed.

@@ -3,9 +3,8 @@
 use shardscope_runtime::id::ReplicaAddress;
 use shardscope_runtime::probe::RowFact;
 
-use super::machine::snapshot_text;
 use super::{Breach, FoundLog, NodeStores};
-use crate::raft::{Applied, LogId, entry_text, next_index};
+use crate::raft::{Applied, LogId, SnapshotEnd, entry_text, membership_text, next_index};
 
 /// What both stores have.
 pub(crate) struct Found {
@@ -80,10 +79,10 @@ impl NodeStores {
         Err((
             "an installed snapshot is kept",
             format!(
-                "restarts behind the snapshot that it has installed: `install_snapshot` had returned for {}, but \
+                "restarts behind the snapshot that it has installed: `install_snapshot` had returned for a snapshot up to {}, but \
                  `get_current_snapshot` returns {}, `applied_state` returns {}, and its log ends with {}",
-                snapshot_text(installed),
-                snapshot_text(found.snapshot_end()),
+                entry_text(installed),
+                SnapshotEnd::of(found.snapshot.as_ref()),
                 entry_text(found.machine.last),
                 entry_text(found.log.last)
             ),
@@ -107,10 +106,10 @@ impl NodeStores {
             return Err((
                 "the membership is kept",
                 format!(
-                    "has forgotten its membership in a restart: `applied_state` returns {} with the membership of {}, but the last \
+                    "has forgotten its membership in a restart: `applied_state` returns {} with {}, but the last \
                  membership up to there is in {}",
                     entry_text(applied),
-                    entry_text(found.machine.membership),
+                    membership_text(found.machine.membership),
                     entry_text(expected)
                 ),
             ));
@@ -123,7 +122,7 @@ impl NodeStores {
                 "This version of OpenRaft does not load a snapshot when it starts, so the state machine must do that"
             }
             // Without any snapshot, OpenRaft builds one.
-            [_, snapshot, purged] if (1..purged).contains(&snapshot) => {
+            [_, snapshot, purged] if found.snapshot.is_some() && snapshot < purged => {
                 "So its snapshot lacks entries that it has purged"
             }
             _ => return self.check_installed(found),
@@ -135,7 +134,7 @@ impl NodeStores {
             format!(
                 "restarts with a log that {purged}, while `applied_state` returns {} and `get_current_snapshot` returns {}. {consequence}",
                 entry_text(applied),
-                snapshot_text(snapshot)
+                SnapshotEnd::of(found.snapshot.as_ref())
             ),
         ))
     }

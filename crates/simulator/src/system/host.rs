@@ -1,7 +1,8 @@
 //! The machine of a node. It outlives the node's processes.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
+use std::thread::{self, ThreadId};
 
 use super::files::Files;
 use super::panics::Panic;
@@ -10,7 +11,7 @@ use super::panics::Panic;
 pub(crate) struct Host {
     pub(crate) files: Arc<Files>,
     /// The first panic in any task or thread of its process.
-    panic: Mutex<Option<Panic>>,
+    panic: Mutex<Option<(Panic, ThreadId)>>,
     has_panicked: AtomicBool,
 }
 
@@ -27,14 +28,25 @@ impl Host {
 
     pub(super) fn panicked(&self, panic: Panic) {
         if !self.is_stopping() {
-            *self.panic.lock().expect("nothing panics with this lock") = Some(panic);
+            *self.panic() = Some((panic, thread::current().id()));
             self.has_panicked.store(true, Ordering::Relaxed);
         }
     }
 
     pub(crate) fn take_panic(&self) -> Option<Panic> {
         self.has_panicked.store(false, Ordering::Relaxed);
-        self.panic.lock().expect("nothing panics with this lock").take()
+        self.panic().take().map(|(panic, _)| panic)
+    }
+
+    /// The application's code has returned normally. If it has panicked on this thread, it has also caught that panic.
+    pub(crate) fn forget_caught_panic(&self) {
+        if self.panic().take_if(|(_, thread)| *thread == thread::current().id()).is_some() {
+            self.has_panicked.store(false, Ordering::Relaxed);
+        }
+    }
+
+    fn panic(&self) -> MutexGuard<'_, Option<(Panic, ThreadId)>> {
+        self.panic.lock().expect("nothing panics with this lock")
     }
 }
 

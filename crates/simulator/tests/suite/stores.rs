@@ -79,6 +79,11 @@ fn a_slow_build_may_leave_a_newer_snapshot_alone() {
 }
 
 #[test]
+fn a_store_may_catch_its_own_panic() {
+    passes(Variant::CatchesPanics);
+}
+
+#[test]
 fn a_log_may_start_after_its_snapshot() {
     passes(Variant::PurgedWhenOpened);
 }
@@ -112,7 +117,7 @@ fn a_forgotten_vote_is_found() {
 fn a_vote_that_keeps_its_candidate_is_not_called_forgotten() {
     let report = found_in!(counters(Variant::UncommittedVote));
     assert!(
-        report.contains("has another vote after a restart") && !report.contains("So it"),
+        report.contains("has a different vote after a restart") && !report.contains("So it"),
         "{report}"
     );
 }
@@ -232,4 +237,25 @@ fn an_old_snapshot_that_replaces_a_newer_one_is_found() {
 #[test]
 fn a_snapshot_that_is_not_stored_is_found() {
     is_found(Variant::SnapshotInMemory, &["So it cannot restore its state"]);
+}
+
+#[test]
+fn a_report_tells_an_empty_value_from_a_missing_one() {
+    is_found(Variant::EmptySnapshot, &["returns a snapshot whose `last_log_id` is `None`"]);
+    is_found(Variant::DefaultVote, &["`read_vote` returns a vote in term 0 that names no node"]);
+}
+
+#[test]
+fn a_snapshot_that_claims_too_many_entries_is_found() {
+    is_found(Variant::SnapshotTooFar, &["but its state machine got only the entries up to"]);
+}
+
+#[test]
+fn a_build_that_never_ends_is_found() {
+    is_found(Variant::BuildNeverEnds, &["still being built: n1 waits for `build_snapshot`"]);
+}
+
+#[test]
+fn a_truncation_that_removes_too_much_is_found() {
+    is_found(Variant::TruncatedTooMuch, &["should have removed only the entries after it"]);
 }

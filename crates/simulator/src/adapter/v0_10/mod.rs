@@ -47,8 +47,8 @@ pub(crate) const NAME: &str = std::cfg_select! {
 pub(crate) const CAN_TRANSFER_LEADER: bool = true;
 pub(super) const REPAIRS: Repairs = Repairs { loads_snapshot: true, takes_early_end: false };
 pub(super) const TRUNCATE: &str = "`truncate_after`";
-/// What `apply` does with each entry.
-pub(super) const TAKES: &str = "read only";
+/// What shows how many entries `apply` has processed.
+pub(super) const TAKES: &str = "entries that it read";
 
 /// The types of an application that can be simulated. Every [`RaftTypeConfig`] is one if its requests and entries can be cloned.
 pub trait SimulatedTypes:

@@ -48,8 +48,8 @@ pub(crate) const CAN_TRANSFER_LEADER: bool = false;
 pub(super) const REPAIRS: Repairs = Repairs { loads_snapshot: false, takes_early_end: true };
 pub(super) const TRUNCATE: &str =
     if cfg!(feature = "storage-v2") { "`truncate`" } else { "`delete_conflict_logs_since`" };
-/// What `apply` does with each entry.
-pub(super) const TAKES: &str = "answered";
+/// What shows how many entries `apply` has processed.
+pub(super) const TAKES: &str = "its responses";
 
 /// The types of an application that can be simulated. Every [`RaftTypeConfig`] with the usual responder is one if its entries can
 /// be cloned, and its requests can be cloned and printed.

@@ -52,12 +52,16 @@ pub(crate) enum Variant {
     PurgedWhenOpened,
     /// The same, but the entries stay, so the log can end before it starts. Only OpenRaft 0.9 takes that.
     PurgedOnlyInName,
+    /// `apply` panics, and catches that.
+    CatchesPanics,
 
     // Bugs of the log store.
     AcknowledgedBeforeKept,
     /// The same, but the destructor writes the rest.
     KeptByDestructor,
     ForgottenVote,
+    /// The default vote is stored.
+    DefaultVote,
     /// A vote is stored as not committed.
     UncommittedVote,
     PurgedTooMuch,
@@ -65,6 +69,7 @@ pub(crate) enum Variant {
     TruncatedInSteps,
     /// One entry too many stays.
     TruncatedTooLittle,
+    TruncatedTooMuch,
     /// Entries are removed in memory, and stay on the disk.
     TruncatedInMemory,
     /// A read returns fewer entries while the log is long.
@@ -73,7 +78,7 @@ pub(crate) enum Variant {
     ReversedReads,
     /// A read returns the rest of the log too.
     LongReads,
-    /// A read returns a request with another content.
+    /// A read returns a request with different content.
     ChangedReads,
     /// The last purged entry is stored with the leader of the first one.
     PurgedWithoutLeader,
@@ -100,6 +105,11 @@ pub(crate) enum Variant {
     SlowBuildOverwrites,
     /// Neither the counters nor the snapshot are on the disk.
     SnapshotInMemory,
+    /// The current snapshot is always that of the initial state.
+    EmptySnapshot,
+    /// A snapshot claims entries that it does not have.
+    SnapshotTooFar,
+    BuildNeverEnds,
 
     // These end a run, at the entry `FATAL_INDEX`.
     Deadlocks,
@@ -323,6 +333,7 @@ impl InMemory {
             Variant::AppliesTwice if entry.log_id.index.is_multiple_of(50) => {
                 answer = machine.apply(entry);
             }
+            Variant::CatchesPanics => drop(std::panic::catch_unwind(|| panic!("a bad request"))),
             Variant::AnswersFromOldCopy => {
                 let copy = &mut self.memory().copy;
                 if entry.log_id.index.is_multiple_of(2) {
@@ -350,6 +361,7 @@ impl Backend for InMemory {
     fn save_vote(&self, vote: Vote) -> Call<'_, ()> {
         self.memory().vote = Some(vote);
         let is_kept = self.variant != Variant::ForgottenVote;
+        let vote = if self.variant == Variant::DefaultVote { Vote::new(0, 0) } else { vote };
         let vote =
             Vote { committed: vote.committed && self.variant != Variant::UncommittedVote, ..vote };
         self.log
@@ -440,6 +452,7 @@ impl Backend for InMemory {
     fn truncate(&self, from: u64) -> Call<'_, ()> {
         self.write_rest();
         let from = from + u64::from(self.variant == Variant::TruncatedTooLittle);
+        let from = from.saturating_sub((self.variant == Variant::TruncatedTooMuch).into());
         Box::pin(async move {
             match self.variant {
                 Variant::TruncatedInSteps => {
@@ -510,6 +523,12 @@ impl Backend for InMemory {
                 nodes.values_mut().for_each(|node| node.addr.push('!'));
             });
         }
+        if variant == Variant::SnapshotTooFar {
+            snapshot.applied = snapshot.applied.map(|id| LogId { index: id.index + 100, ..id });
+        }
+        if variant == Variant::BuildNeverEnds {
+            return std::future::pending().boxed();
+        }
         let saved = snapshot.clone();
         let save = move |files: &mut Files| {
             if variant == Variant::SlowBuildOverwrites
@@ -538,6 +557,9 @@ impl Backend for InMemory {
     }
 
     fn snapshot(&self) -> Option<Counters> {
-        self.snapshots.files().snapshot.clone()
+        match self.variant {
+            Variant::EmptySnapshot => Some(Counters::default()),
+            _ => self.snapshots.files().snapshot.clone(),
+        }
     }
 }
