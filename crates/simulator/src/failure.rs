@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use shardscope_runtime::runtime::Time;
 
 use crate::cargo::cargo_test;
-use crate::fault::{FAULTS_END, TimedFault, repeat_call};
+use crate::fault::{TimedFault, faults_end, repeat_call};
 use crate::page::film_page;
 use crate::problem::Problem;
 
@@ -121,7 +121,10 @@ impl fmt::Display for Failure {
 impl Failure {
     /// Its first line.
     pub(crate) fn headline(&self) -> String {
-        format!("seed {}, after {}: {}.", self.seed, self.time, self.problem.trim_end_matches('.'))
+        let problem = self.problem.trim_end_matches('.');
+        let ends_with_quote = problem.lines().last().is_some_and(|line| line.starts_with(' '));
+        let stop = if ends_with_quote { "" } else { "." };
+        format!("seed {}, after {}: {problem}{stop}", self.seed, self.time)
     }
 
     /// `heading` stands above the faults. `can_show` is whether `SHOW` works for this run.
@@ -135,8 +138,9 @@ impl Failure {
         if !self.faults.is_empty() {
             writeln!(f, "\n{heading}:")?;
             self.faults.iter().try_for_each(|fault| writeln!(f, "  {fault}"))?;
-            if self.time.since(Time::ZERO) >= FAULTS_END {
-                writeln!(f, "  at {:>5} ms  end all faults", FAULTS_END.as_millis())?;
+            let end = faults_end(&self.faults);
+            if self.time.since(Time::ZERO) >= end {
+                writeln!(f, "  at {:>5} ms  end all faults", end.as_millis())?;
             }
         }
         writeln!(f)?;

@@ -151,6 +151,11 @@ impl fmt::Display for Fault {
                 write!(f, "fill the disk of node {node}, except for {bytes} bytes")
             }
             Self::FreeDisk(node) => write!(f, "free the disk of node {node}"),
+            Self::CrashIn(call, 0) => write!(
+                f,
+                "crash the next node that {}, at the first step of that call or at its end",
+                call.action()
+            ),
             Self::CrashIn(call, steps) => {
                 let (action, noun) = (call.action(), if *steps == 1 { "step" } else { "steps" });
                 write!(
@@ -195,7 +200,16 @@ pub(crate) fn repeat_call(seed: u64, faults: &[TimedFault]) -> String {
 
 /// During this part of a run, faults begin. All end soon after it.
 pub(crate) const FAULTS: std::ops::Range<u64> = 1_000..6_000;
-pub(crate) const FAULTS_END: Duration = Duration::from_secs(8);
+const FAULTS_END_MS: u64 = 8_000;
+/// The latest time of a fault: an hour.
+pub(crate) const FAULT_MAX_MS: u64 = 3_600_000;
+
+/// When all faults of a plan end. A fault after the usual end gets as much time as the last random one.
+pub(crate) fn faults_end(plan: &[TimedFault]) -> Duration {
+    let last_ms = plan.iter().map(|timed| timed.at_ms.min(FAULT_MAX_MS)).max();
+    let late_ms = last_ms.filter(|ms| *ms > FAULTS_END_MS);
+    Duration::from_millis(late_ms.map_or(FAULTS_END_MS, |ms| ms + FAULTS_END_MS - FAULTS.end))
+}
 
 /// So many crashes of a run wait for one of these calls. Random times would seldom hit them.
 const CRASHES_IN_CALLS: usize = 4;

@@ -109,9 +109,9 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
             stores.report(
                 "a batch is applied whole",
                 format_args!(
-                    "'s `apply` got a batch of length {}, but the number of {} is {taken}",
-                    entries.len(),
-                    super::version::TAKES
+                    "'s `apply` {} for a batch of {}",
+                    super::version::processed_text(taken),
+                    entries.len()
                 ),
             );
         }

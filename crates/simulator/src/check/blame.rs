@@ -73,7 +73,7 @@ impl Blame {
             }
             Self::NewDefect => format!(
                 "{text}.\n\nThis is not a defect of your stores: with the same faults, the simulator's reference stores on OpenRaft \
-                 {version} fail in the same way. So the cause is in OpenRaft, or in your configuration, such as a timeout that is too short"
+                 {version} fail in the same way. So the cause is probably in OpenRaft, or in your configuration, such as a timeout that is too short"
             ),
             Self::Setup => format!(
                 "{text}.\n\nThe simulator's reference stores fail too, even without faults. So the cause is in the configuration, in \

@@ -9,7 +9,7 @@ use shardscope_runtime::runtime::{Owner, Time};
 use shardscope_runtime::traffic::Endpoint;
 
 use super::Group;
-use crate::fault::{FAULTS_END, TimedFault};
+use crate::fault::{TimedFault, faults_end};
 use crate::problem::Kind;
 
 const CLIENTS: u64 = 3;
@@ -48,22 +48,29 @@ impl Load {
 
     /// Lets faults happen, ends all of them, and then looks whether the cluster recovers.
     pub(crate) fn plan_faults(&self, faults: Vec<TimedFault>) {
+        let end = Time::ZERO + faults_end(&faults);
         for TimedFault { at_ms, fault } in faults {
             let time = Time::from_nanos(at_ms.saturating_mul(1_000_000));
             self.at(time, move |load| load.group.apply(fault));
         }
-        self.end_faults_at(Time::ZERO + FAULTS_END);
+        self.end_faults_at(end);
     }
 
     /// Ends all faults at this time, and then looks whether the cluster recovers.
     pub(crate) fn end_faults_at(&self, end: Time) {
         self.faults_end.set(end);
-        self.at(end, |load| load.group.recover_all());
+        self.at(end, Self::end_faults);
+    }
+
+    fn end_faults(&self) {
+        self.group.recover_all();
         // A disk that was slow first has to work off its flushes.
         let backlog = self.group.nodes().map(|(_, node)| node.stores.disk.backlog()).max();
         let elections = Duration::from_millis(self.group.0.elections.election_timeout_ms.1) * 10;
         let recovery_max = RECOVERY_MAX.max(elections) + backlog.unwrap_or_default();
-        self.at(end + recovery_max, move |load| load.check_recovery(recovery_max));
+        self.at(self.faults_end.get() + recovery_max, move |load| {
+            load.check_recovery(recovery_max)
+        });
     }
 
     fn at(&self, time: Time, act: impl FnOnce(&Self) + 'static) {

@@ -22,7 +22,7 @@ use crate::adapter::{OwnNetwork, StateChecks};
 use crate::application::OwnClient;
 use crate::check::{Faults, Seeds, Test, Trial};
 use crate::failure::Failure;
-use crate::fault::{Fault, TimedFault};
+use crate::fault::{FAULT_MAX_MS, Fault, TimedFault};
 use crate::folder::Folder;
 use crate::links::Links;
 use crate::observer::{Model, Replay};
@@ -326,13 +326,13 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     }
 
     /// Runs a seed under load with exactly these faults, each at its time in milliseconds. A failure prints this call, so that it can
-    /// be kept as a test. All faults end after 8 s.
+    /// be kept as a test. All faults end at 8 s. If one begins after that, they end 2 s after the last one.
     ///
     /// # Errors
     /// What was wrong.
     ///
     /// # Panics
-    /// If a fault names a node that does not exist.
+    /// If a fault names a node that does not exist, or comes after more than an hour.
     #[track_caller]
     pub fn repeat(&self, seed: u64, faults: &[(u64, Fault)]) -> Result<(), Failure> {
         let count = self.members.len() + self.joining.len();
@@ -340,6 +340,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
             let is_known =
                 fault.nodes().iter().all(|node| (1..=count).contains(&usize::from(*node)));
             assert!(is_known, "cannot {fault}: the nodes are 1 to {count}");
+            assert!(at_ms <= FAULT_MAX_MS, "cannot {fault} at {at_ms} ms: the limit is an hour");
             TimedFault { at_ms, fault }
         };
         self.test().repeat(

@@ -250,7 +250,7 @@ impl LogModel {
             let called = self.purged.filter(|_| self.purged > *purged).map(up_to);
             let called = called.map(|last| format!(". `purge` had been called {last}"));
             let text = format!(
-                "has no entry {hole} after a restart, but later ones, and `get_log_state` says that it has purged {says}: its \
+                "lacks entry {hole} after a restart, although it has later ones, and `get_log_state` says that it has purged {says}: its \
                  log has a hole{}",
                 called.unwrap_or_default()
             );

@@ -398,3 +398,16 @@ fn a_cluster_that_cannot_be_simulated_is_refused() {
         report_of(|| counters(Variant::Usual).joining([(5, BasicNode::default())]).check(1));
     assert_eq!(twice, "two nodes have the id 5");
 }
+
+#[test]
+fn a_fault_after_the_usual_end_still_happens() {
+    let report = counters(Variant::ForgottenVote).repeat(1, &[(9_000, Fault::Crash(1))]);
+    let report = report.expect_err("the node restarts").to_string();
+    assert!(report.contains("forgot its vote") && report.contains("11000 ms  end all"), "{report}");
+}
+
+#[test]
+fn recovery_waits_for_a_slow_flush() {
+    let strict = counters(Variant::Usual).fail_on_openraft_defects();
+    assert_eq!(strict.repeat(1, &[(1_000, Fault::SlowDisk(5, 45_000))]), Ok(()));
+}

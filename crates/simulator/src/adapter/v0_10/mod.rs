@@ -47,8 +47,6 @@ pub(crate) const NAME: &str = std::cfg_select! {
 pub(crate) const CAN_TRANSFER_LEADER: bool = true;
 pub(super) const REPAIRS: Repairs = Repairs { loads_snapshot: true, takes_early_end: false };
 pub(super) const TRUNCATE: &str = "`truncate_after`";
-/// What shows how many entries `apply` has processed.
-pub(super) const TAKES: &str = "entries that it read";
 
 /// The types of an application that can be simulated. Every [`RaftTypeConfig`] is one if its requests and entries can be cloned.
 pub trait SimulatedTypes:
@@ -209,4 +207,9 @@ pub(super) async fn transfer_leader<C: SimulatedTypes, S: RaftStateMachine<C>>(
 ) {
     // It fails only if raft stops.
     drop(raft.trigger().transfer_leader(to).await);
+}
+
+/// Says how many entries `apply` has processed.
+pub(super) fn processed_text(count: usize) -> String {
+    format!("read only {count} {}", if count == 1 { "entry" } else { "entries" })
 }

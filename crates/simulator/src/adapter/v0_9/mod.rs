@@ -48,8 +48,6 @@ pub(crate) const CAN_TRANSFER_LEADER: bool = false;
 pub(super) const REPAIRS: Repairs = Repairs { loads_snapshot: false, takes_early_end: true };
 pub(super) const TRUNCATE: &str =
     if cfg!(feature = "storage-v2") { "`truncate`" } else { "`delete_conflict_logs_since`" };
-/// What shows how many entries `apply` has processed.
-pub(super) const TAKES: &str = "its responses";
 
 /// The types of an application that can be simulated. Every [`RaftTypeConfig`] with the usual responder is one if its entries can
 /// be cloned, and its requests can be cloned and printed.
@@ -171,4 +169,9 @@ pub(super) async fn campaign<C: SimulatedTypes, S>(raft: &SimulatedRaft<C, S>) {
 
 pub(super) async fn transfer_leader<C: SimulatedTypes, S>(_: &SimulatedRaft<C, S>, _: C::NodeId) {
     unreachable!("the command is refused for this version")
+}
+
+/// Says how many entries `apply` has processed.
+pub(super) fn processed_text(count: usize) -> String {
+    format!("returned {count} {}", if count == 1 { "response" } else { "responses" })
 }

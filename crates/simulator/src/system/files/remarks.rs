@@ -8,10 +8,8 @@ use super::{Error, Operation};
 /// Paths are relative to the node's folder.
 #[derive(Default)]
 pub(super) struct Remarks {
-    /// The last failed operation since the node started.
-    error: Option<String>,
-    /// That of its process before.
-    earlier_error: Option<String>,
+    /// The last failed operation, and the number of crashes since.
+    error: Option<(String, u32)>,
     /// The files for which `sync_file_range` was called after their last flush.
     written_back: BTreeSet<PathBuf>,
     /// One of these at the last power loss.
@@ -34,7 +32,7 @@ impl Remarks {
             true => "its folder".to_owned(),
             false => format!("`{}`", path.display()),
         };
-        self.error = Some(format!("{action} {name} had failed with {reason}"));
+        self.error = Some((format!("{action} {name} had failed with {reason}"), 0));
     }
 
     #[cfg(all(target_os = "linux", target_pointer_width = "64"))]
@@ -47,17 +45,22 @@ impl Remarks {
     }
 
     pub(super) fn crashed(&mut self, is_power_loss: bool) {
-        self.earlier_error = self.error.take();
+        if let Some((_, crashes)) = &mut self.error {
+            *crashes += 1;
+        }
         self.lost = std::mem::take(&mut self.written_back).pop_first().filter(|_| is_power_loss);
     }
 
     /// Sentences, each after a full stop.
     pub(super) fn text(&self) -> String {
-        let error = match (&self.error, &self.earlier_error) {
-            (Some(error), _) => format!(". This may be related: since it last started, {error}"),
-            (None, Some(error)) => format!(". This may be related: before its last crash, {error}"),
-            (None, None) => String::new(),
-        };
+        let error = self.error.as_ref().map_or_else(String::new, |(error, crashes)| {
+            let when = match crashes {
+                0 => "since it last started",
+                1 => "before its last crash",
+                _ => "before an earlier crash",
+            };
+            format!(". This may be related: {when}, {error}")
+        });
         let lost = self.lost.as_ref().map(|path| {
             format!(
                 ". Before its last power loss, it had called `sync_file_range` for `{}`, as sled does. That does not make data durable",
