@@ -340,3 +340,14 @@ fn the_applied_index_is_shown_while_a_raft_waits_for_its_disk() {
     let shown = run.view().replicas.iter().find(|replica| replica.node == 3).map(|r| r.applied);
     assert_eq!(shown, last);
 }
+
+/// Given a leader that loses a split in a crash and restarts at once, then it lacks the new shard, but has no fault.
+#[test]
+fn a_node_that_has_yet_to_apply_a_split_is_not_called_faulty() {
+    let run = run(
+        7,
+        "phase 1; hold_disk n1; split shard_a 2; wait 40 ms; crash n1; release_disk n1; restart n1; wait 600 ms",
+    );
+    let (said, _) = headline(&run.view());
+    assert!(said.starts_with("Keys 2–200 cannot be written until shard_b has a leader."), "{said}");
+}

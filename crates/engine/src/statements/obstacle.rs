@@ -55,7 +55,14 @@ pub(super) fn obstacle(view: &View, shard: &ShardView) -> Option<Obstacle> {
     let next = replicas.iter().filter(can_win).filter(|r| r.election_left_permille.is_some());
     let next = next.filter(|r| reached_by(view, shard, r.node, &ELECTION).len() >= needed);
     let next = next.min_by_key(|r| r.election_left_permille).map(|r| r.node);
-    let failed = shard.last_leader.filter(|node| own_trouble(view, shard, *node).is_some());
+    let has_fault = |node: &u16| match own_trouble(view, shard, *node) {
+        // A healthy node lacks the data if it has yet to apply a split, or if the shard has moved away.
+        Some(Trouble::NoData) => {
+            view.nodes.iter().any(|n| n.id == *node && n.status != NodeStatus::Up)
+        }
+        trouble => trouble.is_some(),
+    };
+    let failed = shard.last_leader.filter(has_fault);
     Some(Obstacle::NoLeader { failed, next })
 }
 
