@@ -323,3 +323,22 @@ fn a_follower_that_wakes_up_honours_the_lease_that_it_has_granted() {
         assert_safe(&simulation);
     }
 }
+
+/// Given slow disks that are busy with one shard: when another shard wakes, it does not wait for them.
+#[test]
+fn waking_does_not_wait_for_the_writes_of_other_shards() {
+    let mut simulation = idle(&Options { initial_shards: 2, ..options(7) });
+    simulation.advance(REST, Budget::UNBOUNDED);
+    assert_eq!(asleep(&simulation), 6);
+    for node in [N1, N2, N3] {
+        submit(&mut simulation, Command::SlowDisk { node, flush_latency_ns: 250_000_000 });
+    }
+    submit(&mut simulation, Command::Elect { node: N2, shard: A });
+    wait(&mut simulation, 10);
+    let from = last_seq(&simulation);
+    submit(&mut simulation, read(200));
+    wait(&mut simulation, 50);
+    let starts = |kind: &EventKind| matches!(kind, EventKind::ReplicaStarted { shard: B, .. });
+    assert_eq!(count(&simulation, from, starts), 3);
+    assert_safe(&simulation);
+}

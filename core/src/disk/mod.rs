@@ -288,6 +288,13 @@ impl<K: Ord + Copy + 'static, V: 'static> Disk<K, V> {
         inner.flushing.is_empty() && inner.waiting.is_empty()
     }
 
+    /// Whether all changes of the rows in `range` are durable.
+    pub fn has_flushed(&self, range: &impl RangeBounds<K>) -> bool {
+        let inner = self.0.borrow();
+        let mut changed = inner.flushing.iter().chain(&inner.waiting).flat_map(|batch| &batch.undo);
+        !changed.any(|(key, _)| range.contains(key))
+    }
+
     /// The number of completed flushes, if a caller waits for another one.
     pub fn flush_backlog(&self) -> Option<u64> {
         let inner = self.0.borrow();

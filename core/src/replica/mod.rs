@@ -40,7 +40,7 @@ use crate::probe::Probe;
 use crate::raft::config::{RaftConfig, of_woken_leader};
 use crate::raft::handle::RaftParts;
 use crate::raft::transport::Transport;
-use crate::raft::types::{NodeBatch, NodeDisk};
+use crate::raft::types::{NodeBatch, NodeDisk, ReplicaRows};
 use crate::raft::{NotifyNode, RaftHandle, ToNode, bootstrap, rows};
 use crate::runtime::{Owner, Runtime, Time};
 use crate::timeouts::Timeouts;
@@ -189,7 +189,12 @@ impl Replica {
             probe: context.probe.clone(),
             notify: Rc::clone(&context.notify),
         };
-        if start.origin != Origin::Bootstrap && !context.disk.is_flushed() {
+        let is_durable = match self.slept() {
+            // Waiting for the writes of other shards could take longer than the request that woke it.
+            Some(_) => context.disk.has_flushed(&address.replica.rows()),
+            None => start.origin == Origin::Bootstrap || context.disk.is_flushed(),
+        };
+        if !is_durable {
             // OpenRaft assumes that the rows from which it starts are durable.
             context.disk.write_durable(NodeBatch::default()).await;
         }
