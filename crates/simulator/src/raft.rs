@@ -75,11 +75,11 @@ impl Vote {
 
 impl fmt::Display for Vote {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let committed = if self.is_committed { "committed " } else { "" };
+        let kind = if self.is_committed { "a committed" } else { "an uncommitted" };
         let term = term_of(self.number);
         match self.candidate {
-            0 => write!(f, "a {committed}vote in term {term} that names no node of the cluster"),
-            node => write!(f, "a {committed}vote for n{node} in term {term}"),
+            0 => write!(f, "{kind} vote in term {term} that names no node of the cluster"),
+            node => write!(f, "{kind} vote for n{node} in term {term}"),
         }
     }
 }

@@ -175,7 +175,7 @@ pub(super) async fn checked_read<C: SimulatedTypes, E: Display>(
         (Some(missed), _) => match ids().position(|id| id == missed.id) {
             Some(at) => (
                 "reads are in order",
-                format!("returned {missed} out of order, as number {},", at + 1),
+                format!("returned {missed} out of order, at position {},", at + 1),
             ),
             None => ("reads are whole", format!("did not return {missed}")),
         },

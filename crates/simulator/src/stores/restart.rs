@@ -119,7 +119,7 @@ impl NodeStores {
                 "So it cannot restore its state"
             }
             [applied, snapshot, _] if applied < snapshot && !loads_snapshot => {
-                "This version of OpenRaft does not load a snapshot when it starts, so the state machine must do that"
+                "The state machine must not be behind its snapshot, because this version of OpenRaft does not load one when it starts"
             }
             // Without any snapshot, OpenRaft builds one.
             [_, snapshot, purged] if found.snapshot.is_some() && snapshot < purged => {

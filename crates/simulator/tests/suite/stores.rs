@@ -133,7 +133,7 @@ fn a_read_in_the_wrong_order_is_named_with_its_range() {
     let start = number_after("when OpenRaft read ");
     let end = number_after(&format!("when OpenRaft read {start}.."));
     assert_eq!(number_after("It returned "), end - start, "{report}");
-    assert_eq!(number_after("out of order, as number "), end - start, "{report}");
+    assert_eq!(number_after("out of order, at position "), end - start, "{report}");
 }
 
 #[test]
@@ -242,7 +242,7 @@ fn a_snapshot_that_is_not_stored_is_found() {
 #[test]
 fn a_report_tells_an_empty_value_from_a_missing_one() {
     is_found(Variant::EmptySnapshot, &["returns a snapshot whose `last_log_id` is `None`"]);
-    is_found(Variant::DefaultVote, &["`read_vote` returns a vote in term 0 that names no node"]);
+    is_found(Variant::DefaultVote, &["`read_vote` returns an uncommitted vote in term 0"]);
 }
 
 #[test]
