@@ -12,6 +12,7 @@ import { expect, test } from '@playwright/test';
 
 /** @import { Page } from '@playwright/test' */
 /** @import { AddressInfo } from 'node:net' */
+/** @import { ShardScopeElement } from '../../web/element/types.d.ts' */
 
 const PACKAGE = fileURLToPath(new URL('../../web/element', import.meta.url));
 /** What slides would do with the element's events. */
@@ -79,9 +80,7 @@ async function openSlides(page, attributes) {
 function call(page, method, at = '') {
   return page.locator('shard-scope').evaluate(
     (element, [method, at]) => {
-      const drive = /** @type {import('../../web/element/types.d.ts').ShardScopeElement} */ (
-        element
-      );
+      const drive = /** @type {ShardScopeElement} */ (element);
       if (method === 'seek') drive.seek(at);
       else drive[method]();
     },
@@ -154,9 +153,16 @@ test('calls take effect in their order, however quickly they come', async ({ pag
     `src="${baseURL}/?speed=10" scenario="leader-crash" at="1.4s"`,
   );
   const headline = inside.locator('#headline:not([aria-busy])');
-  await element.evaluate((slide) => [slide.next(), slide.next(), slide.next()]);
+  await element.evaluate((/** @type {ShardScopeElement} */ slide) => [
+    slide.next(),
+    slide.next(),
+    slide.next(),
+  ]);
   await expect(headline).toContainText('find the new leader', { timeout: 30_000 });
-  await element.evaluate((slide) => [slide.seek('2s'), slide.next()]);
+  await element.evaluate((/** @type {ShardScopeElement} */ slide) => [
+    slide.seek('2s'),
+    slide.next(),
+  ]);
   await expect(headline).toContainText('elect a new leader');
 });
 
@@ -165,7 +171,7 @@ test('the next phase after a seek is the one that follows that moment', async ({
   baseURL,
 }) => {
   const { element, inside } = await openSlides(page, `src="${baseURL}/?speed=10"`);
-  const endsPhase = async (phase) => {
+  const endsPhase = async (/** @type {number} */ phase) => {
     await expect(element).toHaveAttribute(
       'data-phase',
       JSON.stringify({ phase, isRunning: false }),
@@ -178,7 +184,10 @@ test('the next phase after a seek is the one that follows that moment', async ({
   }
   await call(page, 'seek', '2s');
   await endsPhase(1);
-  await element.evaluate((slide) => [slide.seek('3s'), slide.next()]);
+  await element.evaluate((/** @type {ShardScopeElement} */ slide) => [
+    slide.seek('3s'),
+    slide.next(),
+  ]);
   await endsPhase(4);
 });
 

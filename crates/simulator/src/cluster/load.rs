@@ -69,7 +69,7 @@ impl Load {
         let elections = Duration::from_millis(self.group.0.elections.election_timeout_ms.1) * 10;
         let recovery_max = RECOVERY_MAX.max(elections) + backlog.unwrap_or_default();
         self.at(self.faults_end.get() + recovery_max, move |load| {
-            load.check_recovery(recovery_max)
+            load.check_recovery(recovery_max);
         });
     }
 
