@@ -1,7 +1,6 @@
 //! Writes `docs/verification.md`: the properties, the planted bugs, and how much was run.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use super::properties::Property;
 use super::search::{Detection, PlantSearch};
@@ -36,21 +35,10 @@ fn leases_section(text: &mut String, (tried, detection): &(u64, Option<Detection
         line(text, &format!("{tried} seeds found no violation.\n"));
         return;
     };
-    let commands = detection.commands().map_or("–".into(), |n| n.to_string());
     let Detection { seed, verdict, .. } = detection;
-    line(text, &format!("seed {seed} is the first to fail. Reduced to {commands} commands:\n"));
-    line(text, &format!("> {verdict}\n"));
-    if let Some((script, _)) = &detection.minimised {
-        for (time_ns, command) in &script.commands {
-            let seconds = Duration::from_nanos(*time_ns).as_secs_f64();
-            line(text, &format!("    {seconds:>12.6} s  {command:?}"));
-        }
-        line(text, "");
-    }
-    line(
-        text,
-        "The cause, and a script with eight commands: [lease-read](findings/lease-read.md).\n",
-    );
+    line(text, &format!("seed {seed} is the first to fail:\n\n> {verdict}\n"));
+    line(text, &format!("`cargo xtask swarm --lease-reads --seeds {seed}` repeats it."));
+    line(text, "For stale reads after a restart, see [lease-read](findings/lease-read.md).\n");
 }
 
 /// Appends a line.
