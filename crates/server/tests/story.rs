@@ -109,7 +109,7 @@ fn a_node_that_lost_its_folder_gets_new_replicas() {
 }
 
 /// Given placement that may split and balance, and clients that use one shard: it splits the shard, another node leads
-/// one half, and idle nodes get replicas.
+/// one part, and idle nodes get replicas. The halves are hot too, so any of several parts may be the one that moves.
 #[test]
 fn a_hot_shard_is_split_and_moved() {
     let mut cluster = Cluster::start();
@@ -144,10 +144,11 @@ fn a_hot_shard_is_split_and_moved() {
             () = host.run(|_| ControlFlow::Continue(())) => {}
         }
     });
-    cluster.wait_until("the halves have different leaders, and n4 or n5 has one", |status| {
-        let halves = (status.shard("shard_a"), status.shard("shard_b"));
-        let (Some(a), Some(b)) = halves else { return false };
-        a.leader != b.leader && [a, b].iter().any(|half| half.is_on("n4") || half.is_on("n5"))
+    cluster.wait_until("the parts have different leaders, and n4 or n5 has one", |status| {
+        let parts = status.shards();
+        parts.iter().all(|part| part.is_on(&part.leader))
+            && parts.iter().any(|part| part.leader != parts[0].leader)
+            && parts.iter().any(|part| part.is_on("n4") || part.is_on("n5"))
     });
     drop(stop);
     clients.join().expect("no panic");

@@ -125,6 +125,14 @@ impl Status {
         Some(Shard { leader, nodes: words.take_while(|word| word.starts_with('n')).collect() })
     }
 
+    pub(crate) fn shards(&self) -> Vec<Shard> {
+        let names = self.0.lines().filter_map(|line| line.split_whitespace().next());
+        names
+            .filter(|name| name.starts_with("shard_"))
+            .filter_map(|name| self.shard(name))
+            .collect()
+    }
+
     pub(crate) fn leader(&self, name: &str) -> Option<Endpoint> {
         let leader = self.shard(name)?.leader;
         leader.strip_prefix('n')?.parse().ok().map(node)
