@@ -5,11 +5,11 @@ use shardscope_sim::view::ClientView;
 
 use super::{continue_with, run};
 
-/// Given a sleeping leader that cannot wake, because its disk is stuck with an entry of another shard: so many messages
+/// Given a sleeping leader that cannot wake, because its disk is stuck with its last commit index: so many messages
 /// wait that it replies "busy". Its clients still find the new leader in time, as property `T1` checks.
 #[test]
 fn clients_leave_a_leader_that_cannot_wake() {
-    let script = "load on\nwait 1 s\nload off\nwait 5 s\nhold_disk n2\nwrite 1 1\nwait 500 ms\nread 150\nwait 15 s\n\
+    let script = "load on\nwait 1 s\nload off\nwait 500 ms\nwrite 150 1\nwait 6 ms\nhold_disk n2\nwait 5 s\nread 150\nwait 15 s\n\
                   load on\nwait 10 ms";
     for seed in 1..=3 {
         let options = Options {
