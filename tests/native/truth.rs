@@ -349,5 +349,5 @@ fn a_node_that_has_yet_to_apply_a_split_is_not_called_faulty() {
         "phase 1; hold_disk n1; split shard_a 2; wait 40 ms; crash n1; release_disk n1; restart n1; wait 600 ms",
     );
     let (said, _) = headline(&run.view());
-    assert!(said.starts_with("Keys 2–200 cannot be written until shard_b has a leader."), "{said}");
+    assert_eq!(said, "Keys 1–200 cannot be written until shard_a and shard_b have leaders.");
 }
