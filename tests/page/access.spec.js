@@ -177,8 +177,8 @@ test('the keyboard alone reaches captions, scenarios and the glossary', async ({
   await expect(page.locator('#gallery-list a').first()).toBeFocused();
   await page.keyboard.press('Tab');
   await page.keyboard.press('Enter');
-  await expect(headline).toContainText('n1 is back, as a follower.', { timeout: 60_000 });
-  await expect(button(page, 'Play')).toBeVisible({ timeout: 60_000 });
+  await expect(headline).toContainText('n1 is back, as a follower.');
+  await expect(button(page, 'Play')).toBeVisible();
   await page.keyboard.press('?');
   await expect(page.locator('#glossary')).toBeVisible();
   await page.keyboard.press('Escape');

@@ -51,7 +51,7 @@ async function show(browser, seed, name) {
   ends.push(() => page.close());
   page.on('pageerror', ({ message }) => errors.push(message));
   await page.goto(url);
-  await expect(page.locator('body')).toHaveAttribute('data-ready', 'true', { timeout: 60_000 });
+  await expect(page.locator('body')).toHaveAttribute('data-ready', 'true');
   return page;
 }
 
@@ -192,7 +192,7 @@ test('a failure opens from a file, without its test', async ({ browser }) => {
   await expect(phone.locator('.chip.leader').first()).toBeVisible();
   await expect(phone.locator('#next')).toContainText('See it fail');
   await phone.locator('#next').click();
-  await expect(phone.locator('#violation')).toContainText('fails here', { timeout: 60_000 });
+  await expect(phone.locator('#violation')).toContainText('fails here');
 
   await button(page, 'Go to the failure').click();
   await expect(page.locator('#violation')).toContainText(

@@ -67,7 +67,7 @@ async function openSlides(page, attributes) {
   writeFileSync(join(folder, 'slides.html'), slides);
   await page.goto(`${site}/slides.html`);
   const element = page.locator('shard-scope');
-  await expect(element).toHaveAttribute('data-time', /seconds/, { timeout: 60_000 });
+  await expect(element).toHaveAttribute('data-time', /seconds/);
   return { element, inside: element.locator('iframe').contentFrame() };
 }
 
@@ -111,7 +111,7 @@ test('slides drive a page of another origin', async ({ page, baseURL }) => {
   await call(page, 'play');
   // It plays past the ends of both phases.
   const seconds = async () => JSON.parse((await element.getAttribute('data-time')) ?? '{}').seconds;
-  await expect.poll(seconds, { timeout: 60_000 }).toBeGreaterThan(3);
+  await expect.poll(seconds).toBeGreaterThan(3);
   await expect(inside.getByRole('button', { name: 'Pause' })).toBeVisible();
   await call(page, 'pause');
   await expect(inside.getByRole('button', { name: 'Play' })).toBeVisible();
@@ -122,7 +122,7 @@ test('a violation is an event, and another scenario needs no reload', async ({ p
   const frame = page.frames().at(-1);
   await frame?.evaluate(() => Object.assign(globalThis, { isSamePage: true }));
   await element.evaluate((slide) => slide.setAttribute('scenario', 'stale-lease-read'));
-  await expect(element).toHaveAttribute('data-violation', /"id":"S16"/, { timeout: 60_000 });
+  await expect(element).toHaveAttribute('data-violation', /"id":"S16"/);
   expect(await frame?.evaluate(() => Reflect.get(globalThis, 'isSamePage'))).toBe(true);
 });
 
@@ -133,7 +133,7 @@ test('slides go through a scenario caption by caption', async ({ page, baseURL }
   );
   const showsNext = async (/** @type {string} */ caption) => {
     await call(page, 'next');
-    await expect(inside.locator('#headline')).toContainText(caption, { timeout: 30_000 });
+    await expect(inside.locator('#headline')).toContainText(caption);
     await expect(inside.getByRole('button', { name: 'Play' })).toBeVisible();
   };
   await showsNext('n1 crashes');
@@ -158,7 +158,7 @@ test('calls take effect in their order, however quickly they come', async ({ pag
     slide.next(),
     slide.next(),
   ]);
-  await expect(headline).toContainText('find the new leader', { timeout: 30_000 });
+  await expect(headline).toContainText('find the new leader');
   await element.evaluate((/** @type {ShardScopeElement} */ slide) => [
     slide.seek('2s'),
     slide.next(),

@@ -30,7 +30,7 @@ test('an embedded page opens the whole page at the same moment', async ({ page, 
   const whole = context.waitForEvent('page');
   await page.getByRole('link', { name: 'Open in ShardScope' }).click();
   const opened = await whole;
-  await expect(opened.locator('body')).toHaveAttribute('data-ready', 'true', { timeout: 60_000 });
+  await expect(opened.locator('body')).toHaveAttribute('data-ready', 'true');
   await expect(opened.getByTestId('digest')).toHaveText(await digest(page));
   await expect(opened.locator('.top')).toBeVisible();
   await expect(opened.locator('html')).not.toHaveAttribute('data-theme');
@@ -61,7 +61,7 @@ test('a link has a recording only after a change', async ({ page }) => {
   const shown = await digest(page);
   await page.goto('about:blank');
   await page.goto(link);
-  await expect(page.locator('body')).toHaveAttribute('data-ready', 'true', { timeout: 60_000 });
+  await expect(page.locator('body')).toHaveAttribute('data-ready', 'true');
   await expect(page.getByTestId('digest')).toHaveText(shown);
   await expect(button(page, 'Play')).toBeVisible();
   await page.locator('[data-pick="node:3"]').click();

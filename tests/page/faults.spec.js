@@ -223,7 +223,7 @@ test('a second fault is shown to its end, too', async ({ page }) => {
   await button(page, 'Crash n5').click();
   await expect(button(page, 'Pause')).toBeVisible();
   await button(page, 'Crash n1').click();
-  await expect(button(page, 'Play')).toBeVisible({ timeout: 60_000 });
+  await expect(button(page, 'Play')).toBeVisible();
   // The wall clock chooses the time of the second crash. After some, a second outage follows the first.
   await expect(page.locator('#headline')).toHaveText(
     /^Keys 1–200 could not be written for .+ took over|two write outages; the longer lasted/,
@@ -240,5 +240,5 @@ test('a fault right after a drag of the timeline is shown to its end, too', asyn
     const power = document.querySelector('[data-power="1"]');
     power?.dispatchEvent(new MouseEvent('click', { bubbles: true }));
   });
-  await expect(page.locator('#headline')).toHaveText(/took over\.$/, { timeout: 60_000 });
+  await expect(page.locator('#headline')).toHaveText(/took over\.$/);
 });

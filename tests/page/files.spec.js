@@ -119,7 +119,7 @@ test.describe('pictures', () => {
       await button(page, 'Crash').click();
       // The page plays until another machine leads. A picture and a screenshot must be of the same moment.
       await expect(columnOf(page, 2)).toHaveText('n2 down');
-      await expect(button(page, 'Play')).toBeVisible({ timeout: 60_000 });
+      await expect(button(page, 'Play')).toBeVisible();
       if (isFull) await showEverything(page);
       for (const format of ['SVG', 'PNG']) {
         expect(await differences(page, `Scene as ${format}`, '.stage')).toBe(0);

@@ -14,13 +14,11 @@ test('the four phases have the same digests in Firefox', { tag: '@firefox' }, as
   const url = `${baseURL}?speed=100`;
   const there = await inFirefox(url, async (run) => {
     const phase = () => run('return document.body.dataset.phase');
-    await expect
-      .poll(() => run('return document.body.dataset.ready'), { timeout: 60_000 })
-      .toBe('true');
+    await expect.poll(() => run('return document.body.dataset.ready')).toBe('true');
     expect(await phase()).toBe('1');
     for (const next of ['2', '3', '4']) {
       await run("document.getElementById('next').click()");
-      await expect.poll(phase, { timeout: 60_000 }).toBe(next);
+      await expect.poll(phase).toBe(next);
     }
     await expect.poll(() => run(DIGESTS)).toMatch(/^([0-9a-f]{16},?){4}$/);
     return run(DIGESTS);

@@ -7,7 +7,7 @@ import { button, columnOf, digest, expect, open, openTab, select, test } from '.
 /** @param {Page} page */
 async function crashLeaderAndRecover(page) {
   await button(page, 'Crash n1').click();
-  await expect(page.locator('#headline')).toContainText('took over', { timeout: 30_000 });
+  await expect(page.locator('#headline')).toContainText('took over');
   await expect(button(page, 'Play')).toBeVisible();
 }
 
@@ -16,7 +16,7 @@ const futuresOf = (page) => page.getByTestId('futures');
 
 /** @param {Page} page */
 async function waitForReruns(page) {
-  await expect(futuresOf(page)).toHaveAttribute('data-done', /^\d{2,3}$/, { timeout: 60_000 });
+  await expect(futuresOf(page)).toHaveAttribute('data-done', /^\d{2,3}$/);
 }
 
 /** @param {Page} page */
@@ -84,7 +84,7 @@ test('two quick clicks run each seed once', async ({ page }) => {
   await open(page);
   await openTab(page, 'Futures');
   await button(page, 'From the start').dblclick();
-  await expect(futuresOf(page)).not.toHaveAttribute('data-done', '0', { timeout: 60_000 });
+  await expect(futuresOf(page)).not.toHaveAttribute('data-done', '0');
   await cancel(page);
   const seeds = await page.evaluate(() => /** @type {*} */ (globalThis).seeds);
   expect(new Set(seeds).size).toBe(seeds.length);
@@ -117,7 +117,7 @@ test('reruns belong to the run that they were made from', async ({ page }) => {
 
 test('a scenario can be repeated with other seeds, too', async ({ page }) => {
   await open(page, '?speed=100&scenario=leader-crash');
-  await expect(button(page, 'Play')).toBeVisible({ timeout: 60_000 });
+  await expect(button(page, 'Play')).toBeVisible();
   await openTab(page, 'Futures');
   await button(page, 'From the start').click();
   await waitForReruns(page);
@@ -146,14 +146,12 @@ test('the panel finds the moment that decided the outcome, and what would have h
   await cancel(page);
 
   await button(page, 'When was it decided?').click();
-  await expect(status).toContainText('It was decided', { timeout: 60_000 });
+  await expect(status).toContainText('It was decided');
   await expect(futures.locator('.decided circle').first()).toBeVisible();
 
   // A new question replaces the one that is still running.
   await button(page, 'a leader transfer first').click();
-  await expect(status).toContainText(/Of \d{2} seeds, 0 recover more slowly and \d+ faster/, {
-    timeout: 60_000,
-  });
+  await expect(status).toContainText(/Of \d{2} seeds, 0 recover more slowly and \d+ faster/);
   const [duration = 0] =
     ((await status.textContent()) ?? '').match(/\d+(?=\sms instead)/g)?.map(Number) ?? [];
   expect(duration).toBeGreaterThan(0);

@@ -100,9 +100,7 @@ test('of two links in a row, the last one stays open', async ({ page }) => {
     },
     [new URL(link).hash.replace('steps=', 'steps=0'), '#scenario=leader-crash'],
   );
-  await expect(page.locator('#headline')).toHaveText('n1 is back, as a follower.', {
-    timeout: 60_000,
-  });
+  await expect(page.locator('#headline')).toHaveText('n1 is back, as a follower.');
 });
 
 test('a link shared in the middle of a scenario continues there', async ({ page }) => {

@@ -137,7 +137,7 @@ test('a scenario that plays on shows its last caption', async ({ page }) => {
   await open(page, '?speed=100#scenario=crash-in-split');
   const [headline, time] = [page.locator('#headline'), page.getByTestId('time')];
   await expect(headline).toHaveText('n1 is back and has the same two shards.');
-  await expect(button(page, 'Play')).toBeVisible({ timeout: 60_000 });
+  await expect(button(page, 'Play')).toBeVisible();
   const endNs = Number(await time.getAttribute('data-ns'));
   await button(page, 'Play').click();
   await expect
@@ -173,7 +173,7 @@ test('the gallery shows the outcome of every scenario, and a link runs it', asyn
   await page.getByRole('link', { name: /^What if the leader dies\?/ }).click();
   await expect(page.locator('#gallery-dialog')).toBeHidden();
   await expect(page).toHaveURL(/#scenario=leader-crash$/);
-  await expect(button(page, 'Play')).toBeVisible({ timeout: 60_000 });
+  await expect(button(page, 'Play')).toBeVisible();
   await expect(page.locator('#headline')).toHaveText('n1 is back, as a follower.');
   await button(page, 'What else can happen?').click();
   await expect(page.locator('#gallery-dialog')).toBeVisible();
@@ -236,7 +236,7 @@ for (const [width = 0, height = 0] of [
 for (const name of SCENARIOS) {
   test(`the link to ${name} plays the scenario to its end`, async ({ page }) => {
     await open(page, `?speed=10#scenario=${name}`);
-    await expect(button(page, 'Play')).toBeVisible({ timeout: 60_000 });
+    await expect(button(page, 'Play')).toBeVisible();
     await expect(page.locator('#captions a').last()).toHaveAttribute('aria-current', 'step');
     await expect(page.locator('#captions a').last()).toBeInViewport();
     await expect(page.getByTestId('safety')).toHaveText(

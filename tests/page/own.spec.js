@@ -145,7 +145,7 @@ wait 3 s`;
   await openTab(page, 'Script');
   const box = page.getByRole('textbox', { name: 'Script' });
   await expect(box).toHaveValue(/option read_policy = lease\n/);
-  await expect(page.getByTestId('safety')).toContainText('Violation', { timeout: 60_000 });
+  await expect(page.getByTestId('safety')).toContainText('Violation');
   const text = await box.inputValue();
 
   await open(page);
@@ -153,7 +153,7 @@ wait 3 s`;
   await button(page, 'Run it now').click();
   await expect(page.locator('#script-problem')).toContainText('run the script from the start');
   await button(page, 'Run it from the start').click();
-  await expect(page.getByTestId('safety')).toContainText('Violation', { timeout: 60_000 });
+  await expect(page.getByTestId('safety')).toContainText('Violation');
 });
 
 test('a browser that stores nothing says so', async ({ page }) => {
@@ -250,7 +250,7 @@ test('a reload keeps the run, its branches and the script', async ({ page }) => 
   await select(page, 'node:2');
   await button(page, 'Crash').click();
   await expect(columnOf(page, 2)).toHaveText('n2 down');
-  await expect(button(page, 'Play')).toBeVisible({ timeout: 60_000 });
+  await expect(button(page, 'Play')).toBeVisible();
   await page.keyboard.press('Control+z');
   const branches = page.getByTestId('branches').getByRole('listitem');
   await expect(branches).toHaveCount(2);

@@ -43,7 +43,7 @@ test('the Numbers panel shows the cost of phases and faults, and the traffic', a
   await expect(numbers.getByRole('row', { name: /^2 Split the/ })).toContainText('round trips');
   await expect(numbers.getByRole('row', { name: /^append/ })).toContainText('KB');
   const crash = numbers.getByRole('row', { name: /n1 crashed/ });
-  await expect(crash).not.toContainText('not yet', { timeout: 30_000 });
+  await expect(crash).not.toContainText('not yet');
   await expect(crash).toContainText(/\sm?s.*\sm?s/);
 });
 

@@ -54,7 +54,7 @@ test('after the last phase the button breaks something, and fixes it', async ({ 
   await button(page, 'Break something').click();
   await expect(columnOf(page, 1)).toHaveText('n1 down');
   // It plays until the effect is visible, and the headline describes it.
-  await expect(button(page, 'Play')).toBeVisible({ timeout: 30_000 });
+  await expect(button(page, 'Play')).toBeVisible();
   await expect(page.locator('#headline')).toContainText(/could not be written for .* took over/);
   await expect(page.locator('.flow.shut')).toHaveCount(0);
   await button(page, 'Fix it').click();

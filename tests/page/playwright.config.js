@@ -13,9 +13,9 @@ export default defineConfig({
   fullyParallel: true,
   // Each test also waits for its page, so more workers than cores keep them busy.
   workers: '150%',
-  // Each single wait gives up within a minute.
+  // Every wait gives up after a minute. A shorter limit would test the speed of the machine.
   timeout: 180_000,
-  expect: { timeout: 15_000 },
+  expect: { timeout: 60_000 },
   reporter: 'list',
   use: {
     baseURL: process.env.SHARDSCOPE_URL ?? 'http://127.0.0.1:8080',

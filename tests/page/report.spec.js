@@ -9,7 +9,7 @@ test('a report names the cause of an outage, and can be read without the page', 
 }) => {
   await open(page);
   await button(page, 'Crash n1').click();
-  await expect(page.locator('#headline')).toContainText('took over', { timeout: 30_000 });
+  await expect(page.locator('#headline')).toContainText('took over');
   await openTab(page, 'Report');
   const report = page.locator('#panel-report');
   await expect(report.getByRole('heading', { level: 2 })).toContainText(
@@ -17,8 +17,8 @@ test('a report names the cause of an outage, and can be read without the page', 
   );
   await expect(report).toContainText('n1 crashed');
   await button(page, 'Find the cause').click();
-  await expect(report).toContainText('The cause is "crash n1"', { timeout: 60_000 });
-  await expect(report).toContainText('a leader transfer first', { timeout: 60_000 });
+  await expect(report).toContainText('The cause is "crash n1"');
+  await expect(report).toContainText('a leader transfer first');
   const title = (await report.getByRole('heading', { level: 2 }).textContent()) ?? '';
 
   const saved = page.waitForEvent('download');
@@ -37,7 +37,7 @@ test('a run without a failure has nothing to explain', async ({ page }) => {
   const report = page.locator('#panel-report');
   await expect(report.getByRole('heading', { level: 2 })).toHaveText('No outage and no violation');
   await button(page, 'Find the cause').click();
-  await expect(button(page, 'Cancel')).toBeHidden({ timeout: 60_000 });
+  await expect(button(page, 'Cancel')).toBeHidden();
   await expect(report.getByRole('status')).toContainText('This run has no outage, long wait');
   await expect(report).not.toContainText('The cause');
 });
@@ -45,7 +45,7 @@ test('a run without a failure has nothing to explain', async ({ page }) => {
 test('settings are changed by hand, and the link of the report opens its run', async ({ page }) => {
   await open(page);
   await button(page, 'Crash n1').click();
-  await expect(page.locator('#headline')).toContainText('took over', { timeout: 30_000 });
+  await expect(page.locator('#headline')).toContainText('took over');
   await openTab(page, 'Report');
   const report = page.locator('#panel-report');
   await report.getByText('Try other settings').click();
@@ -56,7 +56,7 @@ test('settings are changed by hand, and the link of the report opens its run', a
   await button(page, 'Try these settings').click();
   const median = (/** @type {string} */ name) =>
     report.getByRole('row', { name }).getByRole('cell').first();
-  await expect(median('pre_vote = off')).toHaveText(/^\d+\sms$/, { timeout: 60_000 });
+  await expect(median('pre_vote = off')).toHaveText(/^\d+\sms$/);
   await expect(median('unchanged')).toHaveText(/^[\d.]+\ss$/);
 
   const copied = () => page.evaluate(() => navigator.clipboard.readText());

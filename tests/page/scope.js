@@ -87,9 +87,7 @@ export async function openTab(page, name) {
  * @param {number} phase
  */
 export async function reachPhase(page, phase) {
-  await expect(page.locator('body')).toHaveAttribute('data-phase', String(phase), {
-    timeout: 60_000,
-  });
+  await expect(page.locator('body')).toHaveAttribute('data-phase', String(phase));
 }
 
 /**
@@ -99,7 +97,7 @@ export async function reachPhase(page, phase) {
 export async function runPhases(page, last) {
   const body = page.locator('body');
   // The first one runs while the page opens; the attribute is a number once no phase runs.
-  await expect(body).toHaveAttribute('data-phase', /[1-4]/, { timeout: 60_000 });
+  await expect(body).toHaveAttribute('data-phase', /[1-4]/);
   const done = Number(await body.getAttribute('data-phase'));
   for (let phase = done + 1; phase <= last; phase += 1) {
     await button(page, 'Next phase').click();

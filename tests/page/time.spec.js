@@ -342,9 +342,7 @@ test('stepping back works after a minute of a run', async ({ page }) => {
   await runPhases(page, 4);
   await button(page, 'Play').click();
   await expect
-    .poll(async () => Number(await page.getByTestId('time').getAttribute('data-ns')), {
-      timeout: 60_000,
-    })
+    .poll(async () => Number(await page.getByTestId('time').getAttribute('data-ns')))
     .toBeGreaterThan(60e9);
   await button(page, 'Pause').click();
   await expect(button(page, 'Play')).toBeVisible();
@@ -379,7 +377,7 @@ test('Play during the start of a scenario still stops at its violation', async (
     location.hash = '#scenario=stale-lease-read';
     document.getElementById('play')?.click();
   });
-  await expect(page.getByTestId('safety')).toHaveText(/^violation/i, { timeout: 60_000 });
+  await expect(page.getByTestId('safety')).toHaveText(/^violation/i);
   await expect(button(page, 'Play')).toBeVisible();
   const here = (await page.getByTestId('time').textContent()) ?? '';
   await expect(page.locator('#violation .soft')).toContainText(`${here} ·`);
@@ -395,7 +393,7 @@ test('the run as a script gives the same digest', async ({ page }) => {
   await page.locator('#script-of-run').click();
   await expect(page.locator('#script-text')).toHaveValue(/crash n3/);
   await page.locator('#script-restart').click();
-  await expect(page.getByTestId('digest')).toHaveText(crashed, { timeout: 60_000 });
+  await expect(page.getByTestId('digest')).toHaveText(crashed);
   await expect(button(page, 'Play')).toBeVisible();
 });
 
