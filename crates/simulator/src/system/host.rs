@@ -40,7 +40,9 @@ impl Host {
 
     /// The application's code has returned normally. If it has panicked on this thread, it has also caught that panic.
     pub(crate) fn forget_caught_panic(&self) {
-        if self.panic().take_if(|(_, thread)| *thread == thread::current().id()).is_some() {
+        if self.has_panicked.load(Ordering::Relaxed)
+            && self.panic().take_if(|(_, thread)| *thread == thread::current().id()).is_some()
+        {
             self.has_panicked.store(false, Ordering::Relaxed);
         }
     }
