@@ -4,6 +4,7 @@
 
 use std::time::Duration;
 
+use openraft::Config;
 use serde::{Deserialize, Serialize};
 
 /// Minimum value of [`Timeouts::serve`].
@@ -32,14 +33,18 @@ impl Timeouts {
         Self { answer, serve }
     }
 
-    /// No round trip between two nodes takes longer, unless a fault slows it down.
-    pub(crate) fn usual_round_trip_max(&self) -> Duration {
-        self.serve * 2 / ONE_WAY_TRIPS
+    /// No round trip between two nodes takes longer, unless a fault slows it down. The heartbeat interval is chosen
+    /// so that two thirds of it are enough.
+    pub(crate) fn usual_round_trip_max(&self, raft: &Config) -> Duration {
+        let heartbeat = Duration::from_millis(raft.heartbeat_interval);
+        (self.serve * 2 / ONE_WAY_TRIPS).min(heartbeat * 2 / 3)
     }
 
-    /// Beyond this round trip to a quorum, a leader is too slow: a write can take two of them.
-    pub(crate) fn slow_round_trip(&self) -> Duration {
-        self.serve / 2
+    /// Beyond this round trip to a quorum, a leader is too slow: a write can take two of them, and a heartbeat times
+    /// out after three quarters of its interval.
+    pub(crate) fn slow_round_trip(&self, raft: &Config) -> Duration {
+        let heartbeat = Duration::from_millis(raft.heartbeat_interval);
+        (self.serve / 2).min(heartbeat * 3 / 4)
     }
 
     /// How long a node waits for the leader after forwarding a request to it. Longer than `answer`, because

@@ -36,7 +36,7 @@ impl Node {
     fn depose_leaders_without_quorum(&self) {
         let mut deposed = self.replicas();
         deposed.retain(|r| r.raft().is_some_and(|raft| raft.is_leader() && !raft.leads_a_quorum()));
-        for leader in deposed.iter().filter(|leader| !leader.has_faster_successor()) {
+        for leader in deposed.iter().filter(|leader| !leader.may_hand_over_soon()) {
             leader.stop();
             let ReplicaAddress { node, shard, replica } = leader.address();
             self.0.context.trace.record(EventKind::SteppedDown { node, shard, replica });

@@ -9,7 +9,6 @@
 
 use std::collections::BTreeSet;
 use std::pin::pin;
-use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::{Either, select};
@@ -25,6 +24,10 @@ use super::types::LogId;
 use crate::event::Refusal;
 use crate::id::ReplicaId;
 use crate::runtime::LocalInstant;
+
+/// Heartbeat intervals that the search for a faster leader can take: one until it starts, one for the pings of each
+/// side, and the rest for the slow round trip.
+const SEARCH_HEARTBEATS: u64 = 6;
 
 /// What the leader knows of other replicas since it appended the empty entry.
 struct Progress<'a> {
@@ -72,21 +75,7 @@ impl RaftHandle {
     /// # Errors
     /// Why it cannot. Nothing has changed.
     pub async fn check_transfer_target(&self, to: ReplicaId) -> Result<(), Refusal> {
-        // Not the applied membership: a leader that cannot apply entries must be able to hand over.
-        let (newest, committed) = {
-            let metrics = self.raft.metrics();
-            let metrics = metrics.borrow_watched();
-            (Arc::clone(&metrics.membership_config), metrics.local_committed)
-        };
-        if newest.get_node(&to).is_none() {
-            return Err(Refusal::NotAMember);
-        }
-        if !votes(newest.membership(), to) {
-            return Err(Refusal::Learner);
-        }
-        if *newest.log_id() > committed {
-            return Err(Refusal::ChangePending);
-        }
+        self.check_voter(to)?;
         if to == self.address.replica {
             return Ok(());
         }
@@ -96,6 +85,33 @@ impl RaftHandle {
             _ => Some(Refusal::Silent),
         };
         self.replicate_empty_entry(obstacle).await
+    }
+
+    /// Whether `to`, which has just proved to be healthy, can take over. If it has the whole log, no entry is appended:
+    /// OpenRaft refuses that once the lease of a slow leader has expired.
+    pub(crate) async fn can_transfer_to_healthy(&self, to: ReplicaId) -> bool {
+        let last = self.raft.metrics().borrow_watched().last_log_index;
+        let has_whole_log = last.is_some_and(|last| self.status().matched.contains(&(to, last)));
+        if has_whole_log { self.check_voter(to) } else { self.check_transfer_target(to).await }
+            .is_ok()
+    }
+
+    /// Checks that `to` votes in the newest membership, and that this is committed. It need not be applied: a leader
+    /// that cannot apply entries must be able to hand over.
+    fn check_voter(&self, to: ReplicaId) -> Result<(), Refusal> {
+        let metrics = self.raft.metrics();
+        let metrics = metrics.borrow_watched();
+        let newest = &metrics.membership_config;
+        if newest.get_node(&to).is_none() {
+            return Err(Refusal::NotAMember);
+        }
+        if !votes(newest.membership(), to) {
+            return Err(Refusal::Learner);
+        }
+        if *newest.log_id() > metrics.local_committed {
+            return Err(Refusal::ChangePending);
+        }
+        Ok(())
     }
 
     /// Appends an empty entry and waits until `obstacle` returns `None`. If that takes longer than the
@@ -204,6 +220,22 @@ impl RaftHandle {
         let metrics = metrics.borrow_watched();
         metrics.state == ServerState::Leader
             && !has_quorum(metrics.membership_config.membership(), |member| !self.is_slow(member))
+    }
+
+    /// Whether this leader was elected recently, and a quorum has answered it since, but never promptly. The time is
+    /// enough to notice that, and to ask the followers for their speed.
+    pub(crate) fn is_new_slow_leader(&self) -> bool {
+        let Some(since) = self.role_since.get() else { return false };
+        let metrics = self.raft.metrics();
+        let metrics = metrics.borrow_watched();
+        let was_prompt = |member| {
+            member == self.address.replica || self.prompt_replies.was_prompt(member, since)
+        };
+        let config = self.raft.config();
+        let search_ms = config.election_timeout_min + SEARCH_HEARTBEATS * config.heartbeat_interval;
+        C::now() - since <= Duration::from_millis(search_ms)
+            && metrics.last_quorum_acked.is_some()
+            && !has_quorum(metrics.membership_config.membership(), was_prompt)
     }
 
     /// Whether the replica has started to transfer its leadership since it became leader.

@@ -41,6 +41,11 @@ impl PromptReplies {
         }
     }
 
+    /// Whether `follower` has given a prompt reply `since` then.
+    pub(super) fn was_prompt(&self, follower: ReplicaId, since: LocalInstant) -> bool {
+        self.last.borrow().get(&follower).is_some_and(|at| *at >= since)
+    }
+
     /// Whether `follower` has given no prompt reply of late to a replica that has led `since` then.
     pub(super) fn is_slow(&self, follower: ReplicaId, since: Option<LocalInstant>) -> bool {
         let last = self.last.borrow().get(&follower).copied().max(since);

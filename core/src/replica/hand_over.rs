@@ -70,7 +70,7 @@ impl Replica {
     /// Both sides measure. Otherwise the leadership would go round for ever if all links were slow.
     async fn hand_over_to_faster(self, raft: RaftHandle) {
         let context = &self.0.context;
-        if self.reaches_quorum(&raft, context.timeouts.slow_round_trip()).await {
+        if self.reaches_quorum(&raft, context.timeouts.slow_round_trip(&context.raft)).await {
             return;
         }
         let timeout = Duration::from_millis(context.raft.election_timeout_max);
@@ -81,20 +81,22 @@ impl Replica {
         let Some(&to) = faster.first() else { return };
         let grace = Duration::from_millis(context.raft.election_timeout_min);
         self.0.hands_over_until.set(context.runtime.now() + grace);
-        if raft.check_transfer_target(to).await.is_ok() && Self::may_transfer(&raft) {
+        if raft.can_transfer_to_healthy(to).await && Self::may_transfer(&raft) {
             // Fails only if the replica has stopped meanwhile.
             drop(self.start_transfer(&raft, to).await);
         }
     }
 
-    /// Whether this slow leader has just found a faster one. If it stepped down now, it could win the next election again.
-    pub(crate) fn has_faster_successor(&self) -> bool {
+    /// Whether this slow leader has just found a faster one, or has had no time to look for one. If it stepped down now,
+    /// it could win the next election again.
+    pub(crate) fn may_hand_over_soon(&self) -> bool {
         self.0.context.runtime.now() < self.0.hands_over_until.get()
+            || self.raft().is_some_and(|raft| raft.is_new_slow_leader())
     }
 
     /// Answers a [`Rpc::SpeedCheck`]. A candidate must also store its vote in time.
     pub(super) async fn could_lead_promptly(&self, raft: &RaftHandle) -> bool {
-        let round_trip = self.0.context.timeouts.usual_round_trip_max();
+        let round_trip = self.0.context.timeouts.usual_round_trip_max(&self.0.context.raft);
         let is_healthy = self.is_healthy_here(raft, self.vote_time_max());
         join(is_healthy, self.reaches_quorum(raft, round_trip)).await == (true, true)
     }

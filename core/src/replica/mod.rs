@@ -184,7 +184,7 @@ impl Replica {
             config: if start.leads { of_woken_leader(&context.raft) } else { context.raft.clone() },
             disk: context.disk.clone(),
             transport: Transport::new(context.network.clone(), context.node)
-                .with_slow_round_trip(context.timeouts.slow_round_trip()),
+                .with_slow_round_trip(context.timeouts.slow_round_trip(&context.raft)),
             trace: context.trace.clone(),
             probe: context.probe.clone(),
             notify: Rc::clone(&context.notify),

@@ -41,6 +41,34 @@ fn an_idle_slow_leader_with_slow_disks_hands_over() {
 }
 
 #[test]
+fn an_idle_slow_leader_is_replaced_whatever_the_timeouts() {
+    let timeouts = [
+        (20, 60, 120),
+        (50, 150, 300),
+        (50, 150, 1_500),
+        (100, 1_000, 1_100),
+        (200, 600, 700),
+        (500, 1_500, 3_000),
+    ];
+    let mut restless = Vec::new();
+    for (heartbeat_ms, low, high) in timeouts {
+        for (seed, percent) in [(1, 40), (2, 45), (3, 50), (4, 60), (5, 75), (6, 90)] {
+            let options =
+                Options { heartbeat_ms, election_timeout_ms: (low, high), ..Options::seeded(seed) };
+            let mut simulation = run(&options, "wait 2 s");
+            let links = slow_links(&[(1, 2), (1, 3)], heartbeat_ms * percent / 100);
+            let seconds = usize::try_from(high.div_ceil(100)).expect("it is small");
+            let events = observe(&mut simulation, &links, seconds);
+            let step_downs = count(&events, |kind| matches!(kind, EventKind::SteppedDown { .. }));
+            if step_downs > 1 || !matches!(leader(&simulation), Some(2 | 3)) {
+                restless.push((heartbeat_ms, high, percent, step_downs));
+            }
+        }
+    }
+    assert_eq!(restless, []);
+}
+
+#[test]
 fn a_leader_stays_if_no_follower_would_be_faster() {
     for pairs in [&[(1, 2), (1, 3), (2, 3)][..], &[(1, 2)]] {
         let mut simulation = run(&Options::seeded(1), "load on\nwait 1 s");
