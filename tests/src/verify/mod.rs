@@ -167,8 +167,9 @@ fn write_document(searches: &[PlantSearch], cli: &Cli) -> Result<(), String> {
         minimise: 0,
         looks: 0,
     };
-    let seeds = cli.clean;
+    let (seeds, failures) = (cli.clean, AtomicUsize::new(0));
     let batch = SwarmBatch::run_all_modes(seeds, &config, |run, mode| {
+        failures.fetch_add(1, Ordering::Relaxed);
         println!("seed {} {mode} failed without a planted bug: {}", run.seed, run.verdict);
     });
     let clean = CleanRuns { batch, seeds, elapsed: started.elapsed() };
@@ -176,10 +177,14 @@ fn write_document(searches: &[PlantSearch], cli: &Cli) -> Result<(), String> {
     let length = Duration::from_secs(cli.seconds);
     let mode = RunMode { lease_reads: true, ..RunMode::default() };
     let settings = RunSettings { mode, ..RunSettings::of(length) };
-    let lease_reads = &Detection::first(&settings, &cli.limits());
+    let lease_reads = &Detection::first(&settings, &SearchLimits { minimise: 0, ..cli.limits() });
     let data = DocumentData { searches, clean: &clean, lease_reads, properties: &properties };
     let document = document::text(&data, cli);
-    write("docs/verification.md", &document)
+    write("docs/verification.md", &document)?;
+    if failures.into_inner() > 0 {
+        return Err("a run without a planted bug has failed: see docs/verification.md".into());
+    }
+    Ok(())
 }
 
 /// The runs that detected the planted bugs.
