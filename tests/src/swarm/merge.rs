@@ -48,10 +48,10 @@ impl Runner {
         })
     }
 
-    /// In one of four runs with merges, ends all faults, and crashes placement while a shard is frozen. Amid other faults,
-    /// `T1` would rarely notice a shard that stays frozen.
+    /// Ends all faults, and crashes placement while a shard is frozen. Amid other faults, `T1` would rarely notice a shard
+    /// that stays frozen. Happens in half of the runs with merges whose faults would end now anyway.
     pub(super) fn abandon_merge(&mut self) -> Option<Verdict> {
-        if !(self.plan.merges && self.rng.chance(1, 4)) {
+        if !(self.plan.merges && self.plan.healed_first && self.rng.chance(1, 2)) {
             return None;
         }
         self.end_faults();
