@@ -18,7 +18,7 @@ use super::store::MergeIntent;
 use super::{Layout, MERGED_KEYS_MAX, MergeError, OWNER, Placement, STUCK_AFTER};
 use crate::event::{EventKind, MergeFailure, MergeStep, PlacementStep};
 use crate::id::{NodeId, ShardId};
-use crate::key::Descriptor;
+use crate::key::{Descriptor, Member};
 use crate::message::{OrderReply, PlacementOrder};
 use crate::raft::entry::Merge;
 use crate::runtime::Time;
@@ -137,7 +137,12 @@ impl Placement {
         // A learner's snapshot is the longest part of a move.
         let deadline = runtime.now() + self.0.policy.get().learner_timeout;
         while shards.iter().any(|shard| self.0.active.borrow().drivers.contains_key(shard)) {
-            if runtime.now() >= deadline {
+            // Until the merge ends, nobody can move the left shard off a dead node.
+            let is_dead = |member: &Member| self.silence(member.node) > STUCK_AFTER;
+            let left = self.0.store.shard(shards[0]);
+            if runtime.now() >= deadline
+                || left.is_some_and(|left| left.members.iter().any(is_dead))
+            {
                 return Err(MergeFailure::NotColocated);
             }
             runtime.sleep(RETRY_DELAY).await;

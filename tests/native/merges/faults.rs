@@ -28,6 +28,16 @@ fn nothing_is_frozen_while_a_replica_is_not_ready() {
     assert_eq!(run.interruptions(), []);
 }
 
+/// Otherwise the operator could not move the left shard off that node, for as long as a move may take.
+#[test]
+fn a_merge_does_not_wait_for_a_move_to_a_dead_node() {
+    let mut run = run(&Options::default(), "phase 4\nload off\nwait 300 ms");
+    let events = observe(&mut run, &format!("{MERGE}\ncrash n2"), 4);
+    assert_eq!(failure(&events), Some(MergeFailure::NotColocated));
+    continue_with(&mut run, "move shard_a n1 n3 n4\nwait 2 s");
+    assert_eq!(run.view().shards[0].voters, [1, 3, 4]);
+}
+
 #[test]
 fn a_replica_that_misses_the_freeze_cancels_the_merge() {
     let mut run = under_load(&two_shards(7));
