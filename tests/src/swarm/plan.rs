@@ -33,6 +33,11 @@ const SICK_IN: u64 = 4;
 /// From this seed on, everything comes to rest in one of [`REST_IN`] runs.
 const REST_FROM: u64 = 9_001;
 const REST_IN: u64 = 4;
+/// From this seed on, one of so many runs has another heartbeat interval and election timeout, in milliseconds.
+const TIMEOUTS_FROM: u64 = 13_001;
+const TIMEOUTS_IN: u64 = 4;
+const TIMEOUTS_MS: [(u64, (u64, u64)); 4] =
+    [(50, (150, 300)), (50, (150, 1_500)), (100, (300, 600)), (100, (1_000, 1_200))];
 /// Shards merge in one of this many runs.
 const MERGES_IN: u64 = 3;
 
@@ -42,6 +47,7 @@ const RACES_SALT: u64 = 0x4ace_5000_0000_0000;
 const SICK_SALT: u64 = 0x51c4_0000_0000_0000;
 const MERGES_SALT: u64 = 0x3e49_e000_0000_0000;
 const REST_SALT: u64 = 0x4e57_0000_0000_0000;
+const TIMEOUTS_SALT: u64 = 0x713e_0000_0000_0000;
 
 /// The maximum flush latency.
 const FLUSH_MAX_MS: u64 = 400;
@@ -126,6 +132,7 @@ impl RunPlan {
         if rng.chance(1, 2) && !breaks {
             plan.options.read_policy = ReadPolicy::Lease;
         }
+        plan.draw_timeouts(seed);
         plan.draw_load(&mut rng);
         plan.draw_operations(&mut rng);
         plan.shards_max = rng.choose(&[5, 8, 16, 48]);
@@ -183,6 +190,15 @@ impl RunPlan {
         self.faults.extend([FaultKind::PauseClients; 2]);
     }
 
+    /// Must come before latencies are drawn, because the timeouts limit them.
+    fn draw_timeouts(&mut self, seed: u64) {
+        let mut rng = SwarmRng::new(seed ^ TIMEOUTS_SALT);
+        if seed >= TIMEOUTS_FROM && rng.chance(1, TIMEOUTS_IN) {
+            (self.options.heartbeat_ms, self.options.election_timeout_ms) =
+                rng.choose(&TIMEOUTS_MS);
+        }
+    }
+
     /// Moves some nodes far away in one of four runs, as far as the options allow.
     fn draw_places(&mut self, rng: &mut SwarmRng) {
         if !rng.chance(1, 4) {
@@ -194,6 +210,12 @@ impl RunPlan {
         self.options.far_nodes = nodes;
         let furthest = self.furthest_ms();
         self.options.far_latency_ns = rng.choose(&[furthest / 4, furthest, furthest]) * 1_000_000;
+    }
+
+    /// Moves `nodes` away by `latency_ns`, or as far as the timeouts allow.
+    pub(super) fn move_away(&mut self, nodes: Vec<NodeId>, latency_ns: u64) {
+        self.options.far_nodes = nodes;
+        self.options.far_latency_ns = latency_ns.min(self.furthest_ms() * 1_000_000);
     }
 
     /// The maximum latency of far nodes that the options allow.
@@ -282,4 +304,17 @@ fn draw_faults(rng: &mut SwarmRng) -> Vec<FaultKind> {
         faults.extend([FaultKind::DelayMessage; 6]);
     }
     faults
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn plans_with_other_timeouts_have_valid_options() {
+        for seed in TIMEOUTS_FROM..TIMEOUTS_FROM + 1_000 {
+            let options = RunPlan::of(seed, Duration::ZERO, None).options;
+            options.validate().unwrap_or_else(|error| panic!("seed {seed}: {error}"));
+        }
+    }
 }

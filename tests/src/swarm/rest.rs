@@ -42,8 +42,7 @@ impl RunPlan {
         (options.far_nodes, options.far_latency_ns) = (Vec::new(), 0);
         if rng.chance(1, 3) {
             options.read_from = ReadFrom::Nearest;
-            options.far_nodes = rng.choose(&[[1, 2, 3], [2, 3, 4]]).map(NodeId).to_vec();
-            options.far_latency_ns = FAR_NS;
+            self.move_away(rng.choose(&[[1, 2, 3], [2, 3, 4]]).map(NodeId).to_vec(), FAR_NS);
         }
     }
 }

@@ -65,8 +65,8 @@ impl RunPlan {
             Theme::FarMoves => {
                 (options.initial_shards, options.clients, options.write_percent) = (1, 8, 100);
                 (options.node_capacity, options.auto_split) = (1_000, AutoSplit::Off);
-                (options.far_nodes, options.far_latency_ns) = (vec![NodeId(4)], 40_000_000);
                 (options.balance, options.flush_latency_ns) = (false, 200_000);
+                self.move_away(vec![NodeId(4)], 40_000_000);
             }
             Theme::HotReads => {
                 (options.initial_shards, options.clients, options.write_percent) = (1, 8, 5);
