@@ -143,6 +143,7 @@ impl Placement {
             if runtime.now() >= deadline
                 || left.is_some_and(|left| left.members.iter().any(is_dead))
             {
+                self.cancel_move(shards);
                 return Err(MergeFailure::NotColocated);
             }
             runtime.sleep(RETRY_DELAY).await;
@@ -154,6 +155,21 @@ impl Placement {
                 return result;
             }
             runtime.sleep(RETRY_DELAY).await;
+        }
+    }
+
+    /// Leaves the right shard with its voters, unless it has all its new replicas. A move that is stuck would block its
+    /// splits and repairs.
+    fn cancel_move(&self, shards: [ShardId; 2]) {
+        let [Some(left), Some(right)] = shards.map(|shard| self.0.store.shard(shard)) else {
+            return;
+        };
+        let has_arrived =
+            |m: &Member| right.member_on(m.node).is_some_and(|own| own.voter || !m.voter);
+        if !left.members.iter().all(has_arrived) {
+            let mut layout = Layout::of(&right);
+            layout.learners.retain(|node| left.member_on(*node).is_none());
+            self.set_layout(right.shard, layout);
         }
     }
 

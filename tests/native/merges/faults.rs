@@ -39,6 +39,22 @@ fn a_merge_does_not_wait_for_a_move_to_a_dead_node() {
 }
 
 #[test]
+fn a_cancelled_merge_leaves_the_right_shard_where_it_was() {
+    for fault in
+        ["crash n2", "hold_disk n2", "hold_disk n2\nafter 1 s crash_placement\nrestart_placement"]
+    {
+        let options = Options { nodes: 6, ..two_shards(7) };
+        let mut run = run(&options, "wait 1 s\nmove shard_b n4 n5 n6\nwait 1 s");
+        let events = observe(&mut run, &format!("{MERGE}\n{fault}"), 13);
+        assert_eq!(failure(&events), Some(MergeFailure::NotColocated), "{fault}");
+        let nodes: Vec<_> = run.descriptors()[1].members.iter().map(|m| m.node.0).collect();
+        assert_eq!(nodes, [4, 5, 6], "{fault}");
+        continue_with(&mut run, "split shard_b 150\nwait 1 s");
+        assert_eq!(ranges(&run).len(), 3, "{fault}");
+    }
+}
+
+#[test]
 fn a_replica_that_misses_the_freeze_cancels_the_merge() {
     let mut run = under_load(&two_shards(7));
     let events = observe(&mut run, &format!("{MERGE}\nwhen merge_proposed crash n3"), 3);
