@@ -6,6 +6,7 @@
 
 use std::collections::BTreeSet;
 
+use super::quorum;
 use crate::event::PlacementStep;
 use crate::id::{NodeId, ReplicaId};
 use crate::key::{Descriptor, Member};
@@ -118,7 +119,7 @@ fn step_towards(
         return NextAction::Do(PlacementStep::RollBack { node: m.node, replica: m.replica });
     }
     if let Some(plan) =
-        add(report, layout, obstacles).or_else(|| promote(report, layout, obstacles.old_log))
+        add(report, layout, obstacles).or_else(|| promote(report, layout, obstacles))
     {
         return plan;
     }
@@ -161,18 +162,28 @@ fn add(report: &ShardReport, layout: &Layout, obstacles: &Obstacles) -> Option<N
 }
 
 /// Waits until the learners have caught up, then promotes all future voters at once.
-fn promote(report: &ShardReport, layout: &Layout, old_log: Option<u64>) -> Option<NextAction> {
-    if let Some((m, lag)) = behind(report, layout, old_log).next() {
+fn promote(report: &ShardReport, layout: &Layout, obstacles: &Obstacles) -> Option<NextAction> {
+    if let Some((m, lag)) = behind(report, layout, obstacles.old_log).next() {
         let (node, shard) = (m.node, report.descriptor.shard);
         let reason = format!(
             "{node} lacks {lag} entries of {shard}; it becomes a voter once it has caught up"
         );
         return Some(NextAction::Wait(reason));
     }
-    let learners = report.descriptor.members.iter().filter(|m| !m.voter);
-    let nodes: Vec<NodeId> =
-        learners.map(|m| m.node).filter(|node| layout.voters.contains(node)).collect();
-    (!nodes.is_empty()).then_some(NextAction::Do(PlacementStep::Promote { nodes }))
+    let members = report.descriptor.members.iter();
+    let mut learners = members.filter(|m| !m.voter && layout.voters.contains(&m.node)).peekable();
+    learners.peek()?;
+    let step = PlacementStep::Promote { nodes: learners.clone().map(|m| m.node).collect() };
+    // The driver refuses a step that would cost the quorum, and records that reason.
+    let keeps_quorum = quorum::check(&step, &report.descriptor, &obstacles.unavailable).is_none();
+    // In an idle shard, even a dead learner lacks no entry.
+    Some(match learners.find(|m| report.silent.contains(&m.replica)) {
+        Some(Member { node, .. }) if keeps_quorum => NextAction::Wait(format!(
+            "{} waits until {node} answers its leader",
+            report.descriptor.shard
+        )),
+        _ => NextAction::Do(step),
+    })
 }
 
 /// The learners in the target layout that have not caught up, with the number of missing entries.

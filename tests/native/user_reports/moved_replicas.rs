@@ -2,7 +2,7 @@
 
 use shardscope_sim::{AutoSplit, NodeId, Options};
 
-use super::{assert_complete, run};
+use super::{assert_complete, continue_with, run};
 
 /// Twelve clients make the only shard hot, so placement splits it.
 fn one_hot_shard(seed: u64) -> Options {
@@ -83,4 +83,14 @@ fn a_learner_that_never_became_a_member_is_destroyed() {
         assert_complete(&simulation);
         assert_eq!(simulation.view().replicas.len(), 3, "seed {seed}");
     }
+}
+
+/// In an idle shard, a dead learner lacks no entry.
+#[test]
+fn a_dead_learner_is_promoted_only_when_it_is_back() {
+    let script = "wait 1 s\nhold_disk n5\nmove shard_a n1 n4 n5\nafter 1 s crash n4\nafter 3 s release_disk n5\nwait 4 s";
+    let mut simulation = run(&Options::default(), script);
+    assert_eq!(simulation.view().shards[0].voters, [1, 2, 3]);
+    continue_with(&mut simulation, "restart n4\nwait 3 s");
+    assert_eq!(simulation.view().shards[0].voters, [1, 4, 5]);
 }
