@@ -99,6 +99,7 @@ impl Placement {
 
     /// Records that a node is back after an outage. A node that placement has not heard before may be new.
     fn record_return(&self, node: NodeId) {
+        self.0.suspects.borrow_mut().record_return(node, self.0.runtime.now());
         let mut heartbeats = self.0.heartbeats.borrow_mut();
         if heartbeats.last_heartbeats.contains_key(&node) {
             heartbeats.outages.record_return(node, self.0.runtime.now());
@@ -170,9 +171,10 @@ impl Placement {
         self.record_health(node, heartbeat);
         self.record_min_replica_id(node, heartbeat.min_replica_id);
         self.record_follower_loads(node, &heartbeat.follows);
-        for LedShard { descriptor, term, load, .. } in &heartbeat.leads {
+        for led @ LedShard { descriptor, term, load, .. } in &heartbeat.leads {
             if self.update_shard(descriptor, node, *term) {
                 self.0.reports.borrow_mut().record(descriptor.shard, self.0.runtime.now());
+                self.0.suspects.borrow_mut().record_report(led, self.0.runtime.now());
                 self.report_leader(descriptor.shard);
                 self.record_load(descriptor, load);
             }

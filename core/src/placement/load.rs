@@ -195,9 +195,14 @@ impl Placement {
         }
         let mut avoided = self.impaired_nodes();
         avoided.extend(nodes.iter().filter(|node| self.is_unstable(**node)));
+        avoided.extend(nodes.iter().filter(|node| self.0.suspects.borrow().is_probed(**node, now)));
         let Some(chosen) = next_move(&nodes, &avoided, &placements, activity) else {
             return;
         };
+        let (Move::Leader { to, .. } | Move::Replica { to, .. }) = chosen;
+        if self.probe_if_suspect(to) {
+            return;
+        }
         if let Move::Leader { shard, from, to } = chosen {
             tracker.last_transfer = Some((shard, from, to));
         }

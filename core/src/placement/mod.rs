@@ -38,6 +38,7 @@ mod policy;
 mod quorum;
 mod replace;
 mod store;
+mod suspects;
 mod unreachable;
 
 use std::cell::{Cell, RefCell};
@@ -100,6 +101,7 @@ struct Inner {
     policy: Cell<Policy>,
     backoffs: RefCell<Backoffs>,
     reports: RefCell<unreachable::Reports>,
+    suspects: RefCell<suspects::Suspects>,
     /// When placement next looks for nodes that stay down.
     next_replacement_at: Cell<Time>,
     /// How long neighbours must be cold before placement merges them. `None` means never.
@@ -147,6 +149,7 @@ impl Placement {
             policy,
             backoffs,
             reports: RefCell::default(),
+            suspects: RefCell::default(),
 
             next_replacement_at: Cell::default(),
             merge_after: Cell::default(),
@@ -222,6 +225,7 @@ impl Placement {
         self.0.load.take();
         self.0.backoffs.take();
         self.0.reports.take();
+        self.0.suspects.take();
         let work = std::mem::take(&mut *self.0.active.borrow_mut());
         drop(work);
         self.0.trace.record(EventKind::PlacementCrashed { unflushed });

@@ -85,3 +85,20 @@ fn the_balancer_gives_no_leader_back_to_a_slow_node() {
     assert_eq!(count(&observe(&mut simulation, "", 12), is_transfer), 0);
     assert!(simulation.view().shards.iter().all(|shard| shard.leader != Some(1)));
 }
+
+/// Sleeping leaders measure nothing, so they report no node as slow.
+#[test]
+fn sleeping_shards_return_to_a_slow_node_only_when_it_is_fast_again() {
+    let options = Options {
+        nodes: 3,
+        initial_shards: 6,
+        balance: true,
+        sleep_after_ms: 2_000,
+        ..Options::seeded(7)
+    };
+    let mut simulation = run(&options, "load on\nwait 1 s\nload off");
+    observe(&mut simulation, &slow_links(&[(1, 2), (1, 3)], 65), 10);
+    assert_eq!(count(&observe(&mut simulation, "", 40), is_transfer), 0);
+    observe(&mut simulation, "heal", 130);
+    assert_eq!(simulation.view().shards.iter().filter(|shard| shard.leader == Some(1)).count(), 2);
+}
