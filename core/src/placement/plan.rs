@@ -166,7 +166,7 @@ fn promote(report: &ShardReport, layout: &Layout, obstacles: &Obstacles) -> Opti
     if let Some((m, lag)) = behind(report, layout, obstacles.old_log).next() {
         let (node, shard) = (m.node, report.descriptor.shard);
         let reason = format!(
-            "{node} lacks {lag} entries of {shard}; it becomes a voter once it has caught up"
+            "{node} has not confirmed {lag} entries of {shard} to its leader; it becomes a voter once it has caught up"
         );
         return Some(NextAction::Wait(reason));
     }

@@ -30,7 +30,7 @@ pub(super) struct Reports {
 struct LastReport {
     /// When the leader reported, or placement last asked a follower.
     at: Time,
-    /// How many followers placement has asked since the report.
+    /// How many followers placement has asked. A report does not reset it: a slow follower may hand the leadership back.
     asked: usize,
 }
 
@@ -41,7 +41,7 @@ impl Reports {
 
     /// Records that the leader of `shard` has reported.
     pub(super) fn record(&mut self, shard: ShardId, now: Time) {
-        self.shards.insert(shard, LastReport { at: now, asked: 0 });
+        self.shards.entry(shard).or_insert(LastReport { at: now, asked: 0 }).at = now;
     }
 }
 

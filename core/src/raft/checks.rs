@@ -137,11 +137,26 @@ impl RaftHandle {
                 }
             }
         };
-        match select(pin!(self.raft.write_blank()), pin!(replicated)).await {
+        match select(pin!(self.append_empty_entry()), pin!(replicated)).await {
             // The entry is committed, or this replica no longer leads. Either way the metrics decide.
-            Either::Left((_, replicated)) => replicated.await,
+            Either::Left(((), replicated)) => replicated.await,
             Either::Right((replicated, _)) => replicated,
         }
+    }
+
+    /// A leader that has just woken or won refuses entries until a quorum has answered it. Then it tries once more.
+    async fn append_empty_entry(&self) {
+        let mut watch = self.raft.metrics();
+        let is_new = watch.borrow_watched().last_quorum_acked.is_none();
+        if self.raft.write_blank().await.is_ok() || !is_new {
+            return;
+        }
+        while watch.borrow_and_update().last_quorum_acked.is_none() {
+            if watch.changed().await.is_err() {
+                return;
+            }
+        }
+        drop(self.raft.write_blank().await);
     }
 
     /// Returns once the replica has flushed its disk and could apply an entry. If its disk or apply loop is

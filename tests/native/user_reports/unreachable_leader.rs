@@ -1,8 +1,8 @@
 //! Placement cannot reach a leader that serves its clients (tikv#9003). It still reaches the followers.
 
-use shardscope_sim::{AutoSplit, Options, Simulation};
+use shardscope_sim::{AutoSplit, EventKind, Options, Simulation};
 
-use super::{assert_complete, run};
+use super::{assert_complete, count, observe, run};
 
 fn nodes_of_first_shard(simulation: &Simulation) -> Vec<u16> {
     let mut nodes: Vec<u16> =
@@ -49,4 +49,18 @@ fn a_hot_shard_is_split() {
     let simulation = run(&options, "wait 1 s\ncut_off n1 from=placement\nload on\nwait 12 s");
     assert!(simulation.descriptors().len() > 1);
     assert_complete(&simulation);
+}
+
+/// The slow one would hand the leadership back. A sleeping leader gets the request before a quorum has answered it.
+#[test]
+fn the_fast_one_of_two_followers_takes_over_for_good() {
+    let script = "load on\nwait 1 s\nslow_link n1 n2 by_ns=120ms\nslow_link n1 n3 by_ns=120ms\nwait 3 s\nload off\nwait 5 s\n\
+                  cut_off n3 from=placement\nwait 25 s";
+    for sleep_after_ms in [0, 1_200] {
+        let options = Options { nodes: 3, initial_shards: 6, sleep_after_ms, ..Options::seeded(7) };
+        let mut simulation = run(&options, script);
+        let events = observe(&mut simulation, "", 10);
+        assert_eq!(count(&events, |kind| matches!(kind, EventKind::PlacementStep { .. })), 0);
+        assert!(simulation.view().shards.iter().all(|shard| shard.leader != Some(3)));
+    }
 }
