@@ -352,6 +352,8 @@ impl Display for PlacementStep {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         match self {
             Self::Split { key, child } => write!(f, "split at {key} into {child}"),
+            // A learner gets its id only when it is ordered.
+            Self::AddLearner { node, replica } if replica.0 == 0 => write!(f, "add learner {node}"),
             Self::AddLearner { node, replica } => write!(f, "add learner {node} ({replica})"),
             Self::Promote { nodes } => write!(f, "promote {} (joint)", list(nodes)),
             Self::Transfer { to } => write!(f, "transfer leadership to {to}"),
