@@ -19,6 +19,9 @@ const INTERVAL: Duration = Duration::from_secs(1);
 /// Placement acts when a shard's leader has not reported for this long, and again after each such time. By then, a shard
 /// whose leader has died has a new one.
 const UNREPORTED_MAX: Duration = Duration::from_secs(4);
+/// The same if placement reaches no quorum of the shard, and has asked before. It could do little with a new leader,
+/// and each transfer interrupts the clients.
+const UNREPORTED_WITHOUT_QUORUM_MAX: Duration = Duration::from_secs(60);
 
 /// When the shards were last reported.
 #[derive(Default)]
@@ -58,12 +61,17 @@ impl Placement {
         for known in self.0.store.shards() {
             let last =
                 reports.shards.entry(known.shard).or_insert(LastReport { at: now, asked: 0 });
-            if now.since(last.at) < UNREPORTED_MAX
-                || known.members.iter().all(|member| self.is_live(member.node))
-            {
+            if known.members.iter().all(|member| self.is_live(member.node)) {
+                last.asked = 0;
                 continue;
             }
-            let live = || known.members.iter().filter(|m| m.voter && self.is_live(m.node));
+            let voters = || known.members.iter().filter(|member| member.voter);
+            let live = || voters().filter(|member| self.is_live(member.node));
+            let is_useful = last.asked == 0 || live().count() * 2 > voters().count();
+            let patience = if is_useful { UNREPORTED_MAX } else { UNREPORTED_WITHOUT_QUORUM_MAX };
+            if now.since(last.at) < patience {
+                continue;
+            }
             if let Some(follower) = live().cycle().nth(last.asked % known.members.len()) {
                 self.0.runtime.spawn(OWNER, self.clone().take_over(known.shard, *follower));
             }

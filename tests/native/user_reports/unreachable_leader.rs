@@ -64,3 +64,11 @@ fn the_fast_one_of_two_followers_takes_over_for_good() {
         assert!(simulation.view().shards.iter().all(|shard| shard.leader != Some(3)));
     }
 }
+
+#[test]
+fn a_slow_follower_without_a_quorum_is_asked_once_a_minute() {
+    let script = "wait 1 s\nslow_link n1 n2 by_ns=120ms\nslow_link n1 n3 by_ns=120ms\n\
+                  cut_off n2 from=placement\ncut_off n3 from=placement";
+    let events = observe(&mut run(&Options::seeded(7), script), "", 90);
+    assert_eq!(count(&events, |kind| matches!(kind, EventKind::PlacementStep { .. })), 2);
+}
