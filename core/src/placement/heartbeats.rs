@@ -99,7 +99,6 @@ impl Placement {
 
     /// Records that a node is back after an outage. A node that placement has not heard before may be new.
     fn record_return(&self, node: NodeId) {
-        self.0.suspects.borrow_mut().record_return(node, self.0.runtime.now());
         let mut heartbeats = self.0.heartbeats.borrow_mut();
         if heartbeats.last_heartbeats.contains_key(&node) {
             heartbeats.outages.record_return(node, self.0.runtime.now());
@@ -144,7 +143,10 @@ impl Placement {
             (Message::Heartbeat(heartbeat), Endpoint::Node(node)) => {
                 self.handle_heartbeat(node, heartbeat);
             }
-            (Message::Restarted, Endpoint::Node(node)) => self.record_return(node),
+            (Message::Restarted, Endpoint::Node(node)) => {
+                self.0.suspects.borrow_mut().record_restart(node, self.0.runtime.now());
+                self.record_return(node);
+            }
             (Message::Locate(key), _) => {
                 let answer = Message::LocateReply(self.locate(*key));
                 self.0.network.reply(&ReplyTo::from(envelope), answer);

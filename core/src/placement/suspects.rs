@@ -14,15 +14,15 @@ use crate::id::NodeId;
 use crate::message::LedShard;
 use crate::runtime::Time;
 
-/// For this long after a node is back, reports of its silence are about its outage.
+/// For this long after a node has restarted, reports of its silence are about its outage.
 const REPORT_DELAY: Duration = Duration::from_secs(2);
 
 /// The nodes that may still be slow.
 #[derive(Default)]
 pub(super) struct Suspects {
-    /// Reported as silent or slow since their last probe or outage.
+    /// Reported as silent or slow since their last probe or restart.
     reported: BTreeSet<NodeId>,
-    returned_at: LiteMap<NodeId, Time>,
+    restarted_at: LiteMap<NodeId, Time>,
     probes: Backoffs,
 }
 
@@ -31,15 +31,15 @@ impl Suspects {
         // A new learner is silent at first.
         let votes = |node: &&NodeId| shard.descriptor.member_on(**node).is_some_and(|m| m.voter);
         for node in shard.silent.iter().filter(votes) {
-            if self.returned_at.get(node).is_none_or(|at| now.since(*at) > REPORT_DELAY) {
+            if self.restarted_at.get(node).is_none_or(|at| now.since(*at) > REPORT_DELAY) {
                 self.reported.insert(*node);
             }
         }
     }
 
-    pub(super) fn record_return(&mut self, node: NodeId, now: Time) {
+    pub(super) fn record_restart(&mut self, node: NodeId, now: Time) {
         self.reported.remove(&node);
-        self.returned_at.insert(node, now);
+        self.restarted_at.insert(node, now);
     }
 
     /// Whether the balancer must wait for the result of a probe, or for the next one.

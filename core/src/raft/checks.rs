@@ -87,13 +87,16 @@ impl RaftHandle {
         self.replicate_empty_entry(obstacle).await
     }
 
-    /// Whether `to`, which has just proved to be healthy, can take over. If it has the whole log, no entry is appended:
-    /// OpenRaft refuses that once the lease of a slow leader has expired.
+    /// Whether `to`, which has just proved to be healthy, can take over. Once the lease of a slow leader has expired,
+    /// OpenRaft refuses the empty entry, so it is enough that `to` has the whole log. Until then the entry is needed: a
+    /// follower that has just woken takes over only after it has stored one.
     pub(crate) async fn can_transfer_to_healthy(&self, to: ReplicaId) -> bool {
+        if self.leads_a_quorum() {
+            return self.check_transfer_target(to).await.is_ok();
+        }
         let last = self.raft.metrics().borrow_watched().last_log_index;
-        let has_whole_log = last.is_some_and(|last| self.status().matched.contains(&(to, last)));
-        if has_whole_log { self.check_voter(to) } else { self.check_transfer_target(to).await }
-            .is_ok()
+        last.is_some_and(|last| self.status().matched.contains(&(to, last)))
+            && self.check_voter(to).is_ok()
     }
 
     /// Checks that `to` votes in the newest membership, and that this is committed. It need not be applied: a leader

@@ -99,6 +99,21 @@ fn sleeping_shards_return_to_a_slow_node_only_when_it_is_fast_again() {
     let mut simulation = run(&options, "load on\nwait 1 s\nload off");
     observe(&mut simulation, &slow_links(&[(1, 2), (1, 3)], 65), 10);
     assert_eq!(count(&observe(&mut simulation, "", 40), is_transfer), 0);
+    let gap = "cut_off n1 from=placement\nafter 6 s reconnect n1 to=placement";
+    assert_eq!(count(&observe(&mut simulation, gap, 70), is_transfer), 0);
     observe(&mut simulation, "heal", 130);
     assert_eq!(simulation.view().shards.iter().filter(|shard| shard.leader == Some(1)).count(), 2);
+}
+
+#[test]
+fn a_slow_leader_hands_over_while_its_shard_falls_asleep() {
+    for wait_ms in (400..=900).step_by(100) {
+        let options = Options { sleep_after_ms: 1_500, clients: 1, ..Options::seeded(7) };
+        let mut simulation = run(&options, &format!("wait 1 s\nwrite 17 4\nwait {wait_ms} ms"));
+        let script =
+            "slow_link n1 n2 by_ns=120ms\nslow_link n1 n3 by_ns=120ms\nafter 1300 ms write 17 5";
+        let events = observe(&mut simulation, script, 5);
+        let step_downs = count(&events, |kind| matches!(kind, EventKind::SteppedDown { .. }));
+        assert_eq!((count(&events, is_transfer), step_downs), (1, 0), "after {wait_ms} ms");
+    }
 }
