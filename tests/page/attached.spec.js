@@ -78,7 +78,11 @@ test('five processes run the four phases, and one is killed and restarted', asyn
   const n1 = Number(output.match(/kill -9 (\d+)/)?.[1]);
   expect(isRunning(n1)).toBe(true);
   await button(page, 'Break something').click();
-  await expect(page.locator('#headline')).toContainText('took over');
+  await expect.poll(async () => (await placement(page)).shard_a).toMatch(/^[^L] .*L/);
+  // A busy machine adds outages of its own, and the headline then sums them up.
+  await expect(page.locator('#headline')).toContainText(
+    /took over|could not be written for up to|several write outages/,
+  );
   expect(isRunning(n1)).toBe(false);
   await button(page, 'Fix it').click();
   await expect(columnOf(page, 1)).toHaveText('n1');
