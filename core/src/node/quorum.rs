@@ -12,19 +12,16 @@ impl Node {
     pub(super) async fn check_quorums(self) {
         let context = &self.0.context;
         let interval = Duration::from_millis(context.raft.heartbeat_interval);
-        let mut was_spared = false;
         loop {
             let before = context.runtime.now();
             context.runtime.sleep(interval).await;
             self.check_sleeping_shards();
-            // A node that was frozen has sent no heartbeats. Its followers may still wait for it, so its leaders get one more
-            // interval to reach them. The next check is made in any case.
-            let is_late = context.runtime.now().since(before) > interval * 2;
-            was_spared = is_late && !was_spared;
-            if !was_spared {
-                self.depose_leaders_without_quorum();
-                self.replicas().iter().for_each(Replica::hand_over_if_slow);
-            }
+            // A node that was paused has sent no heartbeats, and its followers may still wait for it. So a late check deposes
+            // only the leaders that had no quorum before the pause.
+            let elapsed = context.runtime.now().since(before);
+            let pause = if elapsed > interval * 2 { elapsed } else { Duration::ZERO };
+            self.depose_leaders_without_quorum(pause);
+            self.replicas().iter().for_each(Replica::hand_over_if_slow);
             self.hand_over_if_stalled();
             self.cancel_overdue_merges();
             self.campaign_where_leaderless(interval);
@@ -33,9 +30,11 @@ impl Node {
 
     /// Restarts leaders without a quorum as followers, because OpenRaft has no way to step down. Followers
     /// that still hear such a leader would not elect another one, and the shard would stop for ever.
-    fn depose_leaders_without_quorum(&self) {
+    fn depose_leaders_without_quorum(&self, pause: Duration) {
         let mut deposed = self.replicas();
-        deposed.retain(|r| r.raft().is_some_and(|raft| raft.is_leader() && !raft.leads_a_quorum()));
+        deposed.retain(|r| {
+            r.raft().is_some_and(|raft| raft.is_leader() && !raft.leads_a_quorum_despite(pause))
+        });
         for leader in deposed.iter().filter(|leader| !leader.may_hand_over_soon()) {
             leader.stop();
             let ReplicaAddress { node, shard, replica } = leader.address();

@@ -203,19 +203,25 @@ impl RaftHandle {
     /// 0.10.0, OpenRaft would wait for ever if the target was removed meanwhile
     /// (docs/findings/transfer-without-end.md).
     pub fn leads_a_quorum(&self) -> bool {
+        self.leads_a_quorum_despite(Duration::ZERO)
+    }
+
+    /// The same for a replica whose node has just been paused. The `pause` does not count.
+    pub(crate) fn leads_a_quorum_despite(&self, pause: Duration) -> bool {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
         let membership = metrics.membership_config.membership();
         let is_only_voter = membership.voter_ids().all(|voter| voter == self.address.replica);
         let confirmed = metrics.last_quorum_acked.map(|at| *at).max(self.role_since.get());
-        let is_recent = |at: LocalInstant| C::now() - at <= self.longest_election_timeout();
+        let is_recent = |at: LocalInstant| C::now() - at <= self.longest_election_timeout() + pause;
         let has_quorum = is_only_voter || confirmed.is_some_and(is_recent);
         plant!(DeposedLeaderBelieved => let has_quorum = true);
         let transfer = self.transfer_started.get().filter(|at| Some(*at) > self.role_since.get());
         metrics.state == ServerState::Leader && has_quorum && transfer.is_none_or(is_recent)
     }
 
-    /// The other members that have not answered this leader within the shortest election timeout.
+    /// The other members that have not answered this leader within the shortest election timeout. A leader that has just
+    /// won or woken has not waited for so long.
     pub fn silent(&self) -> Vec<ReplicaId> {
         let now = C::now();
         let timeout = Duration::from_millis(self.raft.config().election_timeout_min);
@@ -223,7 +229,10 @@ impl RaftHandle {
         let metrics = metrics.borrow_watched();
         let others = metrics.heartbeat.iter().flatten();
         let others = others.filter(|(replica, _)| **replica != self.address.replica);
-        let silent = others.filter(|(_, at)| at.as_ref().is_none_or(|at| now - **at > timeout));
+        let silent = others.filter(|(_, answered)| {
+            let since = answered.map(|at| *at).max(self.role_since.get());
+            since.is_some_and(|at| now - at > timeout)
+        });
         silent.map(|(replica, _)| *replica).collect()
     }
 

@@ -19,3 +19,21 @@ fn a_leader_that_was_frozen_briefly_stays() {
         }
     }
 }
+
+#[test]
+fn a_leader_stays_if_a_quorum_has_answered_it_between_its_pauses() {
+    for (seed, gap_ms) in (1..).zip([20, 50, 100, 150, 250]) {
+        let mut simulation = run(&Options::seeded(seed), "load on\nwait 1 s");
+        let pauses = format!("pause n1 for 1500 ms\nwait {gap_ms} ms\n").repeat(3);
+        let events = observe(&mut simulation, &pauses, 1);
+        let steps = count(&events, |kind| matches!(kind, EventKind::SteppedDown { .. }));
+        assert_eq!(steps, 0, "{gap_ms} ms between the pauses");
+    }
+}
+
+#[test]
+fn pauses_do_not_keep_a_leader_without_a_quorum_in_office() {
+    let mut simulation = run(&Options::default(), "wait 1 s\nisolate n1");
+    let events = observe(&mut simulation, &"pause n1 for 500 ms\nwait 20 ms\n".repeat(4), 0);
+    assert_eq!(count(&events, |kind| matches!(kind, EventKind::SteppedDown { .. })), 1);
+}

@@ -26,6 +26,16 @@ fn a_replica_needs_at_most_two_snapshots() {
     }
 }
 
+/// The offer of a snapshot times out after 1.5 s.
+#[test]
+fn a_replica_catches_up_over_a_link_with_a_delay_of_more_than_a_second() {
+    let script = "load on\nafter 1 s crash n3\nwait 2 s\nslow_link n1 n3 by_ns=1400ms";
+    let mut simulation = run(&Options::default(), script);
+    let events = observe(&mut simulation, "restart n3", 20);
+    let snapshots = count(&events, |kind| matches!(kind, EventKind::SnapshotInstalled { .. }));
+    assert!((1..=2).contains(&snapshots), "{snapshots} snapshots");
+}
+
 /// Given a follower that needs a snapshot, and never gets it.
 #[test]
 fn the_log_is_not_kept_for_a_dead_replica() {

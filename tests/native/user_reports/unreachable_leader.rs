@@ -20,6 +20,22 @@ fn a_move_is_carried_out() {
     }
 }
 
+/// The leader has just woken for the move, and some of its followers have not answered it yet.
+#[test]
+fn no_step_is_refused_while_placement_reaches_a_quorum() {
+    for seed in 1..=10 {
+        let options = Options { sleep_after_ms: 1_500, ..Options::seeded(seed) };
+        let mut simulation = run(&options, "wait 5 s\ncut_off n1 from=placement\nwait 10 s");
+        let events = observe(&mut simulation, "move shard_a n2 n3 n4", 1);
+        assert_eq!(
+            count(&events, |e| matches!(e, EventKind::StepRefused { .. })),
+            0,
+            "seed {seed}"
+        );
+        assert_eq!(nodes_of_first_shard(&simulation), [2, 3, 4], "seed {seed}");
+    }
+}
+
 /// Placement has never heard of this leader.
 #[test]
 fn a_move_is_carried_out_after_a_restart_of_placement() {
