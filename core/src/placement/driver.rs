@@ -5,7 +5,7 @@
 //! new report and carries the epoch in it, so an order may be repeated, delayed or lost. After a
 //! crash, a new driver continues.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::StreamExt;
@@ -13,6 +13,7 @@ use futures::channel::mpsc::{Receiver, Sender, channel};
 use futures::future::{Either, select};
 use litemap::LiteMap;
 
+use super::log_history::LogHistory;
 use super::plan::{self, Layout, NextAction, Obstacles, next_step};
 use super::store::ReplicaLocation;
 use super::{OWNER, Placement, quorum};
@@ -46,7 +47,7 @@ const LEADER_QUERIES_MAX: usize = 12;
 pub(super) struct DriverHandle {
     /// Wakes the driver. Holds at most one wake-up.
     wake: Sender<()>,
-    /// What the driver is doing or waiting for.
+    /// What the driver is doing or waiting for. Never empty: without a note, placement counts as idle.
     pub(super) note: String,
     /// When it last made a step, or was created.
     pub(super) advanced_at: Time,
@@ -74,8 +75,7 @@ struct Driver {
     last_attempt: Option<Attempt>,
     /// The learners that lag.
     learners: LiteMap<ReplicaId, LearnerProgress>,
-    /// The last index of the leader's log at the last reports, oldest first.
-    log_history: VecDeque<(Time, u64)>,
+    log_history: LogHistory,
     /// The last recorded refusal. The same one is recorded only once.
     refused: Option<(PlacementStep, Refusal)>,
 }
@@ -109,7 +109,7 @@ impl Placement {
         }
         let (wake, woken) = channel(0);
         let advanced_at = self.0.runtime.now();
-        let note = Default::default();
+        let note = format!("{shard}: waits for a report of its leader");
         let is_leaderless = Default::default();
         active.drivers.insert(shard, DriverHandle { wake, note, advanced_at, is_leaderless });
         let last_attempt = Default::default();
@@ -304,7 +304,7 @@ impl Driver {
     fn obstacles(&mut self, report: &ShardReport, layout: &Layout) -> Obstacles {
         let now = self.placement.0.runtime.now();
         let learner_timeout = self.placement.0.policy.get().learner_timeout;
-        let old_log = self.old_log(report.last_log);
+        let old_log = self.placement.old_log(&mut self.log_history, report);
         let behind: Vec<(Member, u64)> = plan::behind(report, layout, old_log).collect();
         self.learners.retain(|replica, _| behind.iter().any(|(m, _)| m.replica == *replica));
         let mut overdue = BTreeSet::new();
@@ -336,21 +336,6 @@ impl Driver {
         let backing_off =
             layout.nodes().filter(|node| backoffs.is_backing_off(*node, now)).collect();
         Obstacles { unavailable, overdue, unneeded_learner, lost_with_disk, backing_off, old_log }
-    }
-
-    /// The last index that the leader's log had [`learner_lag_max`](super::Policy::learner_lag_max) ago;
-    /// `None` if placement does not know it yet. Also records the current `last_log`.
-    fn old_log(&mut self, last_log: u64) -> Option<u64> {
-        let now = self.placement.0.runtime.now();
-        let age = self.placement.0.policy.get().learner_lag_max;
-        self.log_history.push_back((now, last_log));
-        // Keeps one report that is old enough.
-        while self.log_history.get(1).is_some_and(|(at, _)| now.since(*at) >= age) {
-            self.log_history.pop_front();
-        }
-        plant!(LagCountedInEntries => return None);
-        let oldest = self.log_history.front().filter(|(at, _)| now.since(*at) >= age);
-        oldest.map(|(_, index)| *index)
     }
 
     /// Whether it is too early to repeat `step`, which was ordered in the same `state` before. If not, the

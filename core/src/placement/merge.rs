@@ -14,10 +14,13 @@ use std::time::Duration;
 use futures::StreamExt;
 use futures::channel::mpsc::channel;
 
+use super::log_history::LogHistory;
+use super::plan::has_caught_up;
 use super::store::MergeIntent;
 use super::{Layout, MERGED_KEYS_MAX, MergeError, OWNER, Placement, STUCK_AFTER};
 use crate::event::{EventKind, MergeFailure, MergeStep, PlacementStep};
 use crate::id::{NodeId, ShardId};
+use crate::insertion_sort;
 use crate::key::{Descriptor, Member};
 use crate::message::{OrderReply, PlacementOrder};
 use crate::raft::entry::Merge;
@@ -149,8 +152,9 @@ impl Placement {
             runtime.sleep(RETRY_DELAY).await;
         }
         let deadline = runtime.now() + STUCK_AFTER;
+        let mut histories = Default::default();
         loop {
-            let result = self.check_ready(shards).await;
+            let result = self.check_ready(shards, &mut histories).await;
             if result.is_ok() || runtime.now() >= deadline {
                 return result;
             }
@@ -173,10 +177,26 @@ impl Placement {
         }
     }
 
-    async fn check_ready(&self, shards: [ShardId; 2]) -> Result<[Descriptor; 2], MergeFailure> {
+    async fn check_ready(
+        &self,
+        shards: [ShardId; 2],
+        histories: &mut [LogHistory; 2],
+    ) -> Result<[Descriptor; 2], MergeFailure> {
         let mut ready = Vec::new();
-        for shard in shards {
-            let (_, report) = self.ask_leader(shard).await.ok_or(MergeFailure::NoLeader(shard))?;
+        for (shard, history) in shards.into_iter().zip(histories) {
+            let (leader, report) =
+                self.ask_leader(shard).await.ok_or(MergeFailure::NoLeader(shard))?;
+            // A replica knows whether it works, but only its leader knows whether it lacks entries.
+            let old_log = self.old_log(history, &report);
+            let lags = |m: &&Member| {
+                report.silent.contains(&m.replica) || !has_caught_up(&report, m.replica, old_log)
+            };
+            let followers = report.descriptor.members.iter().filter(|m| m.node != leader);
+            let mut failed: Vec<NodeId> = followers.filter(lags).map(|m| m.node).collect();
+            if !failed.is_empty() {
+                insertion_sort::by_key(&mut failed, |node| *node);
+                return Err(MergeFailure::NotReady(failed));
+            }
             self.confirm_all(&report.descriptor, false).await.map_err(MergeFailure::NotReady)?;
             ready.push(report.descriptor);
         }

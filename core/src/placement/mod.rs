@@ -9,6 +9,7 @@
 //! heartbeats  which nodes are live, and who leads each shard
 //! driver      a task for each shard that has not reached its target
 //! plan        chooses the next step
+//! log_history where a leader's log ended a moment ago
 //! quorum      refuses steps that would leave a shard without a live quorum
 //! destroy     a task for each replica that must be destroyed
 //! load        splits hot shards and balances the nodes
@@ -30,6 +31,7 @@ mod driver;
 mod heartbeats;
 pub mod hot;
 mod load;
+mod log_history;
 mod merge;
 mod mergeable;
 mod outages;
@@ -334,7 +336,7 @@ impl Placement {
             return "placement is down".into();
         }
         let active = self.0.active.borrow();
-        let notes = active.drivers.values().map(|d| d.note.as_str()).filter(|n| !n.is_empty());
+        let notes = active.drivers.values().map(|d| d.note.as_str());
         let mut notes: Vec<&str> =
             active.merges.iter().map(|merge| merge.note.as_str()).chain(notes).collect();
         let more = notes.len().saturating_sub(SHARDS_NOTED_MAX);

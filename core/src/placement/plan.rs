@@ -202,7 +202,11 @@ pub(super) fn behind<'a>(
 
 /// Whether a replica is close enough to its leader to vote or to lead. Under constant load it may never be within a few
 /// entries, so it is also enough that it has `old_log`, where the leader's log ended a moment ago.
-fn has_caught_up(report: &ShardReport, replica: ReplicaId, old_log: Option<u64>) -> bool {
+pub(super) fn has_caught_up(
+    report: &ShardReport,
+    replica: ReplicaId,
+    old_log: Option<u64>,
+) -> bool {
     let matched = matched(report, replica);
     let has_old_entries = old_log.is_some_and(|old| matched >= old);
     // A replica that has never answered has not caught up, however short the log is.

@@ -28,6 +28,30 @@ fn nothing_is_frozen_while_a_replica_is_not_ready() {
     assert_eq!(run.interruptions(), []);
 }
 
+/// The replica works, and placement reaches it. But it would not get the freeze in time.
+#[test]
+fn nothing_is_frozen_while_a_replica_does_not_follow_its_leader() {
+    for (load, sleep_after_ms) in [("on", 0), ("off", 0), ("off", 1_500)] {
+        for fault in ["cut n2 n3", "cut n1 n3", "isolate n3", "slow_link n2 n3 by_ns=1400ms"] {
+            let options = Options { sleep_after_ms, ..two_shards(7) };
+            let mut run = run(&options, &format!("load {load}\nwait 3 s\n{fault}\nwait 2 s"));
+            let events = observe(&mut run, MERGE, 5);
+            let name = format!("{fault}, load {load}, sleep after {sleep_after_ms} ms");
+            assert_eq!(failure(&events), Some(MergeFailure::NotReady(vec![NodeId(3)])), "{name}");
+            assert_eq!(position(&events, "shard_frozen"), None, "{name}");
+        }
+    }
+}
+
+/// Under load, it always lacks the entries that are on their way.
+#[test]
+fn a_distant_replica_does_not_prevent_a_merge() {
+    let far = "slow_link n1 n3 by_ns=130ms\nslow_link n2 n3 by_ns=130ms\nwait 1 s";
+    let mut run = under_load(&Options { clients: 30, ..two_shards(7) });
+    continue_with(&mut run, &format!("{far}\n{MERGE}\nwait 3 s"));
+    assert_eq!(ranges(&run), MERGED);
+}
+
 /// Otherwise the operator could not move the left shard off that node, for as long as a move may take.
 #[test]
 fn a_merge_does_not_wait_for_a_move_to_a_dead_node() {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use crate::user_reports::{continue_with, run};
 use crate::world::{A, B, N1, N2, N3, N4, N5, World, leads, split_applied};
 use shardscope_sim::{
     Command, CommandError, Condition, EventKind, Key, MessageKind, NodeId, Options, PlacementStep,
@@ -419,5 +420,15 @@ fn lost_duplicated_or_late_orders_do_no_harm() {
             |k: &&EventKind| matches!(k, EventKind::ReplicaStarted { node: N4 | N5, shard: A, .. });
         assert_eq!(world.events_since(0).filter(started).count(), 2);
         world.assert_recovers();
+    }
+}
+
+/// An empty note means that placement is idle, as `shardscope status` says.
+#[test]
+fn placement_has_a_note_from_the_start_of_a_move_to_its_end() {
+    let mut simulation = run(&Options::default(), "wait 1 s\nmove shard_a n3 n4 n5");
+    while simulation.view().shards[0].voters != [3, 4, 5] {
+        assert_ne!(simulation.view().placement_note, "", "at {}", simulation.time());
+        continue_with(&mut simulation, "wait 1 ms");
     }
 }

@@ -29,7 +29,7 @@ pub enum MergeFailure {
     NotColocated,
     /// No leader of this shard answered.
     NoLeader(ShardId),
-    /// These nodes did not confirm that their replicas are up to date.
+    /// The replicas on these nodes did not keep up with their leader, or did not confirm that they work.
     NotReady(Vec<NodeId>),
     /// These nodes did not confirm that their replicas are durably frozen.
     NotConfirmed(Vec<NodeId>),
@@ -44,7 +44,7 @@ impl Display for MergeFailure {
         match self {
             Self::NotColocated => write!(f, "the shards did not reach the same nodes"),
             Self::NoLeader(shard) => write!(f, "no leader of {shard} answered"),
-            Self::NotReady(nodes) => write!(f, "{} did not confirm being ready", list(nodes)),
+            Self::NotReady(nodes) => write!(f, "{} did not become ready in time", list(nodes)),
             Self::NotConfirmed(nodes) => {
                 write!(f, "{} did not confirm the freeze when asked", list(nodes))
             }

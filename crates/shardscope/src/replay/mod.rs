@@ -34,6 +34,9 @@ A recording is what the page saves with \"Save as a file\". A script is a text w
   wait 5 s
 The tab \"Script\" of the page runs the same scripts. A run ends with its script, so end with a wait to see what follows.
 
+The result has a row for each shard, with a letter for each node: L leader, F follower, C candidate, N learner,
+U a replica that is still empty or does not run, – no replica.
+
 Exit codes:
   0  the run is the same as in the recording, or the script has ended; no property is violated
   1  the run differs, or a property is violated
