@@ -174,7 +174,8 @@ impl Test {
         let [one, other] =
             [&one, &other].map(|events| events.get(at).map_or("the run has ended", String::as_str));
         panic!(
-            "two runs with seed {seed} differ, so a failure could not be repeated. The first difference:\n  {one}\n  {other}\n\
+            "two runs with seed {seed} differ, so a failure could not be repeated. The first difference, in the simulator's \
+             own events, whose terms and ids are not OpenRaft's:\n  {one}\n  {other}\n\
              Usual reasons: {}",
             if crate::system::SIMULATES_TOKIO {
                 "the names or times of files, the id of the process, `/dev/urandom`, the processor's cycle counter, and something \

@@ -6,7 +6,7 @@
 
 use std::any::Any;
 use std::collections::BTreeMap;
-use std::fmt::Debug;
+use std::fmt::{self, Debug};
 use std::marker::PhantomData;
 
 use crate::debug_digest::debug_digest;
@@ -45,8 +45,8 @@ pub(crate) struct Replay<D, R, M, F> {
     expected: BTreeMap<u64, (Request, R)>,
     /// The requests of the application's own clients, by their digest.
     sent: BTreeMap<u64, Sent>,
-    /// The last entry with a request that was in the log before.
-    repeated: Option<String>,
+    /// The last request that came into the log once too often.
+    repeated: Option<Repetition>,
 }
 
 /// Equal requests of the application's own clients.
@@ -55,6 +55,25 @@ struct Sent {
     count: usize,
     /// The entries with this request.
     entries: Vec<u64>,
+    /// The last time that it came into the log once too often.
+    repeated: Option<Repetition>,
+}
+
+/// A request that is in the log more often than clients were asked to send it.
+#[derive(Clone)]
+struct Repetition {
+    request: Request,
+    entries: [u64; 2],
+}
+
+impl fmt::Display for Repetition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { request, entries: [first, again] } = self;
+        write!(
+            f,
+            "a client sent \"{request}\" once more: it is in entry {first} and in entry {again}"
+        )
+    }
 }
 
 impl<D, R, M: Default, F> Replay<D, R, M, F> {
@@ -83,9 +102,8 @@ impl<D: Debug + 'static, R, M, F> Replay<D, R, M, F> {
             return false;
         }
         let first = sent.entries.last().copied().unwrap_or_default();
-        self.repeated = Some(format!(
-            "a client sent \"{request}\" once more: it is in entry {first} and in entry {index}"
-        ));
+        sent.repeated = Some(Repetition { request: request.clone(), entries: [first, index] });
+        self.repeated.clone_from(&sent.repeated);
         true
     }
 }
@@ -146,10 +164,35 @@ where
         }
         let expected = entries.iter().find_map(expected);
         let expected = expected.map_or("no more answers".to_owned(), |right| format!("{right:?}"));
-        let repeated = self.repeated.as_ref();
-        let repeated = repeated.map_or(String::new(), |text| format!(". Before that, {text}"));
+        let repeated = match (sent.and_then(|sent| sent.repeated.as_ref()), &self.repeated) {
+            (Some(own), _) => format!(". Before that, {own}"),
+            (None, Some(other)) => {
+                format!(". This or an earlier repetition may be related: {other}")
+            }
+            (None, None) => String::new(),
+        };
         Err(format!(
             "a client got the answer {answer:?} to \"{request}\". By the model, it is {expected}{repeated}"
         ))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_wrong_answer_names_the_repetition_of_its_own_request_first() {
+        let mut model = Replay::new(|(): &mut (), _: &&str, _| 0_u8);
+        let [own, other, single] = ["own", "other", "single"]
+            .map(|name| Request { value: std::rc::Rc::new(name), text: |_| String::new() });
+        [&own, &other, &single].into_iter().for_each(|request| model.sent(request));
+        for (index, request) in (1..).zip([&own, &own, &other, &other, &single]) {
+            model.apply(index, request);
+        }
+        let mut report = |request| model.check_request(0, request, &1_u8).expect_err("it is wrong");
+        let (of_own, of_single) = (report(&own), report(&single));
+        assert!(of_own.contains("Before that") && of_own.ends_with("1 and in entry 2"), "{of_own}");
+        assert!(of_single.contains("may be related"), "{of_single}");
     }
 }

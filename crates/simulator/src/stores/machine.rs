@@ -119,7 +119,12 @@ impl NodeStores {
             );
         } else if found != snapshot {
             self.report("its membership is installed", format_args!(
-                "has installed a snapshot up to {last}, but `applied_state` does not return the snapshot's membership"
+                "has installed a snapshot up to {last}, but `applied_state` does not return the snapshot's membership. \
+                 It returns {} with {}, and the snapshot's metadata has {} with {}",
+                membership_text(found.membership),
+                found.members,
+                membership_text(snapshot.membership),
+                snapshot.members
             ));
         }
         self.installed.set(snapshot.last);

@@ -1,7 +1,7 @@
 //! Checks that a node's stores return log ids and memberships unchanged.
 
 use super::NodeStores;
-use crate::raft::{Applied, LogId};
+use crate::raft::{Applied, LogId, entry_text};
 
 impl NodeStores {
     /// `call` has returned `id` as that of a committed entry, described by `role`.
@@ -19,10 +19,17 @@ impl NodeStores {
     pub(crate) fn check_applied(&self, call: &str, found: &Applied) {
         self.check_id(call, "its last entry", found.last);
         self.check_id(call, "the entry of its membership", found.membership);
-        let given = found.membership.and_then(|id| self.observer.membership_in(id));
-        let Some(given) = given.filter(|given| given.members_digest != found.digest) else {
-            return;
+        let is_applied = |id: &LogId| self.observer.applied_at(id.index) == Some(*id);
+        let Some(id) = found.membership.filter(is_applied) else { return };
+        let Some(given) = self.observer.membership_in(id) else {
+            return self.report("a membership keeps its id", format_args!(
+                "'s {call} returns {id} as the entry of its membership, but that entry has none. The last membership up to there is in {}",
+                entry_text(self.observer.membership_at(Some(id)))
+            ));
         };
+        if given.members_digest == found.digest {
+            return;
+        }
         let difference = match given.members.filter(|members| *members != found.members) {
             Some(members) => format!("it has {}, but that entry has {members}", found.members),
             None => {

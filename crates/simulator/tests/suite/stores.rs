@@ -194,6 +194,7 @@ fn a_dropped_callback_is_named() {
 fn a_changed_membership_is_found() {
     is_found(Variant::HalfOfJoint, &["with changes: it has voters"]);
     is_found(Variant::SnapshotWithOtherNodes, &["but other `Node` values"]);
+    is_found(Variant::SnapshotWithLateMembership, &["but that entry has none"]);
 }
 
 #[test]

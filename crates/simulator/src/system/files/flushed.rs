@@ -35,6 +35,10 @@ impl Flushed {
     /// Everything in these folders is durable.
     pub(super) fn reset(&mut self, folders: &[PathBuf]) {
         *self = Self::default();
+        self.flush_all(folders);
+    }
+
+    pub(super) fn flush_all(&mut self, folders: &[PathBuf]) {
         super::remains::list(folders).iter().for_each(|(path, _)| self.flush(path));
     }
 

@@ -86,6 +86,12 @@ enum Operation {
     /// It opens the file, and empties it.
     Empty,
     Flush,
+    /// It flushes the whole file system.
+    #[cfg_attr(
+        not(all(target_os = "linux", target_pointer_width = "64")),
+        expect(dead_code, reason = "only Linux has it")
+    )]
+    FlushAll,
     /// It deletes the file, or moves another one in its place.
     Replace,
 }
@@ -283,14 +289,13 @@ impl Files {
         };
         let name = state.name_of(path);
         let fitting = fitting.inspect_err(|error| state.remarks.failed(name, operation, error))?;
-        if matches!(operation, Operation::Flush | Operation::Replace) {
-            state.remarks.flushed(name);
-        }
+        state.remarks.succeeded(name, operation);
         match (&mut state.flushed, operation) {
             (Some(flushed), Operation::Write(bytes)) => flushed.keep(path, bytes.clone()),
             (Some(flushed), Operation::Resize(length)) => flushed.keep(path, *length..u64::MAX),
             (Some(flushed), Operation::Empty) => flushed.keep(path, 0..u64::MAX),
             (Some(flushed), Operation::Flush) => flushed.flush(path),
+            (Some(flushed), Operation::FlushAll) => flushed.flush_all(&state.folders),
             (Some(flushed), Operation::Replace) => flushed.forget(path),
             _ => {}
         }

@@ -20,7 +20,7 @@ impl Remarks {
     pub(super) fn failed(&mut self, path: &Path, operation: &Operation, error: &Error) {
         let action = match operation {
             Operation::Read => "a read of",
-            Operation::Flush => "a flush of",
+            Operation::Flush | Operation::FlushAll => "a flush of",
             Operation::Write(_) => "a write to",
             _ => "a change of",
         };
@@ -40,8 +40,12 @@ impl Remarks {
         self.written_back.insert(path);
     }
 
-    pub(super) fn flushed(&mut self, path: &Path) {
-        self.written_back.remove(path);
+    pub(super) fn succeeded(&mut self, path: &Path, operation: &Operation) {
+        match operation {
+            Operation::Flush | Operation::Replace => drop(self.written_back.remove(path)),
+            Operation::FlushAll => self.written_back.clear(),
+            _ => {}
+        }
     }
 
     pub(super) fn crashed(&mut self, is_power_loss: bool) {

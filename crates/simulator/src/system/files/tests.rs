@@ -53,6 +53,21 @@ fn a_power_loss_leaves_what_was_flushed() -> io::Result<()> {
     Ok(())
 }
 
+#[cfg(all(target_os = "linux", target_pointer_width = "64"))]
+#[test]
+fn a_flush_of_the_file_system_covers_all_files_of_the_node() -> io::Result<()> {
+    let (host, folder) = node(true);
+    let [before, after] = ["before", "after"].map(|name| folder.path().join(name));
+    fs::write(&before, "flushed")?;
+    let any = File::open(folder.path())?;
+    // SAFETY: the call takes no pointer.
+    assert_eq!(unsafe { libc::syncfs(any.as_raw_fd()) }, 0);
+    fs::write(&after, "lost")?;
+    crash(&host);
+    assert_eq!([fs::read_to_string(before)?, fs::read_to_string(after)?], ["flushed", ""]);
+    Ok(())
+}
+
 /// Given random changes of a file, when the power fails, then the file equals a copy that was made at its last flush.
 #[test]
 fn a_power_loss_takes_back_any_change() -> io::Result<()> {

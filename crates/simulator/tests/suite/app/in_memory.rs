@@ -93,6 +93,8 @@ pub(crate) enum Variant {
     HalfOfJoint,
     /// A snapshot has other addresses.
     SnapshotWithOtherNodes,
+    /// The membership of a snapshot has the id of its last entry.
+    SnapshotWithLateMembership,
     MachineWithoutItsIndex,
     OrderOfAMap,
     AnswersFromOldCopy,
@@ -522,6 +524,10 @@ impl Backend for InMemory {
             change_membership(&mut snapshot, |_, nodes| {
                 nodes.values_mut().for_each(|node| node.addr.push('!'));
             });
+        }
+        if variant == Variant::SnapshotWithLateMembership {
+            let members = snapshot.membership.membership().clone();
+            snapshot.membership = Membership::new(snapshot.applied, members);
         }
         if variant == Variant::SnapshotTooFar {
             snapshot.applied = snapshot.applied.map(|id| LogId { index: id.index + 100, ..id });

@@ -8,8 +8,8 @@ use super::{
     Operation, announce, node_file, path_of, reading, resizing, unless_failing, writing,
     writing_parts,
 };
-use crate::system::bypass;
 use crate::system::replace::fail;
+use crate::system::{bypass, platform};
 
 replace! {
     fn pread64(file: c_int, buffer: *mut c_void, size: usize, at: off_t) -> isize, with original {
@@ -57,6 +57,12 @@ replace! {
         let Some(own) = node_file(|| path_of(file)) else { return original(file, at, size, flags) };
         bypass(|| own.0.write_back(&own.1));
         0
+    }
+
+    fn syncfs(file: c_int) -> c_int, with original {
+        let Some(own) = node_file(|| path_of(file)) else { return original(file) };
+        platform::wait_for_flush();
+        own.begin(&Operation::FlushAll).map_or_else(fail, |_| 0)
     }
 
     fn open(path: *const c_char, flags: c_int, mode: mode_t) -> c_int, with original {
