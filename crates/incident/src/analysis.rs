@@ -98,6 +98,13 @@ impl Analysis {
             memberships: timeline.memberships.clone(),
             patience_ns: timeline.patience(),
         };
+        if let Some(end) = presence.group_end {
+            analysis.notes.push(format!(
+                "from {} on, most voters have no replica of this group: it was merged into another one, or has moved to nodes \
+                 without a recording",
+                analysis.time_of_day(end)
+            ));
+        }
         analysis.note_gaps(sources, timeline);
         analysis.note_refused_writes(timeline);
         analysis

@@ -29,6 +29,8 @@ pub(crate) struct Presence {
     unknown: Vec<(NodeId, Period)>,
     /// The nodes whose files end early without a sign that they failed, and when.
     pub(crate) early_ends: Vec<(NodeId, u64)>,
+    /// When the group ended on the recorded nodes, while their processes went on.
+    pub(crate) group_end: Option<u64>,
     /// The last sign of life of each process.
     lives: BTreeMap<(NodeId, u16), u64>,
 }
@@ -40,7 +42,9 @@ impl Presence {
         hindrances: &mut Hindrances,
     ) -> Self {
         let (unknown, early_ends, lives) = Default::default();
-        let mut presence = Self { end: timeline.last, unknown, early_ends, lives };
+        let group_end = group_end(timeline);
+        let end = group_end.unwrap_or(timeline.last);
+        let mut presence = Self { end, unknown, early_ends, group_end, lives };
         for node in timeline.nodes() {
             let mut scan =
                 Scan { timeline, node, presence: &mut presence, found: Vec::new(), hindrances };
@@ -76,6 +80,29 @@ impl Presence {
     pub(super) fn end_of(&self, node: NodeId, start: u16) -> Option<u64> {
         self.lives.get(&(node, start)).copied().filter(|last| *last < self.end)
     }
+}
+
+/// When a majority of the voters had given up their replicas for good, as after a merge. At least one process must have
+/// done so while it ran: a replica that is missing after a restart may have been lost.
+fn group_end(timeline: &Timeline<'_>) -> Option<u64> {
+    let departure = |node| {
+        let mut states = timeline.states(node).rev();
+        let (mut absent, _) = states.next().filter(|(_, raft)| raft.state == State::Absent)?;
+        for (fact, raft) in states {
+            if raft.state != State::Absent {
+                return Some((node, absent.at, fact.start == absent.start));
+            }
+            absent = fact;
+        }
+        None
+    };
+    let departures: Vec<(NodeId, u64, bool)> = timeline.nodes().filter_map(departure).collect();
+    let is_end = |end: &u64| {
+        let so_far = || departures.iter().filter(|(_, at, _)| at <= end);
+        timeline.is_majority(*end, |voter| so_far().any(|(node, ..)| *node == voter))
+            && so_far().any(|(node, _, has_run)| *has_run && timeline.voters(*end).contains(node))
+    };
+    departures.iter().map(|(_, at, _)| *at).filter(is_end).min()
 }
 
 /// Goes through the records of one node.

@@ -1,10 +1,13 @@
 //! Each node records its shards, without any option.
 
+use std::time::Duration;
+
 use openraft_recorder::Recording;
 use shardscope_core::traffic::Endpoint;
 use shardscope_incident::Incident;
 
 use crate::cluster::Cluster;
+use crate::merges::{merge, split_cluster};
 use crate::waiting::wait_for;
 
 #[test]
@@ -41,4 +44,31 @@ fn the_recordings_of_a_shard_name_its_killed_leader() {
             outages.any(|one| one.to_ns > Some(fault.at_ns) && one.leader_after != Some(leader.0))
         })
     });
+}
+
+#[test]
+fn a_shard_has_no_outage_after_it_was_merged_away() {
+    let cluster = split_cluster();
+    let folder = cluster.processes.folder().to_owned();
+    let read = || {
+        let read = |node| Recording::read(folder.join(format!("n{node}/shard_b.flight")));
+        let recordings = (1..=3).map(read).collect::<Result<_, _>>();
+        Incident::new(recordings.map_err(|error| error.to_string())?)
+    };
+    wait_for("a leader of shard_b is recorded", || {
+        let outages = read()?.outages;
+        outages.iter().all(|one| one.to_ns.is_some()).then_some(()).ok_or(format!("{outages:#?}"))
+    });
+
+    merge(&cluster);
+    // Long enough for an outage of an idle shard.
+    std::thread::sleep(Duration::from_secs(2));
+
+    let outages = wait_for("the recordings show the end of shard_b", || {
+        let Incident { outages, notes, .. } = read()?;
+        let has_ended = notes.iter().any(|note| note.contains("was merged into another one"));
+        has_ended.then_some(outages).ok_or(format!("{notes:#?}"))
+    });
+    let lasting = outages.iter().filter(|one| one.to_ns.is_none());
+    assert_eq!(lasting.count(), 0, "{outages:#?}");
 }

@@ -6,7 +6,7 @@ use shardscope_server::placement::PlacementConfig;
 use crate::cluster::{Cluster, node};
 use crate::counters::{Counter, Counters};
 
-fn split_cluster() -> Cluster {
+pub(crate) fn split_cluster() -> Cluster {
     let cluster = Cluster::start();
     assert_eq!(cluster.run(&["put", "700", "7"]), "done");
     cluster.run(&["split", "500"]);
