@@ -33,7 +33,7 @@ fn answered(simulation: &Simulation) -> u64 {
     simulation.view().clients.iter().map(|c| c.ok).sum()
 }
 
-/// At most 20 operations, which take 200 ms, wait in the queue. The other clients get "busy" and
+/// At most 19 operations wait in the queue: with the one that is being served, they take 200 ms. The other clients get "busy" and
 /// retry. No operation fails.
 #[test]
 fn a_node_serves_its_capacity_and_rejects_requests_that_would_wait_too_long() {
@@ -50,7 +50,7 @@ fn a_node_serves_its_capacity_and_rejects_requests_that_would_wait_too_long() {
         }
     }
     assert!(busy, "no request was rejected");
-    assert_eq!(longest, 20, "the longest queue");
+    assert_eq!(longest, 19, "the longest queue");
     let leading = nodes(&simulation).into_iter().filter(|(served, _)| *served >= 95).count();
     assert!(leading >= 1, "{:?}", nodes(&simulation));
     submit(&mut simulation, Command::Load { on: false });

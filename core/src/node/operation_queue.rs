@@ -78,10 +78,16 @@ impl OperationQueue {
         }
     }
 
-    /// Maximum number of operations that may wait; at least one.
+    /// Maximum number of operations that may wait; at least one. They also wait for the one that has left the queue.
     fn queue_limit(&self) -> usize {
         let turns = self.wait_max.as_nanos().checked_div(self.service_time.as_nanos()).unwrap_or(0);
-        usize::try_from(turns).unwrap_or(QUEUE_MAX).clamp(1, QUEUE_MAX)
+        usize::try_from(turns.saturating_sub(1)).unwrap_or(QUEUE_MAX).clamp(1, QUEUE_MAX)
+    }
+
+    /// Whether a new operation could take half of the longest wait or more.
+    fn is_crowded(&self) -> bool {
+        let turns = u32::try_from(self.queued() + 1).unwrap_or(u32::MAX);
+        self.service_time.saturating_mul(turns) >= self.wait_max / 2
     }
 
     /// Clears the queue after a crash. The crash has also ended the task that serves it.
@@ -117,8 +123,7 @@ impl Node {
             context.network.reply(&reply_to, Message::Reply { write, reply });
         };
         // The clients of a busy leader also try its followers. If they waited there, they would lose their turns.
-        let crowded =
-            self.replica(shard).filter(|_| operations.queued() * 2 > operations.queue_limit());
+        let crowded = self.replica(shard).filter(|_| operations.is_crowded());
         if let Some(leader) = crowded.and_then(|replica| replica.redirection(&request)) {
             return refuse(Reply::NotLeader(Some(leader)));
         }

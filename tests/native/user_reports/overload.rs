@@ -19,3 +19,18 @@ fn no_client_waits_much_longer_than_the_others() {
         assert!(served >= node_capacity * 8 * 9 / 10, "{clients} clients: {served} operations");
     }
 }
+
+/// Given a node so slow that a single operation takes half of the time for which a client waits for a reply.
+#[test]
+fn the_clients_of_a_very_slow_node_are_served_in_turn_too() {
+    for node_capacity in [1, 2, 5, 8, 10, 12, 15] {
+        for clients in [3, 10, 30] {
+            let options = Options { clients, node_capacity, ..Options::seeded(clients.into()) };
+            let fair = Duration::from_secs(clients.into()) / node_capacity;
+            let seconds = usize::try_from(fair.as_secs()).expect("it is small") * 3 + 3;
+            let waits = latencies(&observe(&mut run(&options, "wait 1 s"), "load on", seconds));
+            let most = waits.last().expect("operations end");
+            assert!(*most <= fair * 3 / 2, "{clients} clients, {node_capacity} a second: {most:?}");
+        }
+    }
+}
