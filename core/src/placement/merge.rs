@@ -141,13 +141,14 @@ impl Placement {
         let deadline = runtime.now() + self.0.policy.get().learner_timeout;
         while shards.iter().any(|shard| self.0.active.borrow().drivers.contains_key(shard)) {
             // Until the merge ends, nobody can move the left shard off a dead node.
-            let is_dead = |member: &Member| self.silence(member.node) > STUCK_AFTER;
             let left = self.0.store.shard(shards[0]);
-            if runtime.now() >= deadline
-                || left.is_some_and(|left| left.members.iter().any(is_dead))
-            {
+            let mut nodes = left.iter().flat_map(|left| &left.members).map(|member| member.node);
+            let dead = nodes.find(|node| self.silence(*node) > STUCK_AFTER);
+            if dead.is_some() || runtime.now() >= deadline {
                 self.cancel_move(shards);
-                return Err(MergeFailure::NotColocated);
+                return Err(dead.map_or(MergeFailure::NotColocated, |node| {
+                    MergeFailure::NotReady(vec![node])
+                }));
             }
             runtime.sleep(RETRY_DELAY).await;
         }

@@ -7,7 +7,7 @@
 //! goal.
 //!
 //! OpenRaft also purges the entries after a snapshot that is still on its way. Its receiver then needs the next
-//! snapshot, and so on (consul#9609). So a leader takes no snapshot while it sends one.
+//! snapshot, and so on (consul#9609). So a leader takes no snapshot until the receiver continues from the log.
 
 use std::cell::{Cell, RefCell};
 
@@ -70,7 +70,8 @@ impl Compaction {
         self.receivers.borrow_mut().insert(follower, until);
     }
 
-    /// Records that `follower` has the snapshot. OpenRaft keeps the entries that it sends next.
+    /// Records that `follower` has stored entries again. From now on, OpenRaft keeps those that it sends. It does not keep
+    /// them after a timeout, and on a slow link the first appends time out.
     pub(super) fn release_log(&self, follower: ReplicaId) {
         self.receivers.borrow_mut().remove(&follower);
     }

@@ -206,27 +206,21 @@ impl<P: Carrier> Connection<P> {
         let last = snapshot.meta.last_log_id;
         let range = snapshot.snapshot.range;
         let compaction = self.machine.compaction();
-        let is_outdated = || compaction.is_purged_after(last.map_or(0, |id| id.index));
-        let response = match self
-            .ask(target, shard, Rpc::Offer { vote, last, range }, timeout)
-            .await?
-        {
+        match self.ask(target, shard, Rpc::Offer { vote, last, range }, timeout).await? {
             RaftReply::Offer(AppendEntriesResponse::Conflict) => {
                 compaction.keep_log_for(target, C::now() + LOG_KEPT_FOR);
-                if is_outdated() {
+                if compaction.is_purged_after(last.map_or(0, |id| id.index)) {
                     // OpenRaft offers the newer one next.
                     return Err(RPCError::Network(NetworkError::new(&Failure::Outdated)));
                 }
-                self.send_snapshot(target, shard, vote, snapshot, timeout).await?
+                self.send_snapshot(target, shard, vote, snapshot, timeout).await
             }
-            RaftReply::Offer(AppendEntriesResponse::HigherVote(vote)) => SnapshotResponse { vote },
-            RaftReply::Offer(_) => SnapshotResponse { vote },
-            _ => return Err(unreachable_peer(&Failure::WrongReply)),
-        };
-        if !is_outdated() {
-            compaction.release_log(target);
+            RaftReply::Offer(AppendEntriesResponse::HigherVote(vote)) => {
+                Ok(SnapshotResponse { vote })
+            }
+            RaftReply::Offer(_) => Ok(SnapshotResponse { vote }),
+            _ => Err(unreachable_peer(&Failure::WrongReply)),
         }
-        Ok(response)
     }
 
     async fn send_snapshot(
@@ -271,6 +265,9 @@ impl<P: Carrier> Connection<P> {
         match answer? {
             RaftReply::Append(response) => {
                 self.prompt_replies.record(target, sent);
+                if has_entries && response.is_success() {
+                    self.machine.compaction().release_log(target);
+                }
                 Ok(response)
             }
             _ => Err(unreachable_peer(&Failure::WrongReply)),

@@ -57,20 +57,22 @@ fn a_distant_replica_does_not_prevent_a_merge() {
 fn a_merge_does_not_wait_for_a_move_to_a_dead_node() {
     let mut run = run(&Options::default(), "phase 4\nload off\nwait 300 ms");
     let events = observe(&mut run, &format!("{MERGE}\ncrash n2"), 4);
-    assert_eq!(failure(&events), Some(MergeFailure::NotColocated));
+    assert_eq!(failure(&events), Some(MergeFailure::NotReady(vec![NodeId(2)])));
     continue_with(&mut run, "move shard_a n1 n3 n4\nwait 2 s");
     assert_eq!(run.view().shards[0].voters, [1, 3, 4]);
 }
 
 #[test]
 fn a_cancelled_merge_leaves_the_right_shard_where_it_was() {
-    for fault in
-        ["crash n2", "hold_disk n2", "hold_disk n2\nafter 1 s crash_placement\nrestart_placement"]
-    {
+    for (fault, why) in [
+        ("crash n2", MergeFailure::NotReady(vec![NodeId(2)])),
+        ("hold_disk n2", MergeFailure::NotColocated),
+        ("hold_disk n2\nafter 1 s crash_placement\nrestart_placement", MergeFailure::NotColocated),
+    ] {
         let options = Options { nodes: 6, ..two_shards(7) };
         let mut run = run(&options, "wait 1 s\nmove shard_b n4 n5 n6\nwait 1 s");
         let events = observe(&mut run, &format!("{MERGE}\n{fault}"), 13);
-        assert_eq!(failure(&events), Some(MergeFailure::NotColocated), "{fault}");
+        assert_eq!(failure(&events), Some(why), "{fault}");
         let nodes: Vec<_> = run.descriptors()[1].members.iter().map(|m| m.node.0).collect();
         assert_eq!(nodes, [4, 5, 6], "{fault}");
         continue_with(&mut run, "split shard_b 150\nwait 1 s");

@@ -26,14 +26,17 @@ fn a_replica_needs_at_most_two_snapshots() {
     }
 }
 
-/// The offer of a snapshot times out after 1.5 s.
+/// The first appends after the snapshot time out. Its offer would only after 1.5 s.
 #[test]
-fn a_replica_catches_up_over_a_link_with_a_delay_of_more_than_a_second() {
-    let script = "load on\nafter 1 s crash n3\nwait 2 s\nslow_link n1 n3 by_ns=1400ms";
-    let mut simulation = run(&Options::default(), script);
-    let events = observe(&mut simulation, "restart n3", 20);
-    let snapshots = count(&events, |kind| matches!(kind, EventKind::SnapshotInstalled { .. }));
-    assert!((1..=2).contains(&snapshots), "{snapshots} snapshots");
+fn a_replica_catches_up_over_a_link_with_a_round_trip_of_more_than_a_second() {
+    let script = "load on\nwait 1 s\nslow_link n1 n3 by_ns=725ms\nslow_link n3 n1 by_ns=725ms\ncrash n3\nwait 3 s";
+    for (snapshot_every, log_kept) in [(64, 16), (8, 0)] {
+        let mut simulation =
+            run(&Options { snapshot_every, log_kept, ..Options::seeded(17) }, script);
+        let events = observe(&mut simulation, "restart n3", 25);
+        let snapshots = count(&events, |kind| matches!(kind, EventKind::SnapshotInstalled { .. }));
+        assert!((1..=2).contains(&snapshots), "{snapshots} snapshots with {log_kept} entries kept");
+    }
 }
 
 /// Given a follower that needs a snapshot, and never gets it.

@@ -29,7 +29,7 @@ pub enum MergeFailure {
     NotColocated,
     /// No leader of this shard answered.
     NoLeader(ShardId),
-    /// The replicas on these nodes did not keep up with their leader, or did not confirm that they work.
+    /// These nodes were down, or their replicas did not keep up with their leader, or did not confirm that they work.
     NotReady(Vec<NodeId>),
     /// These nodes did not confirm that their replicas are durably frozen.
     NotConfirmed(Vec<NodeId>),
