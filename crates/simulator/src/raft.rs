@@ -119,7 +119,10 @@ impl fmt::Display for Members {
         let list = |nodes: &Vec<u16>| {
             nodes.iter().map(|node| format!("n{node}")).collect::<Vec<_>>().join(" ")
         };
-        write!(f, "voters {}", self.voters.iter().map(list).collect::<Vec<_>>().join(" → "))?;
+        match self.voters.iter().map(list).collect::<Vec<_>>().join(" → ") {
+            voters if voters.is_empty() => f.write_str("no voters")?,
+            voters => write!(f, "voters {voters}")?,
+        }
         match self.learners() {
             learners if learners.is_empty() => Ok(()),
             learners => write!(f, ", learners {}", list(&learners)),
@@ -187,7 +190,7 @@ pub(crate) struct Entry {
 impl Entry {
     /// Describes this entry and a changed copy of it, so that the first difference is visible.
     pub(crate) fn contrast(&self, changed: &Self) -> [String; 2] {
-        if self.text == changed.text {
+        if self.text == changed.text || changed.text.is_empty() {
             return [self.to_string(), "it with different content".to_owned()];
         }
         let equal = self.text.chars().zip(changed.text.chars()).take_while(|(a, b)| a == b).count();

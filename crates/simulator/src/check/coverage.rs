@@ -33,7 +33,7 @@ impl Coverage {
         };
         let mut text = format!("No node {actions} in these runs, so that is not tested.");
         if !made.contains(&StoreCall::InstallSnapshot) {
-            text += " A node installs a snapshot only if it falls behind the purged log, and a run has about 1,000 entries. Allow more faults, or try the defaults of `snapshot_policy` and `max_in_snapshot_log_to_keep`.";
+            text += " A node installs a snapshot only if it falls behind the purged log, and a run usually has only 500 to 1,000 entries. Allow more faults, or try the defaults of `snapshot_policy` and `max_in_snapshot_log_to_keep`.";
         }
         if !made.contains(&StoreCall::Truncate) {
             text += " A log is truncated only after a change of leader, and most faults end within a second. Allow more faults, or try the default election timeouts and at least three nodes.";

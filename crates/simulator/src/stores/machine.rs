@@ -82,17 +82,6 @@ impl NodeStores {
                 self.given.get()
             ));
         }
-        let expected = self.observer.membership_at(built.last);
-        if next_index(built.membership) < next_index(expected) {
-            self.report(
-                "a snapshot has the membership",
-                format_args!(
-                    "built a snapshot with {}, but the last membership up to its end is in {}",
-                    membership_text(built.membership),
-                    entry_text(expected)
-                ),
-            );
-        }
         self.check_applied("`build_snapshot`", built);
         self.has_current_snapshot("build_snapshot", built, current);
         let ReplicaAddress { node, shard, replica } = self.address();

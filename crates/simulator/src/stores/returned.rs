@@ -1,7 +1,7 @@
 //! Checks that a node's stores return log ids and memberships unchanged.
 
 use super::NodeStores;
-use crate::raft::{Applied, LogId, entry_text};
+use crate::raft::{Applied, LogId, entry_text, membership_text, next_index};
 
 impl NodeStores {
     /// `call` has returned `id` as that of a committed entry, described by `role`.
@@ -19,6 +19,18 @@ impl NodeStores {
     pub(crate) fn check_applied(&self, call: &str, found: &Applied) {
         self.check_id(call, "its last entry", found.last);
         self.check_id(call, "the entry of its membership", found.membership);
+        let expected = self.observer.membership_at(found.last);
+        if next_index(found.membership) < next_index(expected) {
+            return self.report(
+                "the last membership is returned",
+                format_args!(
+                    "'s {call} returns {} with {}, but the last membership up to there is in {}",
+                    entry_text(found.last),
+                    membership_text(found.membership),
+                    entry_text(expected)
+                ),
+            );
+        }
         let is_applied = |id: &LogId| self.observer.applied_at(id.index) == Some(*id);
         let Some(id) = found.membership.filter(is_applied) else { return };
         let Some(given) = self.observer.membership_in(id) else {

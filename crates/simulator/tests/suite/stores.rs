@@ -199,7 +199,14 @@ fn a_changed_membership_is_found() {
 
 #[test]
 fn a_snapshot_without_its_membership_is_found() {
-    is_found(Variant::SnapshotWithoutMembership, &["built a snapshot with"]);
+    is_found(Variant::SnapshotWithoutMembership, &["`build_snapshot` returns entry"]);
+}
+
+/// Neither a snapshot nor a restart is needed to show it.
+#[test]
+fn a_membership_that_is_not_applied_is_found_at_once() {
+    let report = counters(Variant::IgnoresMemberships).repeat(1, &[]).expect_err("it is a bug");
+    assert!(report.to_string().contains("`applied_state` returns entry"), "{report}");
 }
 
 #[test]

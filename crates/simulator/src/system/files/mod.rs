@@ -289,7 +289,7 @@ impl Files {
         };
         let name = state.name_of(path);
         let fitting = fitting.inspect_err(|error| state.remarks.failed(name, operation, error))?;
-        state.remarks.succeeded(name, operation);
+        state.remarks.succeeded(name, operation, fitting);
         match (&mut state.flushed, operation) {
             (Some(flushed), Operation::Write(bytes)) => flushed.keep(path, bytes.clone()),
             (Some(flushed), Operation::Resize(length)) => flushed.keep(path, *length..u64::MAX),

@@ -10,6 +10,8 @@ use super::{Error, Operation};
 pub(super) struct Remarks {
     /// The last failed operation, and the number of crashes since.
     error: Option<(String, u32)>,
+    /// The last file to which only a part of a write went, unless it was emptied or removed since.
+    cut_off: Option<PathBuf>,
     /// The files for which `sync_file_range` was called after their last flush.
     written_back: BTreeSet<PathBuf>,
     /// One of these at the last power loss.
@@ -40,7 +42,15 @@ impl Remarks {
         self.written_back.insert(path);
     }
 
-    pub(super) fn succeeded(&mut self, path: &Path, operation: &Operation) {
+    /// `fitting` is the number of bytes for which the disk has room.
+    pub(super) fn succeeded(&mut self, path: &Path, operation: &Operation, fitting: u64) {
+        match operation {
+            Operation::Write(bytes) if fitting < bytes.end - bytes.start => {
+                self.cut_off = Some(path.to_owned());
+            }
+            Operation::Empty | Operation::Replace => drop(self.cut_off.take_if(|cut| cut == path)),
+            _ => {}
+        }
         match operation {
             Operation::Flush | Operation::Replace => drop(self.written_back.remove(path)),
             Operation::FlushAll => self.written_back.clear(),
@@ -71,6 +81,9 @@ impl Remarks {
                 path.display()
             )
         });
-        error + &lost.unwrap_or_default()
+        let cut_off = self.cut_off.as_ref().map(|path| {
+            format!(". At some time, a full disk had cut off a write to `{}`", path.display())
+        });
+        error + &cut_off.unwrap_or_default() + &lost.unwrap_or_default()
     }
 }

@@ -68,6 +68,19 @@ fn a_flush_of_the_file_system_covers_all_files_of_the_node() -> io::Result<()> {
     Ok(())
 }
 
+#[test]
+fn a_write_that_was_cut_off_is_remembered_after_other_errors() -> io::Result<()> {
+    let (host, folder) = node(false);
+    host.files.set_room(Some(3));
+    for name in ["log", "other"] {
+        assert!(fs::write(folder.path().join(name), "record").is_err());
+    }
+    assert!(host.files.remarks().ends_with("cut off a write to `log`"), "{}", host.files.remarks());
+    fs::remove_file(folder.path().join("log"))?;
+    assert!(!host.files.remarks().contains("cut off"), "{}", host.files.remarks());
+    Ok(())
+}
+
 /// Given random changes of a file, when the power fails, then the file equals a copy that was made at its last flush.
 #[test]
 fn a_power_loss_takes_back_any_change() -> io::Result<()> {

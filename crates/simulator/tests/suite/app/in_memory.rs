@@ -89,6 +89,7 @@ pub(crate) enum Variant {
     // Bugs of the state machine.
     SnapshotWithoutMembership,
     MembershipInMemory,
+    IgnoresMemberships,
     /// Of a joint configuration, only the newer half is stored.
     HalfOfJoint,
     /// A snapshot has other addresses.
@@ -318,6 +319,9 @@ impl InMemory {
         let machine = &mut self.machine.files().machine;
         let EntryPayload::Normal(Add { counter, labels, .. }) = &entry.payload else {
             machine.apply(entry);
+            if self.variant == Variant::IgnoresMemberships {
+                machine.membership = Membership::default();
+            }
             if self.variant == Variant::HalfOfJoint {
                 change_membership(machine, |voters, _| drop(voters.drain(..voters.len() - 1)));
             }
