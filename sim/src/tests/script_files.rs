@@ -70,6 +70,14 @@ fn a_wrong_option_is_refused_with_its_line_and_a_suggestion() {
             "option far_nodes = all",
             "line 1: far_nodes cannot be \"all\"; write, for example: option far_nodes = n4",
         ),
+        (
+            "option client_keys = 0",
+            "line 1: client_keys cannot be \"0\"; write, for example: option client_keys = [[1, 100], [101, 200]]",
+        ),
+        (
+            "option auto_merge = 2",
+            "line 1: auto_merge cannot be \"2\"; write, for example: option auto_merge = on",
+        ),
         ("heal\n\noption clients = 9000", "line 3: clients must be at most 8192"),
         ("option clients = 1\noption nodes = 12", "line 2: nodes must be 1 to 9, not 12"),
         ("option clients = 1\noption clients = 2", "line 2: line 1 sets clients already"),

@@ -25,6 +25,8 @@ use crate::typed_text::to_plain;
 const KEYWORDS: [&str; 2] = ["option", "options"];
 /// Options that list nodes.
 const NODE_LISTS: [&str; 2] = ["client_homes", "far_nodes"];
+/// For other options without a default, an error suggests the first of these values that fits.
+const EXAMPLES: [&str; 3] = ["0", "on", "[[1, 100], [101, 200]]"];
 /// A run has a built-in scenario in order to show its captions. They do not fit another script.
 const NOT_WRITTEN: &str = "scenario";
 
@@ -254,13 +256,21 @@ fn parse_option<O: RunOptions>(
 /// Reads a value as people write it: `lease`, `on`, `5 ms`, `500, 2400` or `[500, 2400]`, `n4, n5`.
 pub(crate) fn parse_value<O: RunOptions>(name: &str, text: &str) -> Result<Value, String> {
     let example = || {
-        let default = option_text(&O::default(), name);
-        let is_node_list = NODE_LISTS.contains(&name);
-        let default = default.unwrap_or_else(|| if is_node_list { "n4, n5" } else { "0" }.into());
-        format!("write, for example: option {name} = {default}")
+        let node_list = NODE_LISTS.contains(&name).then(|| "n4, n5".to_owned());
+        let default = option_text(&O::default(), name).or(node_list);
+        let is_valid = |text: &String| {
+            let fields = |value| Map::from_iter([(name.to_owned(), value)]);
+            possible_values(name, text)
+                .into_iter()
+                .any(|value| read_fields::<O>(&fields(value)).is_ok())
+        };
+        let example = default.or_else(|| EXAMPLES.map(String::from).into_iter().find(is_valid));
+        example.map_or_else(String::new, |text| {
+            format!("; write, for example: option {name} = {text}")
+        })
     };
     if text.is_empty() {
-        return Err(format!("{name} has no value; {}", example()));
+        return Err(format!("{name} has no value{}", example()));
     }
     let mut reason = String::new();
     for value in possible_values(name, text) {
@@ -274,7 +284,7 @@ pub(crate) fn parse_value<O: RunOptions>(name: &str, text: &str) -> Result<Value
     let known = reason.split_once("expected ").map(|(_, known)| known);
     Err(match known {
         Some(known) => format!("{name} cannot be \"{text}\": write {}", known.replace('`', "\"")),
-        None => format!("{name} cannot be \"{text}\"; {}", example()),
+        None => format!("{name} cannot be \"{text}\"{}", example()),
     })
 }
 
