@@ -335,7 +335,16 @@ impl Driver {
         let backoffs = self.placement.0.backoffs.borrow();
         let backing_off =
             layout.nodes().filter(|node| backoffs.is_backing_off(*node, now)).collect();
-        Obstacles { unavailable, overdue, unneeded_learner, lost_with_disk, backing_off, old_log }
+        let unstable = layout.nodes().filter(|node| self.placement.is_unstable(*node)).collect();
+        Obstacles {
+            unavailable,
+            overdue,
+            unneeded_learner,
+            lost_with_disk,
+            backing_off,
+            unstable,
+            old_log,
+        }
     }
 
     /// Whether it is too early to repeat `step`, which was ordered in the same `state` before. If not, the

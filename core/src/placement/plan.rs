@@ -76,6 +76,8 @@ pub(super) struct Obstacles {
     pub(super) unneeded_learner: Option<NodeId>,
     /// Nodes that recently failed to take a replica or a leadership. Placement does not try them now.
     pub(super) backing_off: BTreeSet<NodeId>,
+    /// Nodes that have had several outages of late. They get the leadership only if no other node is ready for it.
+    pub(super) unstable: BTreeSet<NodeId>,
     /// The last index of the leader's log some time ago (`Policy::learner_lag_max`). Every replica that keeps
     /// up has this entry.
     pub(super) old_log: Option<u64>,
@@ -158,7 +160,7 @@ fn add(report: &ShardReport, layout: &Layout, obstacles: &Obstacles) -> Option<N
         return Some(NextAction::Wait(reason));
     }
     let node = unavailable.first()?;
-    Some(NextAction::Wait(format!("{shard} waits for {node}, which is down")))
+    Some(NextAction::Wait(format!("{shard} waits for {node}, which placement cannot reach")))
 }
 
 /// Waits until the learners have caught up, then promotes all future voters at once.
@@ -220,7 +222,7 @@ fn transfer(report: &ShardReport, layout: &Layout, obstacles: &Obstacles) -> Nex
         let is_ready = !obstacles.backing_off.contains(&m.node)
             && has_caught_up(report, m.replica, obstacles.old_log);
         let first = layout.voters.first() == Some(&m.node);
-        (is_ready, first, matched(report, m.replica))
+        (is_ready, !obstacles.unstable.contains(&m.node), first, matched(report, m.replica))
     });
     match best {
         Some(m) => NextAction::Do(PlacementStep::Transfer { to: m.node }),

@@ -30,6 +30,16 @@ fn a_machine_in_a_crash_loop_gets_no_leaders_for_a_while() {
     }
 }
 
+/// The balancer may have begun such a move before the second outage.
+#[test]
+fn a_move_to_a_machine_in_a_crash_loop_leaves_the_leadership_to_another_voter() {
+    let outage = "crash n4\nwait 100 ms\nrestart n4\nwait 1 s\n";
+    let script = format!("wait 1 s\n{outage}{outage}move shard_a n4 n2 n3\nwait 2 s");
+    let shard = &run(&Options::default(), &script).view().shards[0];
+    assert_eq!(shard.voters, [2, 3, 4]);
+    assert!(matches!(shard.leader, Some(2 | 3)), "{:?}", shard.leader);
+}
+
 /// Twelve shards cannot be spread evenly over five nodes, and their load varies from second to second.
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
