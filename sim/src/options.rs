@@ -217,7 +217,14 @@ impl Options {
     /// The timeouts of clients and nodes.
     pub(crate) fn timeouts(&self) -> Timeouts {
         let operation = Duration::from_secs(1).checked_div(self.node_capacity).unwrap_or_default();
-        Timeouts::of(Duration::from_nanos(self.max_latency_ns()), operation)
+        let latency = Duration::from_nanos(self.max_latency_ns());
+        let timeouts = Timeouts::of(latency, operation);
+        // A client that gave up on a queued operation would take its leader for down, and lose its turn. After the queue, the
+        // operation can wait for one round of replication before its own, and the client has a round trip of its own.
+        let queued = timeouts.serve.min(operation * self.clients.into());
+        let replication = (latency + Duration::from_nanos(self.flush_latency_ns)) * 2;
+        let longest = queued + timeouts.serve.min(replication * 2) + latency * 2;
+        Timeouts { answer: timeouts.answer.max(longest), ..timeouts }
     }
 
     /// What placement does by itself.

@@ -34,3 +34,23 @@ fn the_clients_of_a_very_slow_node_are_served_in_turn_too() {
         }
     }
 }
+
+/// The queue and the round trips after it take longer than a client waits in a cluster without overload.
+#[test]
+fn clients_are_served_in_turn_on_slow_links_and_disks_too() {
+    const MS: u64 = 1_000_000;
+    for (latency_ms, flush_ms, write_percent) in [(25, 0, 60), (40, 0, 0), (60, 0, 60), (3, 60, 60)]
+    {
+        let options = Options {
+            clients: 150,
+            link_latency_ns: (latency_ms * MS, latency_ms * MS),
+            flush_latency_ns: flush_ms * MS,
+            write_percent,
+            ..Options::seeded(1)
+        };
+        let waits = latencies(&observe(&mut run(&options, "wait 2 s"), "load on", 6));
+        let most = waits.last().expect("operations end");
+        let bound = Duration::from_millis(1_500 + 6 * latency_ms + 2 * flush_ms);
+        assert!(*most <= bound, "links of {latency_ms} ms, flushes of {flush_ms} ms: {most:?}");
+    }
+}
