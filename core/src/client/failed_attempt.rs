@@ -53,7 +53,11 @@ impl FailedAttempt {
 
 impl fmt::Display for FailedAttempt {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { target: Target { shard, version, node, .. }, reason } = self;
+        let Self { target: Target { shard, version, node, forward }, reason } = self;
+        // A node passes on the reply to a request that it has forwarded.
+        let is_passed_on = *forward && !matches!(reason, FailureReason::NoReply(_));
+        let node =
+            format!("{node}{}", if is_passed_on { " (or the leader that it asked)" } else { "" });
         match reason {
             FailureReason::NoReply(after) => write!(
                 f,

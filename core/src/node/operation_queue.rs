@@ -9,7 +9,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use super::Node;
-use super::turns::Turns;
+use super::turns::{Requester, Turns};
 use crate::id::ShardId;
 use crate::message::{Message, Reply, Request};
 use crate::network::ReplyTo;
@@ -84,10 +84,16 @@ impl OperationQueue {
         usize::try_from(turns.saturating_sub(1)).unwrap_or(QUEUE_MAX).clamp(1, QUEUE_MAX)
     }
 
-    /// Whether a new operation could take half of the longest wait or more.
+    /// Whether a new operation could be turned away, or take half of the longest wait or more.
     fn is_crowded(&self) -> bool {
         let turns = u32::try_from(self.queued() + 1).unwrap_or(u32::MAX);
         self.service_time.saturating_mul(turns) >= self.wait_max / 2
+            || !self.turns.borrow().is_empty()
+    }
+
+    fn expire_turns(&self, now: Time) {
+        // Before it returns, a client may try the other voters, and wait in vain for one of them or for placement.
+        self.turns.borrow_mut().expire(now, self.wait_max * 6);
     }
 
     /// Clears the queue after a crash. The crash has also ended the task that serves it.
@@ -102,14 +108,13 @@ impl OperationQueue {
     }
 
     /// Whether there is room for an operation of `client`. If not, the client gets a turn for its next attempts.
-    fn admit(&self, client: Endpoint, now: Time) -> bool {
+    fn admit(&self, client: Requester, now: Time) -> bool {
         if self.in_progress.get() >= SERVING_MAX {
             return false;
         }
-        let room = (self.queue_limit().saturating_sub(self.queued()), !self.serving.get());
-        // A client may try the other voters before it returns.
-        let patience = self.wait_max * 3;
-        self.service_time.is_zero() || self.turns.borrow_mut().admit(client, room, now, patience)
+        let (free, is_idle) =
+            (self.queue_limit().saturating_sub(self.queued()), !self.serving.get());
+        self.service_time.is_zero() || self.turns.borrow_mut().admit(client, free, is_idle, now)
     }
 }
 
@@ -122,12 +127,13 @@ impl Node {
             let write = matches!(request, Request::Write(_));
             context.network.reply(&reply_to, Message::Reply { write, reply });
         };
+        operations.expire_turns(context.runtime.now());
         // The clients of a busy leader also try its followers. If they waited there, they would lose their turns.
         let crowded = self.replica(shard).filter(|_| operations.is_crowded());
         if let Some(leader) = crowded.and_then(|replica| replica.redirection(&request)) {
             return refuse(Reply::NotLeader(Some(leader)));
         }
-        if !operations.admit(reply_to.requester(), context.runtime.now()) {
+        if !operations.admit(Requester::of(reply_to.requester(), &request), context.runtime.now()) {
             return refuse(Reply::Busy);
         }
         if operations.service_time.is_zero() {

@@ -5,27 +5,56 @@
 
 use std::time::Duration;
 
+use crate::id::ClientId;
+use crate::key::Key;
+use crate::message::Request;
 use crate::runtime::Time;
 use crate::traffic::Endpoint;
 
 /// Maximum number of clients that have a turn. Further ones are admitted after all of these.
 const TURNS_MAX: usize = 1 << 12;
 
+/// Whose turn it is.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Requester {
+    Client(ClientId),
+    /// A read does not name its client, so if another node forwards it, its first key stands for the client.
+    ForwardedRead(Key),
+}
+
+impl Requester {
+    pub(super) fn of(sender: Endpoint, request: &Request) -> Self {
+        match (sender, request) {
+            (Endpoint::Client(client), _) => Self::Client(client),
+            (_, Request::Write(write)) => Self::Client(write.client),
+            (_, read) => Self::ForwardedRead(read.keys().start),
+        }
+    }
+}
+
 /// The clients that were turned away, in the order of their first attempts, each with the time of its last one.
 #[derive(Default)]
-pub(super) struct Turns(Vec<(Endpoint, Time)>);
+pub(super) struct Turns(Vec<(Requester, Time)>);
 
 impl Turns {
+    /// Ends the turns of the clients that have not tried for `patience`.
+    pub(super) fn expire(&mut self, now: Time, patience: Duration) {
+        self.0.retain(|(_, tried)| now.since(*tried) <= patience);
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     /// Whether `client` gets one of the `free` places in the queue. The clients before it have the first right to them,
-    /// unless the node `is_idle`. A client that has not tried for `patience` loses its turn.
+    /// unless the node `is_idle`.
     pub(super) fn admit(
         &mut self,
-        client: Endpoint,
-        (free, is_idle): (usize, bool),
+        client: Requester,
+        free: usize,
+        is_idle: bool,
         now: Time,
-        patience: Duration,
     ) -> bool {
-        self.0.retain(|(_, tried)| now.since(*tried) <= patience);
         let turn = self.0.iter().position(|(waiting, _)| *waiting == client);
         let is_admitted = is_idle || turn.unwrap_or(self.0.len()) < free;
         match (turn, is_admitted) {
@@ -41,15 +70,15 @@ impl Turns {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::id::ClientId;
 
     #[test]
     fn a_free_place_is_kept_for_the_first_client_while_it_retries() {
         let mut turns = Turns::default();
         let mut admit = |client, free, ms: u64| {
             let (client, now) =
-                (Endpoint::Client(ClientId(client)), Time::from_nanos(ms * 1_000_000));
-            turns.admit(client, (free, false), now, Duration::from_millis(300))
+                (Requester::Client(ClientId(client)), Time::from_nanos(ms * 1_000_000));
+            turns.expire(now, Duration::from_millis(300));
+            turns.admit(client, free, false, now)
         };
         assert!(!admit(1, 0, 0) && !admit(2, 0, 0) && !admit(3, 0, 0));
         assert!(!admit(2, 1, 100) && !admit(4, 3, 100));

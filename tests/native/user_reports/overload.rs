@@ -54,3 +54,41 @@ fn clients_are_served_in_turn_on_slow_links_and_disks_too() {
         assert!(*most <= bound, "links of {latency_ms} ms, flushes of {flush_ms} ms: {most:?}");
     }
 }
+
+/// The former leader must not go on turning its old clients away: they would lose their turns at the new one.
+#[test]
+fn clients_are_served_in_turn_again_after_their_shard_has_changed() {
+    for change in [
+        "merge shard_a shard_b",
+        "transfer_leader shard_b n1",
+        "move shard_b n1 n3 n4",
+        "split shard_b 150",
+        "crash n2 for 1 s",
+    ] {
+        let options = Options { initial_shards: 2, clients: 150, ..Options::seeded(7) };
+        let mut simulation = run(&options, &format!("load on\nwait 2 s\n{change}\nwait 4 s"));
+        let waits = latencies(&observe(&mut simulation, "", 4));
+        let most = waits.last().expect("operations end");
+        assert!(*most <= Duration::from_millis(1_500), "{change}: {most:?}");
+    }
+}
+
+/// Clients reach the leader only through its followers, or wait for placement now and then. `T1` judges the runs.
+#[test]
+fn no_client_starves_while_something_is_unreachable() {
+    for (seed, latency_ms, fault) in
+        [(85, 3, "cut_off n1 from=clients"), (53, 45, "crash_placement")]
+    {
+        let options = Options {
+            clients: 60,
+            node_capacity: 10,
+            write_percent: 100,
+            initial_shards: 2,
+            link_latency_ns: (latency_ms / 2 * 1_000_000, latency_ms * 1_000_000),
+            ..Options::seeded(seed)
+        };
+        let mut simulation = run(&options, &format!("load on\nwait 2 s\n{fault}\nwait 4 s"));
+        let waits = latencies(&observe(&mut simulation, "", 22));
+        assert!(waits.len() > 200, "{fault}: {} operations", waits.len());
+    }
+}
