@@ -67,7 +67,7 @@ impl Placement {
         if let (Ok(keys @ ..=SMALL_KEYS_MAX), true) = (keys, is_same) {
             _ = self.request_merge(left, right, keys);
         }
-        // If this merge fails, the delay lets the right shard try its other neighbour.
+        // If no merge has started, the delay lets the right shard try its other neighbour.
         self.0.load.borrow_mut().restart_cold_time(left);
     }
 }

@@ -101,6 +101,7 @@ impl Placement {
         self.0.active.borrow_mut().merges.retain(|merge| merge.shards != [left, right]);
         // An absorb without a reply may have come before the fence.
         if let Some(why) = result.err().filter(|_| !self.is_absorbed(right)) {
+            self.0.load.borrow_mut().restart_cold_time(left);
             return self.0.trace.record(EventKind::MergeCancelled { left, right, why });
         }
         self.0.heartbeats.borrow_mut().forget(right);

@@ -61,3 +61,13 @@ fn no_key_loses_a_replica_to_an_automatic_merge() {
         run(&Options { auto_merge: true, ..two_shards(7) }, "after 1 s move shard_a n1\nwait 30 s");
     assert_eq!(ranges(&run), APART);
 }
+
+/// Given a move that cannot complete, so that each attempt takes as long as a shard needs to become cold.
+#[test]
+fn a_cancelled_merge_is_not_tried_again_at_once() {
+    let script = "move shard_b n3 n4 n5\nwait 1 s\nslow_link n3 n2 by_ns=2s\nat 20 s";
+    let mut run = run(&Options { auto_merge: true, ..two_shards(7) }, script);
+    let events = observe(&mut run, "", 10);
+    assert_eq!(count(&events, |e| matches!(e, EventKind::MergeCancelled { .. })), 1);
+    assert_eq!(count(&events, |e| matches!(e, EventKind::MergeStarted { .. })), 0);
+}
