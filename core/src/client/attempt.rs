@@ -82,6 +82,7 @@ impl Client {
         } else {
             (Message::Request(request), timeouts.answer)
         };
+        let needs_leader = self.read_source(op) == ReadFrom::Leader;
         op.via = None;
         op.requests += 1;
         self.0.state.borrow_mut().activity.asked_node = Some(node);
@@ -106,6 +107,10 @@ impl Client {
                 state.silent.remove(&node);
                 if reply.is_done() {
                     state.refusing.remove(&node);
+                    // Without a known leader, the client would turn to a dead voter as soon as it stops avoiding it.
+                    if needs_leader && !forward {
+                        state.router.set_leader(op.key, node);
+                    }
                 } else if !op.operation.is_write() {
                     state.refusing.insert(node, self.0.runtime.now());
                 }

@@ -2,7 +2,7 @@
 
 use shardscope_sim::{EventKind, Options};
 
-use super::{count, observe, run};
+use super::{count, latencies, observe, run};
 
 #[test]
 fn a_leader_that_was_frozen_briefly_stays() {
@@ -36,4 +36,16 @@ fn pauses_do_not_keep_a_leader_without_a_quorum_in_office() {
     let mut simulation = run(&Options::default(), "wait 1 s\nisolate n1");
     let events = observe(&mut simulation, &"pause n1 for 500 ms\nwait 20 ms\n".repeat(4), 0);
     assert_eq!(count(&events, |kind| matches!(kind, EventKind::SteppedDown { .. })), 1);
+}
+
+/// Given clients that have tried all voters during the pause, one of which is dead.
+#[test]
+fn clients_stay_with_a_leader_that_has_served_them_again() {
+    for seed in 1..=10 {
+        let script = "load on\nwait 1 s\ncrash n3\nwait 1 s\npause n1 for 1500 ms\nwait 1 s";
+        let mut simulation = run(&Options::seeded(seed), script);
+        let waits = latencies(&observe(&mut simulation, "", 3));
+        let most = waits.last().expect("operations end");
+        assert!(most.as_millis() < 300, "seed {seed}: a client has timed out: {most:?}");
+    }
 }
