@@ -65,17 +65,26 @@ struct Sampler<'c> {
     is_new: bool,
     /// How many numbers the sample contains.
     numbers: u8,
+    /// Whether the next number equals the one after it.
+    repeats: bool,
 }
 
 impl<'c> Sampler<'c> {
     fn new(coverage: &'c mut Coverage) -> Self {
-        Self { coverage, path: String::new(), variants: Vec::new(), is_new: false, numbers: 0 }
+        Self {
+            coverage,
+            path: String::new(),
+            variants: Vec::new(),
+            is_new: false,
+            numbers: 0,
+            repeats: false,
+        }
     }
 
     /// Differs for all numbers of most samples, so that exchanged fields change the sample.
     fn next_number(&mut self) -> u8 {
         self.numbers = (self.numbers + 1) % 100;
-        self.numbers
+        (self.numbers + u8::from(std::mem::take(&mut self.repeats))) % 100
     }
 }
 
@@ -159,6 +168,8 @@ impl<'de> Deserializer<'de> for &mut Sampler<'_> {
         // Numbers follow the names: if two fields change places in the encoding, so do their numbers.
         let mut fields = fields.to_vec();
         fields.sort_unstable();
+        // A membership is valid only if its voter is among its nodes.
+        self.repeats = fields == ["configs", "nodes"];
         visitor.visit_map(Fields { sampler: self, fields: fields.into_iter() })
     }
 
