@@ -278,6 +278,17 @@ pub(crate) mod client {
     pub type Task = crate::client::ClientTask;
 }
 
+pub(crate) mod config {
+    use crate::raft::config::RaftConfig;
+
+    #[deprecated(
+        note = "no raft starts as a leader: this one campaigns at once, as with `RaftOptions::leader_restore`"
+    )]
+    pub fn of_woken_leader(config: &RaftConfig) -> RaftConfig {
+        openraft::Config { enable_leader_restore: Some(true), ..(**config).clone() }.into()
+    }
+}
+
 pub(crate) mod disk {
     // A trait can have no deprecated alias.
     pub use crate::disk::DiskObserver as Watcher;

@@ -218,11 +218,12 @@ impl Options {
     pub(crate) fn timeouts(&self) -> Timeouts {
         let operation = Duration::from_secs(1).checked_div(self.node_capacity).unwrap_or_default();
         let latency = Duration::from_nanos(self.max_latency_ns());
-        let timeouts = Timeouts::of(latency, operation);
-        // A client that gave up on a queued operation would take its leader for down, and lose its turn. After the queue, the
-        // operation can wait for one round of replication before its own, and the client has a round trip of its own.
+        let hop = latency + Duration::from_nanos(self.flush_latency_ns);
+        let timeouts = Timeouts::of(hop, operation);
+        // A client must outwait the queue, two rounds of replication and its own round trip. Otherwise it would take a busy
+        // leader for down, and lose its turn.
         let queued = timeouts.serve.min(operation * self.clients.into());
-        let replication = (latency + Duration::from_nanos(self.flush_latency_ns)) * 2;
+        let replication = hop * 2;
         let longest = queued + timeouts.serve.min(replication * 2) + latency * 2;
         Timeouts { answer: timeouts.answer.max(longest), ..timeouts }
     }
@@ -266,7 +267,7 @@ impl Options {
             log_kept: self.log_kept,
             // Each client has at most one write in progress.
             writes_max: Self::CLIENTS_MAX.into(),
-            leader_restore: self.plant == Some(Plant::LeaderRestoredInItsTerm),
+            leader_restore: false,
         }
     }
 

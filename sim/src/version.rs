@@ -1,7 +1,7 @@
 //! The names of this build, for recordings and the page.
 
 /// The version of OpenRaft that this build runs.
-pub const OPENRAFT_VERSION: &str = "0.10.0-alpha.37";
+pub const OPENRAFT_VERSION: &str = "0.10.2";
 /// The version of this build.
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// The first digits of a digest of this build's source code; see `build.rs`.

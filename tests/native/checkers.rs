@@ -75,9 +75,7 @@ fn first_phase() -> Simulation {
 }
 
 /// Given a leader that crashes after it has sent an entry but before its own disk has stored it: if
-/// it restarts before anyone notices, it must not reuse the entry's log id. With
-/// `enable_leader_restore`, which is OpenRaft's default, it would continue to lead in the same
-/// term, and reuse it.
+/// it restarts before anyone notices, it must not reuse the entry's log id.
 #[test]
 fn a_leader_that_lost_unflushed_entries_starts_a_new_term() {
     let mut simulation = first_phase();

@@ -15,7 +15,7 @@ type Excerpt = (&'static str, &'static str, &'static str, &'static [(&'static st
 
 #[rustfmt::skip]
 const EXCERPTS: &[Excerpt] = &[
-    ("start", "raft/handle.rs", "start", &[("pub async fn start", ".map_err(")]),
+    ("start", "raft/handle.rs", "start_with", &[("async fn start_with", ".map_err(")]),
     ("leader", "replica/mod.rs", "campaign", &[("/// Campaigns now", END)]),
     ("commit", "raft/handle.rs", "propose", &[("/// Proposes an entry", END)]),
     ("hot", "node/operation_queue.rs", "serve_queue", &[("async fn serve_queue", END)]),
@@ -30,7 +30,7 @@ const EXCERPTS: &[Excerpt] = &[
     ("add-learner", "raft/handle.rs", "add_learner", &[("/// Adds a learner", END)]),
     ("caught-up", "placement/plan.rs", "has_caught_up", &[("/// Whether a replica is close", "\n}\n")]),
     ("promote", "raft/handle.rs", "promote", &[("/// Makes learners voters", END)]),
-    ("leave-joint", "raft/handle.rs", "change", &[("async fn change(", "self.check_epoch"), ("let last_membership_log_id", END)]),
+    ("leave-joint", "raft/handle.rs", "change", &[("async fn change(", "self.check_epoch"), ("// Voters always", END)]),
     ("transfer", "replica/orders.rs", "execute_as_leader", &[("async fn execute_as_leader", "async fn execute_as_leader"), ("PlacementOrder::Transfer { to } =>", "self.start_transfer("), ("}", "}")]),
     ("remove", "raft/handle.rs", "remove", &[("pub async fn remove", ") -> Result"), ("let change = if", END)]),
     ("destroy", "node/catalog.rs", "destroy", &[("pub(super) fn destroy(", "fn destroy("), ("if needs_tombstone {", "batch.delete_range(replica"), ("rows::put_tombstone", END)]),

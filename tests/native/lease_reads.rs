@@ -1,5 +1,4 @@
-//! The risk of lease reads: before OpenRaft 0.10.0, a follower that restarts forgets the lease that
-//! it has granted (docs/findings/lease-read.md).
+//! The risk of lease reads: a lease survives the restart of a follower, but not a jump of its clock.
 
 use std::time::Duration;
 
@@ -19,23 +18,32 @@ fn options(seed: u64, read_policy: ReadPolicy) -> Options {
     Options { nodes: 3, clients: 1, read_policy, read_from, ..Options::seeded(seed) }
 }
 
-/// Isolates a leader that has a lease from both followers. If the followers `restart`, they forget
-/// the lease, and at once elect a new leader, which accepts a write. Then the client reads from the
-/// old leader. Returns the violations.
-fn run(options: &Options, restart: bool) -> Vec<Violation> {
+/// What happens to both followers.
+#[derive(Clone, Copy)]
+enum Followers {
+    KeepRunning,
+    Restart,
+    /// Their clocks jump to the end of the lease.
+    SkipTheLease,
+}
+
+/// Isolates a leader that has a lease from both followers. They elect a new leader, which accepts a write. Then the client
+/// reads from the old leader. Returns the violations.
+fn run(options: &Options, followers: Followers) -> Vec<Violation> {
     let [n1, n2, n3] = [1, 2, 3].map(NodeId);
     let mut simulation = Simulation::new(options).expect("valid");
     simulation.advance(Duration::from_secs(1), Budget::UNBOUNDED);
     simulation.submit(Command::Write { key: KEY, value: 1 }).expect("it is a key");
     simulation.run_until(Condition::NextCommit, LIMIT).expect("it is written");
     simulation.submit(Command::Isolate { node: n1 }).expect("it exists");
-    if restart {
-        for node in [n2, n3] {
-            simulation.submit(Command::Crash { node }).expect("it is up");
-        }
-        for node in [n2, n3] {
-            simulation.submit(Command::Restart { node }).expect("it is down");
-        }
+    let offset_ns = (options.election_timeout_ms.1 * 1_000_000).try_into().expect("it is short");
+    let faults = |node| match followers {
+        Followers::KeepRunning => vec![],
+        Followers::Restart => vec![Command::Crash { node }, Command::Restart { node }],
+        Followers::SkipTheLease => vec![Command::SetClock { node, offset_ns, drift_ppm: 0 }],
+    };
+    for fault in [n2, n3].into_iter().flat_map(faults) {
+        simulation.submit(fault).expect("the node exists");
     }
     simulation.submit(Command::Write { key: KEY, value: 2 }).expect("it is a key");
     simulation.submit(Command::Read { key: KEY }).expect("it is a key");
@@ -55,9 +63,9 @@ fn seeds() -> u64 {
 }
 
 /// The number of seeds with a stale read. Asserts that no other property is violated.
-fn count_stale_reads(read_policy: ReadPolicy, restart: bool) -> u64 {
+fn count_stale_reads(read_policy: ReadPolicy, followers: Followers) -> u64 {
     let found = |seed: &u64| {
-        let violations = run(&options(*seed, read_policy), restart);
+        let violations = run(&options(*seed, read_policy), followers);
         for violation in &violations {
             assert_eq!(violation.id, "S16", "seed {seed}: {}", violation.text);
         }
@@ -70,19 +78,21 @@ fn count_stale_reads(read_policy: ReadPolicy, restart: bool) -> u64 {
 
 /// Both checkers of client histories find the stale read.
 #[test]
-fn lease_reads_can_be_stale_after_the_followers_restart() {
-    let found = count_stale_reads(ReadPolicy::Lease, true);
+fn lease_reads_can_be_stale_after_the_clocks_of_the_followers_jump() {
+    let found = count_stale_reads(ReadPolicy::Lease, Followers::SkipTheLease);
     println!("a stale read under {found} of {} seeds", seeds());
     assert!(found * 2 > seeds(), "{found} of {}", seeds());
-    let violations = (1..).map(|seed| run(&options(seed, ReadPolicy::Lease), true));
+    let violations =
+        (1..).map(|seed| run(&options(seed, ReadPolicy::Lease), Followers::SkipTheLease));
     let first = violations.into_iter().find(|v| !v.is_empty()).expect("most seeds have it");
     let names: Vec<&str> = first.iter().map(|violation| violation.name).collect();
     assert_eq!(names, ["linearizable histories", "an order explains the histories"]);
 }
 
 #[test]
-fn lease_reads_are_correct_if_no_follower_restarts() {
-    assert_eq!(count_stale_reads(ReadPolicy::Lease, false), 0);
+fn lease_reads_are_correct_even_if_the_followers_restart() {
+    assert_eq!(count_stale_reads(ReadPolicy::Lease, Followers::KeepRunning), 0);
+    assert_eq!(count_stale_reads(ReadPolicy::Lease, Followers::Restart), 0);
 }
 
 /// While clients read with leases, the checkers compare the leases of successive leaders, and check
@@ -93,7 +103,6 @@ fn leases_are_checked_during_leader_transfers() {
     let mut simulation =
         Simulation::new(&Options { read_policy, ..Options::seeded(7) }).expect("valid");
     simulation.submit(Command::Load { on: true }).expect("there are clients");
-    // Before that, a replica may have forgotten a lease when it started.
     simulation.advance(Duration::from_secs(4), Budget::UNBOUNDED);
     for node in [2, 3, 1].map(NodeId) {
         let shard = shardscope_sim::ShardId(1);
@@ -111,8 +120,9 @@ fn leases_are_checked_during_leader_transfers() {
 
 /// The old leader asks a quorum and gets no answer, so the client asks another node.
 #[test]
-fn read_index_reads_are_correct_whoever_restarts() {
-    assert_eq!(count_stale_reads(ReadPolicy::ReadIndex, true), 0);
+fn read_index_reads_are_correct_after_restarts_and_clock_jumps() {
+    assert_eq!(count_stale_reads(ReadPolicy::ReadIndex, Followers::Restart), 0);
+    assert_eq!(count_stale_reads(ReadPolicy::ReadIndex, Followers::SkipTheLease), 0);
 }
 
 /// The lease expires after the longest election timeout, and the leader steps down. The new leader has a new

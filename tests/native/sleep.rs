@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use shardscope_sim::view::RoleView;
+use shardscope_engine::cluster::SimulatedCluster as _;
+use shardscope_sim::view::{Handover, InterruptionKind, RoleView};
 use shardscope_sim::{
     Budget, Command, Condition, Event, EventKind, Key, MessageKind, NodeId, Options, ReadFrom,
     ReadPolicy, Role, Simulation, Traffic,
@@ -51,14 +52,14 @@ fn count(simulation: &Simulation, from: u64, is: impl Fn(&EventKind) -> bool) ->
 #[test]
 fn an_idle_shard_sends_no_messages() {
     let mut simulation = sleeping(&options(7));
-    let from = last_seq(&simulation);
+    let (from, gap_ns) = (last_seq(&simulation), simulation.view().shards[0].longest_gap_ns);
     wait(&mut simulation, 60_000);
     let about = |kind: &EventKind| kind.shard().is_some();
     assert_eq!(count(&simulation, from, about), 0);
     let view = simulation.view();
     let roles: Vec<RoleView> = view.replicas.iter().map(|replica| replica.role).collect();
     assert_eq!(roles, [RoleView::Leader, RoleView::Follower, RoleView::Follower]);
-    assert_eq!((view.shards[0].leader, view.shards[0].longest_gap_ns), (Some(1), 0));
+    assert_eq!((view.shards[0].leader, view.shards[0].longest_gap_ns), (Some(1), gap_ns));
     assert_safe(&simulation);
 }
 
@@ -90,7 +91,7 @@ fn unused_shards_sleep_from_the_start() {
     assert_safe(&simulation);
 }
 
-/// Within 60 ms and without an election. The shard then falls asleep again.
+/// Within 60 ms and with the same leader, which wins one election. The shard then falls asleep again.
 #[test]
 fn a_request_wakes_a_shard_and_succeeds_at_the_first_attempt() {
     for seed in 1..=10 {
@@ -101,13 +102,28 @@ fn a_request_wakes_a_shard_and_succeeds_at_the_first_attempt() {
             let took = simulation.time().since(asked);
             assert_eq!((answer, attempts), (Some(expected), 1), "seed {seed}");
             assert!(took < Duration::from_millis(60), "seed {seed}: {took:?}");
-            let elected = |kind: &EventKind| matches!(kind, EventKind::RoleChanged { .. });
-            assert_eq!(count(&simulation, from, elected), 0, "seed {seed}");
+            let elected = |kind: &EventKind| {
+                matches!(kind, EventKind::RoleChanged { role: Role::Leader, .. })
+            };
+            let leader = simulation.view().shards[0].leader;
+            assert_eq!((count(&simulation, from, elected), leader), (1, Some(1)), "seed {seed}");
             simulation.advance(REST, Budget::UNBOUNDED);
             assert_eq!(asleep(&simulation), 3, "seed {seed}");
         }
         assert_safe(&simulation);
     }
+}
+
+#[test]
+fn the_election_of_a_leader_that_wakes_is_a_pause_and_not_spurious() {
+    let simulation = sleeping(&options(7));
+    let pauses: Vec<_> = simulation
+        .interruptions()
+        .iter()
+        .map(|one| (one.kind, one.explanation.and_then(|e| e.handover)))
+        .collect();
+    assert_eq!(pauses, [(InterruptionKind::Pause, Some(Handover::Wake))]);
+    assert_eq!(simulation.history().availability.first_false_election(), None);
 }
 
 /// The follower returns the last written value.

@@ -182,7 +182,10 @@ fn a_harmless_fault_is_named_for_what_it_is() {
         "2 links work again."
     );
     assert_eq!(said("crash n3; wait 1 s; restart n3; wait 1 s"), "n3 is back.");
-    assert_eq!(said("crash n1; wait 5 s; restart n1; wait 1 s"), "n1 is back.");
+    assert_eq!(
+        said("crash n1; wait 5 s; restart n1; when snapshot_installed on n1; wait 500 ms"),
+        "n1 is back."
+    );
     assert_eq!(
         said("cut_off node=n1 from=clients; wait 1 s; crash n5; wait 1 s"),
         "Clients cannot reach n1, which leads."

@@ -1,12 +1,14 @@
 // The signs in the scene and the timeline explain themselves where they are.
 
-import { expect, open, test } from './scope.js';
+import { button, expect, open, test } from './scope.js';
 
 test('what the pointer rests on is explained in one sentence', async ({ page }) => {
   await open(page);
   const hint = page.getByRole('tooltip');
   await page.locator('.chip.leader').first().hover();
   await expect(hint).toContainText('The crown');
+  // No client is in a queue of a node that is down, whatever the seed.
+  await button(page, 'Crash n1').click();
   await page.locator('.client.coming').first().hover();
   await expect(hint).toContainText('Dashed');
   await page.keyboard.press('Escape');

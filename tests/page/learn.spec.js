@@ -266,7 +266,7 @@ test('a caption links to the documentation of the OpenRaft version that runs', a
   await expect(link).toHaveText('raft.client_write(operation)');
   await expect(link).toHaveAttribute(
     'href',
-    /^https:\/\/docs\.rs\/openraft\/0\.10\.0-alpha\.\d+\/openraft\/\?search=client_write$/,
+    /^https:\/\/docs\.rs\/openraft\/0\.10\.\d+\/openraft\/\?search=client_write$/,
   );
 });
 

@@ -93,7 +93,7 @@ test('the timeline shows leaders and write gaps', async ({ page }) => {
 test('the help names the OpenRaft version and the licences', async ({ page }) => {
   await open(page);
   await button(page, 'Help').click();
-  await expect(page.locator('#help-dialog')).toContainText(/0\.10\.0-alpha\.\d+/);
+  await expect(page.locator('#help-dialog')).toContainText(/0\.10\.\d+/);
   await expect(page.locator('#help-dialog')).toContainText('MIT or Apache-2.0');
 });
 

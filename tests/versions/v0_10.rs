@@ -12,9 +12,13 @@ use openraft::network::{
     RPCOption, RaftNetworkFactory, stream_append_sequential,
 };
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult,
-    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
+    VoteRequest, VoteResponse,
 };
+#[cfg(not(feature = "openraft-0.10"))]
+use openraft::raft::{AppendEntriesResponse, StreamAppendResult};
+#[cfg(feature = "openraft-0.10")]
+use openraft::raft::{AppendResult as AppendEntriesResponse, AppendResult as StreamAppendResult};
 use openraft::storage::{EntryResponder, IOFlushed, LogState, RaftLogStorage, RaftStateMachine};
 use openraft::type_config::alias;
 use openraft::{Config, RaftLogReader, RaftSnapshotBuilder};

@@ -566,7 +566,7 @@ export type FormerRange = {
   /** When its range changed. */
   toNs: number, };
 
-export type Handover = "split" | "transfer" | "merge" | "frozen";
+export type Handover = "split" | "transfer" | "merge" | "frozen" | "wake";
 
 export type Incident = {
   /** Its text in the event list. */

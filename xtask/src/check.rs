@@ -67,19 +67,17 @@ pub(crate) fn run(project: &Project) -> Result<()> {
 fn clippy(project: &Project) -> Result<()> {
     rust::set_up_clippy()?;
     let lint = |arguments: &[&str]| {
-        let clippy =
-            cmd("cargo", [&["clippy", "--all-targets"], arguments, &DENY_WARNINGS].concat());
+        let clippy = cmd("cargo", [&["clippy"], arguments, &DENY_WARNINGS].concat());
         process::run(&clippy.dir(&project.root), "cargo clippy")
     };
     // The code for builds without these features is linted with the page's engine.
-    lint(&["--workspace", "--all-features"])?;
+    lint(&["--workspace", "--all-targets", "--all-features"])?;
     // With all features, the newest version of OpenRaft counts.
     let for_0_9 = ["--no-default-features", "--features=openraft-0.9,storage-v2"];
-    lint(&[&["--package=openraft-recorder"], &for_0_9[..]].concat())?;
-    // Its tests are linted above. Without the feature `portable`, it simulates Linux.
-    let simulator =
-        [&["clippy", "--package=openraft-simulator"], &for_0_9[..], &DENY_WARNINGS].concat();
-    process::run(&cmd("cargo", simulator).dir(&project.root), "cargo clippy")?;
+    // Their tests are linted above. Without the feature `portable`, the simulator simulates Linux.
+    lint(
+        &[&["--package=openraft-recorder", "--package=openraft-simulator"], &for_0_9[..]].concat(),
+    )?;
     // With the workspace's settings and folder, it shares the macros and many dependencies.
     let as_workspace = [
         "--config=profile.dev.debug=false",
@@ -87,7 +85,7 @@ fn clippy(project: &Project) -> Result<()> {
         "--config=profile.dev.lto='off'",
         "--target-dir=target",
     ];
-    lint(&[&["--manifest-path", EXAMPLE_MANIFEST], &as_workspace[..]].concat())
+    lint(&[&["--all-targets", "--manifest-path", EXAMPLE_MANIFEST], &as_workspace[..]].concat())
 }
 
 fn clippy_for_wasm(project: &Project) -> Result<()> {

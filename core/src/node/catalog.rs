@@ -7,8 +7,6 @@ use super::{DESTROYED_MAX, Node};
 use crate::event::EventKind;
 use crate::id::{ReplicaAddress, ReplicaId, ShardId};
 use crate::key::{Epoch, KeyRange};
-use crate::message::Message;
-use crate::network::Envelope;
 use crate::raft::message::Sender;
 use crate::raft::types::{NodeBatch, Part, Record, RecordState, ReplicaRows, Row};
 use crate::raft::{frozen, rows};
@@ -44,17 +42,9 @@ impl Node {
         let context = &self.0.context;
         context.runtime.spawn(context.owner(replica.address().replica), async move {
             let waiting = replica.start(start).await;
-            let is_raft = |e: &Envelope<Message>| matches!(e.payload, Message::Raft(_));
-            let (raft, others): (Vec<_>, Vec<_>) = waiting.into_iter().partition(is_raft);
-            raft.into_iter().for_each(|envelope| node.receive(envelope));
-            if !others.is_empty() {
-                let context = node.0.context.clone();
-                let restored = replica.wait_for_role();
-                context.spawn(async move {
-                    restored.await;
-                    others.into_iter().for_each(|envelope| node.receive(envelope));
-                });
-            }
+            waiting.into_iter().for_each(|envelope| node.receive(envelope));
+            let held = replica.finish_waking(start.campaigns).await;
+            held.into_iter().for_each(|envelope| node.receive(envelope));
         });
     }
 

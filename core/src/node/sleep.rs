@@ -7,7 +7,7 @@
 //! which it lacks a replica or entries.
 //!
 //! Any message wakes a replica. Unless the message is from its leader, a follower that wakes also wakes the
-//! leader, whose heartbeats wake all others.
+//! leader, which wakes all others.
 
 use std::time::Duration;
 
@@ -189,25 +189,26 @@ impl Node {
         let replica = envelope.shard.filter(|_| needs_raft).and_then(|shard| self.replica(shard));
         let Some(replica) = replica else { return Some(envelope) };
         replica.set_used();
-        self.wake(&replica, WakeReason::Needed);
+        let leader = replica.asleep().and_then(|state| state.leader_node());
+        let is_from_leader = matches!(envelope.payload, Message::Wake)
+            && leader.map(Endpoint::Node) == Some(envelope.from);
+        self.wake(
+            &replica,
+            if is_from_leader { WakeReason::LeaderMessage } else { WakeReason::Needed },
+        );
         replica.hold_until_awake(envelope)
     }
 
     /// Wakes a replica, if it is asleep.
     pub(super) fn wake(&self, replica: &Replica, reason: WakeReason) {
         let Some(slept) = replica.wake(reason, self.leader_heard(replica)) else { return };
-        let is_deposed = reason == WakeReason::QuorumLost;
-        if is_deposed {
+        if slept.leads() {
+            // If its disk is stuck, the leader cannot ask for votes. Then its followers must elect another one.
             self.wake_members(&slept.descriptor, |_| true);
         }
-        self.run(
-            replica,
-            Start {
-                origin: Origin::Restart,
-                campaigns: reason == WakeReason::ForcedElection,
-                leads: slept.leads() && !is_deposed,
-            },
-        );
+        let campaigns = reason == WakeReason::ForcedElection
+            || (slept.leads() && reason != WakeReason::QuorumLost);
+        self.run(replica, Start { origin: Origin::Restart, campaigns });
         if reason == WakeReason::Needed {
             let leader = slept.leader_node();
             let leader = leader.filter(|node| !self.is_missing(*node));

@@ -7,18 +7,17 @@ use std::time::Duration;
 
 use openraft::Config;
 use openraft::errors::RPCError;
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, VoteRequest};
+use openraft::raft::{AppendEntriesRequest, VoteRequest};
 use openraft::type_config::TypeConfigExt;
 
 use super::bootstrap::membership;
 use super::error::ReadError;
 use super::handle::RaftHandle;
 use super::log_store::LogStore;
-use super::message::{C, RaftReply};
+use super::message::{AppendEntriesResponse, C, RaftReply};
 use super::state::{Pairs, ShardState};
 use super::transport::{Carrier, Connection};
 use super::types::{Entry, EntryPayload, LogId, NodeBatch, Part, ReplicaRows, Vote};
-use crate::id::{ReplicaId, ShardId};
 use crate::key::KeyRange;
 use crate::probe::{ProofKind, ReplyProof};
 use crate::traffic::MessageKind;
@@ -64,6 +63,15 @@ impl RaftHandle {
         Arc::new(Config { state_machine_channel_size: Some(8), ..config.clone() })
     }
 
+    /// Makes a former leader lead in its old term, by sending it its own vote.
+    pub(super) async fn resume_leading(&self) {
+        let has_led =
+            |vote: &Vote| vote.committed && vote.leader_id.voted_for == self.address.replica;
+        if let Some(vote) = self.log().vote().filter(has_led) {
+            drop(self.raft.vote(VoteRequest::new(vote, self.log().last_log_id())).await);
+        }
+    }
+
     /// Makes a candidate's log look at least as long as that of this replica.
     pub(super) fn pretend_longer_log(&self, mut request: VoteRequest<C>) -> VoteRequest<C> {
         request.last_log_id = request.last_log_id.max(self.log().last());
@@ -91,9 +99,10 @@ impl RaftHandle {
         self.transfer_started.get().is_some_and(|at| C::now() - at < LEASE_KEPT)
     }
 
-    /// Whether the replica leads, and no quorum has confirmed that since it woke.
+    /// Whether the replica has voted for itself, as a leader does that wakes, and no quorum has confirmed it.
     pub(super) fn has_just_woken(&self) -> bool {
-        self.is_leader() && self.last_quorum_ack().is_none()
+        self.log().vote().is_some_and(|vote| vote.leader_id.voted_for == self.address.replica)
+            && self.last_quorum_ack().is_none()
     }
 
     /// Claims that a quorum has confirmed this leader for a read.
@@ -132,19 +141,18 @@ impl<P: Carrier> Connection<P> {
     /// Sends entries, and returns a learner's answer if the target gives none.
     pub(super) async fn append_or_ask_learner(
         &self,
-        target: ReplicaId,
-        shard: ShardId,
         request: AppendEntriesRequest<C>,
         timeout: Duration,
-    ) -> Result<AppendEntriesResponse<C>, RPCError<C>> {
-        let answer = self.append(target, shard, request.clone(), timeout).await;
+    ) -> Result<AppendEntriesResponse, RPCError<C>> {
+        let answer = self.append(request.clone(), timeout).await;
         let membership = self.machine.membership();
-        let learner = membership.membership().learner_ids().next().filter(|_| answer.is_err());
+        let learner =
+            membership.membership().non_write_voter_ids().next().filter(|_| answer.is_err());
         let Some((learner, at)) = learner.and_then(|id| Some((id, *membership.get_node(&id)?)))
         else {
             return answer;
         };
-        let connection = Self { to: at.node, ..self.clone() };
-        connection.append(learner, shard, request, timeout).await
+        let connection = Self { target: learner, to: at.node, ..self.clone() };
+        connection.append(request, timeout).await
     }
 }

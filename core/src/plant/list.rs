@@ -168,7 +168,7 @@ plants! {
     GrantForgottenInSleep, "grant-forgotten-in-sleep",
         "A replica that wakes forgets the lease that it has granted.", ["S6", "S16"];
     WokenLeaderBelieved, "woken-leader-believed",
-        "A leader that wakes serves reads before a quorum has confirmed it.",
+        "A leader that wakes, or any other candidate, serves reads before a quorum has confirmed it.",
         ["S3", "S16"];
 
     // Placement and membership.

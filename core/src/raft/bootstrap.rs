@@ -240,7 +240,7 @@ mod tests {
         let configs = child.get_joint_config();
         assert_eq!(configs[0], [11, 12, 13].map(ReplicaId).into());
         assert_eq!(configs[1], [11, 12].map(ReplicaId).into());
-        assert_eq!(child.learner_ids().collect::<Vec<_>>(), [ReplicaId(14)]);
+        assert_eq!(child.non_write_voter_ids().collect::<Vec<_>>(), [ReplicaId(14)]);
         assert_eq!(child.get_node(&ReplicaId(14)), Some(&at(4)));
     }
 }

@@ -11,10 +11,9 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use openraft::Config;
-use openraft::raft::VoteRequest;
 use openraft::type_config::TypeConfigExt;
 
-use super::message::C;
+use super::message::{C, VoteRequest};
 use super::types::LogId;
 use crate::id::ReplicaId;
 use crate::runtime::LocalInstant;
@@ -26,8 +25,8 @@ pub(super) struct Candidate {
     replica: ReplicaId,
 }
 
-impl From<&VoteRequest<C>> for Candidate {
-    fn from(request: &VoteRequest<C>) -> Self {
+impl From<&VoteRequest> for Candidate {
+    fn from(request: &VoteRequest) -> Self {
         Self { last_entry: request.last_log_id, replica: request.vote.leader_id.voted_for }
     }
 }

@@ -199,9 +199,7 @@ impl RaftHandle {
     /// Whether the replica leads, and a quorum has answered it within the longest election timeout. After
     /// that, its lease has expired, and there may be another leader (etcd: `CheckQuorum`).
     ///
-    /// A leader that started a transfer that long ago also counts as deposed if there is no new leader. Before
-    /// 0.10.0, OpenRaft would wait for ever if the target was removed meanwhile
-    /// (docs/findings/transfer-without-end.md).
+    /// A leader that started a transfer that long ago also counts as deposed if there is no new leader.
     pub fn leads_a_quorum(&self) -> bool {
         self.leads_a_quorum_despite(Duration::ZERO)
     }

@@ -2,7 +2,10 @@
 
 use std::sync::Arc;
 
-use openraft::{Config, SnapshotPolicy};
+use openraft::{Config, SnapshotPolicy, StepDownPolicy};
+
+#[doc(hidden)]
+pub use crate::deprecated::config::*;
 
 /// Maximum number of entries that wait in a replica's apply loop. Beyond it, a follower only stores further
 /// entries, and a leader accepts no writes. So this is also the maximum number of clients that can write to a
@@ -32,7 +35,7 @@ pub struct RaftOptions {
     pub log_kept: u64,
     /// Maximum number of concurrent writes.
     pub writes_max: u64,
-    /// Whether a restarted leader continues to lead in its term.
+    /// Whether a restarted leader campaigns at once, without a pre-vote.
     pub leader_restore: bool,
 }
 
@@ -72,21 +75,13 @@ pub fn raft_config(options: &RaftOptions) -> Result<RaftConfig, String> {
         replication_lag_threshold: options.snapshot_every + options.log_kept,
         state_machine_channel_size: Some(STATE_MACHINE_QUEUE),
         // Pauses after a peer has refused a request for now, for example a snapshot whose range it still holds.
-        backoff: "10ms 20ms 40ms ..160ms".into(),
+        backoff: Some("10ms 20ms 40ms ..160ms".into()),
+        // Short, because a removed leader carries out no order of placement.
+        removed_leader_step_down: StepDownPolicy::After(20),
         enable_pre_vote: Some(options.pre_vote),
-        // A restarted leader needs a new election. In its old term, it could reuse the log id of an entry
-        // that it had sent and then lost in the crash. OpenRaft 0.10.0 no longer restores leaders
-        // (docs/findings/leader-restore.md).
         enable_leader_restore: Some(options.leader_restore),
         ..Config::default()
     };
     let config = config.validate().map_err(|e| e.to_string())?;
     Ok(Arc::new(config))
-}
-
-/// The configuration for a leader that wakes. It continues to lead in its term, because it has lost none of the
-/// entries that it has sent.
-#[must_use]
-pub fn of_woken_leader(config: &RaftConfig) -> RaftConfig {
-    Arc::new(Config { enable_leader_restore: Some(true), ..(**config).clone() })
 }

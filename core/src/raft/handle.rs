@@ -8,10 +8,11 @@ use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{LinearizableReadError, RaftError};
+use openraft::membership::{RaftMembership as _, RaftMembershipEdit as _};
 use openraft::raft::linearizable_read::Linearizer;
-use openraft::raft::{AppendEntriesRequest, SnapshotResponse};
+use openraft::raft::{AppendEntriesRequest, AppendResult, SnapshotResponse};
 use openraft::type_config::TypeConfigExt;
-use openraft::{ChangeMembers, Config, Precondition, Raft, ServerState};
+use openraft::{ChangeMembers, Config, Precondition, Raft, RaftMetrics, ServerState};
 pub use shardscope_runtime::status::RaftStatus;
 
 use super::candidates::{Candidate, RecentCandidates};
@@ -26,7 +27,7 @@ use super::state::votes;
 use super::state_machine::StateMachine;
 use super::to_node::NotifyNode;
 use super::transport::{Carrier, Transport};
-use super::types::{LogId, Membership, NodeDisk, ReplicaNode, Snapshot};
+use super::types::{EntryPayload, LogId, Membership, NodeDisk, ReplicaNode, Snapshot};
 use crate::event::Role;
 use crate::id::{NodeId, ReplicaAddress, ReplicaId};
 use crate::key::Epoch;
@@ -47,6 +48,8 @@ pub struct RaftHandle {
     pub(super) prompt_replies: PromptReplies,
     /// When the replica's role last changed, by its node's clock; `None` before it has a role.
     pub(super) role_since: Rc<Cell<Option<LocalInstant>>>,
+    /// Since when a follower has had entries to store, and stored none.
+    storing_since: Rc<Cell<Option<LocalInstant>>>,
     /// When the replica last started to transfer its leadership.
     pub(super) transfer_started: Rc<Cell<Option<LocalInstant>>>,
 }
@@ -74,9 +77,18 @@ impl RaftHandle {
         address: ReplicaAddress,
         parts: RaftParts<P>,
     ) -> Result<Self, String> {
+        let log = LogStore::new(parts.disk.clone(), address.replica);
+        Self::start_with(address, parts, log).await
+    }
+
+    /// Like [`start`](Self::start), with this view of its vote and log.
+    pub(crate) async fn start_with<P: Carrier>(
+        address: ReplicaAddress,
+        parts: RaftParts<P>,
+        log: LogStore,
+    ) -> Result<Self, String> {
         let RaftParts { config, disk, transport, trace, probe, notify } = parts;
         plant!(ApplyQueueTooShort => let config = Self::with_short_queue(&config));
-        let log = LogStore::new(disk.clone(), address.replica);
         let compaction = Compaction::new(config.max_in_snapshot_log_to_keep);
         let machine = StateMachine::new(address, disk, (trace, probe), notify, compaction);
         let candidates = RecentCandidates::new(&config);
@@ -93,16 +105,19 @@ impl RaftHandle {
             candidates,
             prompt_replies,
             role_since: Rc::default(),
+            storing_since: Rc::default(),
             transfer_started: Rc::default(),
         };
         // An uninitialized replica votes and follows, but never campaigns.
         handle.set_ticking(handle.machine.is_initialized());
+        plant!(LeaderRestoredInItsTerm => handle.resume_leading().await);
         Ok(handle)
     }
 
     /// Starts or stops the replica's timers. Without them it neither campaigns nor sends heartbeats.
     pub fn set_ticking(&self, on: bool) {
         self.raft.runtime_config().tick(on);
+        self.set_elections(on);
     }
 
     /// Starts or stops a leader's heartbeats.
@@ -141,14 +156,11 @@ impl RaftHandle {
     pub async fn answer(&self, kind: MessageKind, rpc: Rpc) -> RaftReply {
         let stopped = || RaftReply::NotNow { kind };
         match rpc {
-            Rpc::Append(mut r) => {
-                if self.unapplied() >= UNAPPLIED_MAX {
-                    // The entries are stored, and the leader repeats up to where they are committed.
-                    r.leader_commit = None;
-                }
-                self.raft.append_entries(r).await.map_or_else(|_| stopped(), RaftReply::Append)
+            Rpc::Append(r) => {
+                self.append(r).await.map_or_else(stopped, |result| RaftReply::Append(result.into()))
             }
             Rpc::Vote(r) => {
+                let r = r.for_voter(self.log.vote());
                 plant!(VoteIgnoresLog => let r = self.pretend_longer_log(r));
                 plant!(VoteGrantedTwice => return self.grant_second_vote(kind, r).await);
                 let answered = self.raft.vote(r).await;
@@ -156,7 +168,7 @@ impl RaftHandle {
             }
             Rpc::PreVote(r) => {
                 let candidate = Candidate::from(&r);
-                let answered = self.raft.pre_vote(r).await;
+                let answered = self.raft.pre_vote(r.for_voter(None)).await;
                 answered.map_or_else(
                     |_| stopped(),
                     |mut response| {
@@ -178,14 +190,11 @@ impl RaftHandle {
                 // The reply that this log has all entries promises as much as an installed snapshot. So the
                 // entries must be durable.
                 self.log.wait_until_durable().await;
-                answered.map_or_else(|_| stopped(), RaftReply::Offer)
+                answered.map_or_else(|_| stopped(), |result| RaftReply::Offer(result.into()))
             }
             Rpc::Snapshot { vote, meta, state } => {
                 let snapshot = Snapshot { meta, snapshot: state };
                 let installed = self.raft.install_full_snapshot(vote, snapshot).await;
-                // Before 0.10.2, OpenRaft answers at once if it knows that all entries in the snapshot are
-                // committed, even if they are not durable here (docs/findings/snapshot-before-flush.md).
-                self.log.wait_until_durable().await;
                 let taken = |by: &SnapshotResponse<C>| by.vote == vote;
                 installed.map_or_else(
                     |_| stopped(),
@@ -205,6 +214,28 @@ impl RaftHandle {
                 .await
                 .map_or_else(|_| stopped(), RaftReply::Transfer),
         }
+    }
+
+    /// Stores entries, or answers a heartbeat. `None` if the raft has stopped.
+    async fn append(&self, mut request: AppendEntriesRequest<C>) -> Option<AppendResult<C>> {
+        if self.unapplied() >= UNAPPLIED_MAX {
+            // The entries are stored, and the leader repeats up to where they are committed.
+            request.leader_commit = None;
+        }
+        let has_entries = !request.entries.is_empty();
+        if has_entries {
+            self.storing_since.update(|since| since.or_else(|| Some(C::now())));
+        }
+        let result = self.raft.append_entries(request).await.ok();
+        let interval = Duration::from_millis(self.raft.config().heartbeat_interval);
+        if has_entries {
+            self.storing_since.set(None);
+        } else if self.storing_since.get().is_some_and(|since| C::now() - since > interval) {
+            // OpenRaft answers heartbeats although the disk is stuck. A leader that needs this replica for its quorum would
+            // then never step down, even if other replicas could commit without it.
+            self.log.wait_until_durable().await;
+        }
+        result
     }
 
     /// Proposes an entry and waits until this replica has applied it, at most for `timeout`. Returns the
@@ -260,7 +291,7 @@ impl RaftHandle {
         &self,
         policy: ReadPolicy,
     ) -> Result<(Linearizer<C>, ProofKind), ReadError> {
-        // A single remaining voter elects itself at once, whatever lease it has granted
+        // In an upgrade, a single remaining voter on an older OpenRaft elects itself at once, whatever lease it has granted
         // (docs/findings/only-voter.md). So a leader that is no longer a voter cannot rely on its lease.
         let is_voter = || votes(&self.newest_membership(), self.address.replica);
         if policy == ReadPolicy::Lease && is_voter() {
@@ -293,14 +324,27 @@ impl RaftHandle {
         {
             return Err(WriteError::Refused("the shard is being merged".into()));
         }
-        let last_membership_log_id = *self.machine.membership().log_id();
-        let unchanged = Some(Precondition::LastMembershipLogId { last_membership_log_id });
+        let applied = self.machine.membership();
+        let (old, mut last) = (applied.membership(), *applied.log_id());
+        let new =
+            change.apply(old, keep_removed).map_err(|e| WriteError::Refused(e.to_string()))?;
+        // Voters always change through a joint configuration, also where OpenRaft would skip it.
+        if old.get_joint_config().last() != new.get_joint_config().last() {
+            last = Some(self.append_membership(old.joint_with(&new), last).await?);
+        }
+        self.append_membership(new, last).await.map(drop)
+    }
+
+    /// Commits a membership if the newest one still has the log id `last`. Returns its own log id.
+    async fn append_membership(
+        &self,
+        new: Membership,
+        last: Option<LogId>,
+    ) -> Result<LogId, WriteError> {
+        let unchanged = Some(Precondition::LastMembershipLogId { last_membership_log_id: last });
         plant!(StepWithoutPrecondition => let unchanged = None);
-        self.raft
-            .change_membership_if(change, keep_removed, unchanged)
-            .await
-            .map(|_| ())
-            .map_err(write_error)
+        let appended = self.raft.append_membership(new, EntryPayload::Blank, unchanged).await;
+        Ok(appended.map_err(write_error)?.log_id)
     }
 
     /// Adds a learner on `node`.
@@ -421,6 +465,23 @@ impl RaftHandle {
     /// Waits until a restarted replica has its role again, at most for `timeout`. A leader has it again when
     /// a quorum has answered it.
     pub async fn wait_for_role(&self, timeout: Duration) {
+        // The metrics show term 0 until OpenRaft has read the vote.
+        self.wait_until_serving(timeout, |metrics| metrics.current_term > 0).await;
+    }
+
+    /// Like [`wait_for_role`](Self::wait_for_role), but also waits until a leader has committed an entry of its term.
+    pub(crate) async fn wait_for_leader(&self, timeout: Duration) {
+        self.wait_until_serving(timeout, |metrics| {
+            let committed_term = metrics.local_committed.map(|id| id.leader_id.term);
+            // A former leader can still have its own vote.
+            let has_leader = metrics.state == ServerState::Leader
+                || metrics.current_leader.is_some_and(|leader| leader != metrics.id);
+            has_leader && committed_term == Some(metrics.current_term)
+        })
+        .await;
+    }
+
+    async fn wait_until_serving(&self, timeout: Duration, has_role: fn(&RaftMetrics<C>) -> bool) {
         let mut watch = self.raft.metrics();
         let restored = async {
             loop {
@@ -428,8 +489,7 @@ impl RaftHandle {
                     let metrics = watch.borrow_and_update();
                     let leads = metrics.state == ServerState::Leader;
                     let serves = !leads || metrics.last_quorum_acked.is_some();
-                    // The metrics show term 0 until OpenRaft has read the vote.
-                    if metrics.current_term > 0 && serves {
+                    if has_role(&metrics) && serves {
                         return;
                     }
                 }

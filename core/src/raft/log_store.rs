@@ -37,13 +37,20 @@ use crate::id::ReplicaId;
 pub struct LogStore {
     pub(crate) disk: NodeDisk,
     pub(crate) replica: ReplicaId,
+    /// A vote that OpenRaft reads as if its candidate had not won yet.
+    unconfirmed: Option<Vote>,
 }
 
 impl LogStore {
     /// The vote and log of `replica` on `disk`.
     #[must_use]
     pub fn new(disk: NodeDisk, replica: ReplicaId) -> Self {
-        Self { disk, replica }
+        Self { disk, replica, unconfirmed: None }
+    }
+
+    /// A raft that starts from this store does not know its leader until it hears from it. So it grants no new lease.
+    pub(crate) fn without_leader(self) -> Self {
+        Self { unconfirmed: self.vote(), ..self }
     }
 
     fn row(&self, part: Part) -> RowKey {
@@ -133,7 +140,10 @@ impl<R: AsyncRuntime> RaftLogReader<Types<R>> for LogStore {
     }
 
     async fn read_vote(&mut self) -> io::Result<Option<Vote>> {
-        let vote = self.vote();
+        let vote = self.vote().map(|vote| Vote {
+            committed: vote.committed && Some(vote) != self.unconfirmed,
+            ..vote
+        });
         plant!(VoteGoesBack => let vote = vote.map(|vote| self.lower_term(vote)));
         Ok(vote)
     }

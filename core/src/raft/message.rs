@@ -4,13 +4,14 @@ use std::sync::Arc;
 
 use openraft::EntryPayload;
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
-    TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
+    VoteResponse,
 };
 
 use super::row_facts::point;
 use super::state::ShardState;
 use super::types::{Entry, LogId, SnapshotMeta, Types, Vote};
+pub use super::wire::{AppendEntriesResponse, VoteRequest};
 use serde::{Deserialize, Serialize};
 
 use crate::id::ReplicaId;
@@ -49,9 +50,9 @@ pub enum Rpc {
     /// Store these entries. Without entries, a heartbeat.
     Append(AppendEntriesRequest<C>),
     /// Vote for the sender in this term.
-    Vote(VoteRequest<C>),
+    Vote(VoteRequest),
     /// Say whether you would vote for the sender. The answer binds nobody.
-    PreVote(VoteRequest<C>),
+    PreVote(VoteRequest),
     /// Say whether you need a snapshot, and have room for it.
     Offer {
         /// The vote of the leader that sends it.
@@ -86,7 +87,7 @@ pub enum Rpc {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum RaftReply {
     /// Whether the entries are stored.
-    Append(AppendEntriesResponse<C>),
+    Append(AppendEntriesResponse),
     /// Whether the candidate gets the vote, or would get it.
     Vote {
         /// Vote or pre-vote.
@@ -95,7 +96,7 @@ pub enum RaftReply {
         response: VoteResponse<C>,
     },
     /// The answer to an offer. A conflict means that the snapshot is needed.
-    Offer(AppendEntriesResponse<C>),
+    Offer(AppendEntriesResponse),
     /// The answer to a snapshot.
     Snapshot {
         /// The follower's own vote. A newer one deposes the leader.
@@ -234,6 +235,14 @@ impl Rpc {
             | Self::Ping
             | Self::SpeedCheck
             | Self::RequestTransfer => None,
+        }
+    }
+
+    /// The replica that asks for a vote or a pre-vote.
+    pub(crate) fn candidate(&self) -> Option<ReplicaId> {
+        match self {
+            Self::Vote(r) | Self::PreVote(r) => Some(r.vote.leader_id.voted_for),
+            _ => None,
         }
     }
 

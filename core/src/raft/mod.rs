@@ -28,6 +28,7 @@ pub mod state_machine;
 pub mod to_node;
 pub mod transport;
 pub mod types;
+mod wire;
 
 pub use error::{ReadError, WriteError};
 pub use handle::{RaftHandle, RaftStatus};

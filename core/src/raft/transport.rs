@@ -1,7 +1,6 @@
 //! Implements OpenRaft's network on [`Network`]. All shards share the link between two nodes.
 //!
-//! Built on `openraft-multi`'s `GroupRouter`, which adds the target and the shard to each call. Every call
-//! has a timeout: without one, a lost reply would block replication for ever.
+//! Every call has a timeout: without one, a lost reply would block replication for ever.
 
 use std::cell::Cell;
 use std::future::Future;
@@ -12,17 +11,16 @@ use std::time::Duration;
 
 use futures::future::{Either, select};
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
-use openraft::network::{RPCOption, RaftNetworkFactory};
+use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::type_config::TypeConfigExt;
 use openraft::{AnyError, OptionalSend};
-use openraft_multi::{GroupNetworkAdapter, GroupRouter};
 
 use super::candidates::{Candidate, RecentCandidates};
-use super::message::{C, RaftMessage, RaftReply, Rpc};
+use super::message::{AppendEntriesResponse, C, RaftMessage, RaftReply, Rpc};
 use super::prompt_replies::PromptReplies;
 use super::state::ShardState;
 use super::state_machine::StateMachine;
@@ -89,18 +87,19 @@ pub struct ReplicaTransport<P> {
 }
 
 impl<P: Carrier> RaftNetworkFactory<C> for ReplicaTransport<P> {
-    type Network = GroupNetworkAdapter<C, ShardId, Connection<P>>;
+    type Network = Connection<P>;
 
     async fn new_client(&mut self, target: ReplicaId, at: &ReplicaNode) -> Self::Network {
-        let connection = Connection {
+        Connection {
             transport: self.transport.clone(),
             machine: self.machine.clone(),
             candidates: self.candidates.clone(),
             prompt_replies: self.prompt_replies.clone(),
+            shard: self.shard,
+            target,
             to: at.node,
             timeout_factor: Rc::new(Cell::new(TIMEOUT_FACTOR_MIN)),
-        };
-        GroupNetworkAdapter::new(connection, target, self.shard)
+        }
     }
 }
 
@@ -118,13 +117,15 @@ const SNAPSHOT_BYTES_PER_SECOND_MIN: u64 = 1 << 20;
 /// lowest speed. This also covers attempts that time out although the snapshot arrives.
 const LOG_KEPT_FOR: Duration = Duration::from_secs(64);
 
-/// A replica's connection to another node.
+/// A replica's connection to another one.
 #[derive(Clone)]
 pub struct Connection<P> {
     pub(super) transport: Transport<P>,
     pub(super) machine: StateMachine,
     pub(super) candidates: RecentCandidates,
     pub(super) prompt_replies: PromptReplies,
+    pub(super) shard: ShardId,
+    pub(super) target: ReplicaId,
     pub(super) to: NodeId,
     pub(super) timeout_factor: Rc<Cell<u32>>,
 }
@@ -150,20 +151,14 @@ enum Failure {
 }
 
 impl<P: Carrier> Connection<P> {
-    pub(super) async fn ask(
-        &self,
-        to: ReplicaId,
-        shard: ShardId,
-        rpc: Rpc,
-        timeout: Duration,
-    ) -> RpcResult {
+    pub(super) async fn ask(&self, rpc: Rpc, timeout: Duration) -> RpcResult {
         let Transport { network, from, .. } = &self.transport;
-        let message = P::from(RaftMessage { to, from: self.machine.as_sender(), rpc });
+        let message = P::from(RaftMessage { to: self.target, from: self.machine.as_sender(), rpc });
         let from = Endpoint::Node(*from);
         let to = Endpoint::Node(self.to);
         // After a `Network` error, OpenRaft retries at once. No further pause is needed after a timeout.
         let timed_out = |_| RPCError::Network(NetworkError::new(&Failure::TimedOut));
-        let answer = network.call(from, to, Some(shard), message, timeout).await;
+        let answer = network.call(from, to, Some(self.shard), message, timeout).await;
         match answer.map_err(timed_out)?.into_reply() {
             Some(RaftReply::Gone { .. }) => Err(unreachable_peer(&Failure::Gone)),
             Some(RaftReply::Expelled { .. }) => {
@@ -178,12 +173,10 @@ impl<P: Carrier> Connection<P> {
 
     async fn ask_for_vote(
         &self,
-        to: ReplicaId,
-        shard: ShardId,
         rpc: Rpc,
         option: RPCOption,
     ) -> Result<VoteResponse<C>, RPCError<C>> {
-        match self.ask(to, shard, rpc, option.soft_ttl()).await? {
+        match self.ask(rpc, option.soft_ttl()).await? {
             RaftReply::Vote { response, .. } => Ok(response),
             _ => Err(unreachable_peer(&Failure::WrongReply)),
         }
@@ -194,26 +187,24 @@ impl<P: Carrier> Connection<P> {
     /// split is applied late declines: the split brings its data.
     async fn offer_and_send(
         &self,
-        target: ReplicaId,
-        shard: ShardId,
         vote: Vote,
         snapshot: Snapshot,
         timeout: Duration,
     ) -> Result<SnapshotResponse<C>, RPCError<C>> {
         plant!(SnapshotNotOffered => {
-            return self.send_snapshot(target, shard, vote, snapshot, timeout).await;
+            return self.send_snapshot(vote, snapshot, timeout).await;
         });
         let last = snapshot.meta.last_log_id;
         let range = snapshot.snapshot.range;
         let compaction = self.machine.compaction();
-        match self.ask(target, shard, Rpc::Offer { vote, last, range }, timeout).await? {
+        match self.ask(Rpc::Offer { vote, last, range }, timeout).await? {
             RaftReply::Offer(AppendEntriesResponse::Conflict) => {
-                compaction.keep_log_for(target, C::now() + LOG_KEPT_FOR);
+                compaction.keep_log_for(self.target, C::now() + LOG_KEPT_FOR);
                 if compaction.is_purged_after(last.map_or(0, |id| id.index)) {
                     // OpenRaft offers the newer one next.
                     return Err(RPCError::Network(NetworkError::new(&Failure::Outdated)));
                 }
-                self.send_snapshot(target, shard, vote, snapshot, timeout).await
+                self.send_snapshot(vote, snapshot, timeout).await
             }
             RaftReply::Offer(AppendEntriesResponse::HigherVote(vote)) => {
                 Ok(SnapshotResponse { vote })
@@ -225,15 +216,13 @@ impl<P: Carrier> Connection<P> {
 
     async fn send_snapshot(
         &self,
-        target: ReplicaId,
-        shard: ShardId,
         vote: Vote,
         Snapshot { meta, snapshot: state }: Snapshot,
         timeout: Duration,
     ) -> Result<SnapshotResponse<C>, RPCError<C>> {
         let rpc = Rpc::Snapshot { vote, meta, state };
         let timeout = timeout + Duration::from_secs(rpc.bytes() / SNAPSHOT_BYTES_PER_SECOND_MIN);
-        match self.ask(target, shard, rpc, timeout).await? {
+        match self.ask(rpc, timeout).await? {
             RaftReply::Snapshot { response, .. } => Ok(response),
             _ => Err(unreachable_peer(&Failure::WrongReply)),
         }
@@ -242,18 +231,16 @@ impl<P: Carrier> Connection<P> {
     /// Sends entries or a heartbeat, and adapts the timeout of the next entries.
     pub(super) async fn append(
         &self,
-        target: ReplicaId,
-        shard: ShardId,
         rpc: AppendEntriesRequest<C>,
         heartbeat_timeout: Duration,
-    ) -> Result<AppendEntriesResponse<C>, RPCError<C>> {
+    ) -> Result<AppendEntriesResponse, RPCError<C>> {
         // The next heartbeat follows soon, so a heartbeat has a short timeout. Entries wait for a disk: if the
         // leader sent them again before a slow disk has stored them, every answer would come too late.
         let has_entries = !rpc.entries.is_empty();
         let factor = if has_entries { self.timeout_factor.get() } else { 1 };
         let timeout = heartbeat_timeout * factor;
         let sent = C::now();
-        let answer = self.ask(target, shard, Rpc::Append(rpc), timeout).await;
+        let answer = self.ask(Rpc::Append(rpc), timeout).await;
         if has_entries {
             let next = match answer {
                 Err(RPCError::Network(_)) => factor * 2,
@@ -264,9 +251,9 @@ impl<P: Carrier> Connection<P> {
         }
         match answer? {
             RaftReply::Append(response) => {
-                self.prompt_replies.record(target, sent);
-                if has_entries && response.is_success() {
-                    self.machine.compaction().release_log(target);
+                self.prompt_replies.record(self.target, sent);
+                if has_entries && response == AppendEntriesResponse::Success {
+                    self.machine.compaction().release_log(self.target);
                 }
                 Ok(response)
             }
@@ -280,61 +267,56 @@ fn unreachable_peer(failure: &Failure) -> RPCError<C> {
     RPCError::Unreachable(Unreachable::new(&AnyError::error(failure)))
 }
 
-impl<P: Carrier> GroupRouter<C, ShardId> for Connection<P> {
+impl<P: Carrier> RaftNetworkV2<C> for Connection<P> {
     type SnapshotData = Arc<ShardState>;
 
     async fn append_entries(
-        &self,
-        target: ReplicaId,
-        shard: ShardId,
+        &mut self,
         rpc: AppendEntriesRequest<C>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<C>, RPCError<C>> {
+    ) -> Result<AppendResult<C>, RPCError<C>> {
+        let (previous, last) = (rpc.prev_log_id, rpc.last_log_id());
+        let result = |response: AppendEntriesResponse| {
+            response
+                .for_leader(previous, last)
+                .ok_or_else(|| unreachable_peer(&Failure::WrongReply))
+        };
         let timeout = option.soft_ttl();
-        plant!(LearnerCountedInQuorum => {
-            return self.append_or_ask_learner(target, shard, rpc, timeout).await;
-        });
-        let answer = self.append(target, shard, rpc, timeout).await;
-        plant!(LostAnswerTakenForSuccess if answer.is_err() => {
-            return Ok(AppendEntriesResponse::Success);
-        });
+        plant!(LearnerCountedInQuorum => return result(self.append_or_ask_learner(rpc, timeout).await?));
+        let answer = self.append(rpc, timeout).await;
+        plant!(LostAnswerTakenForSuccess if answer.is_err() => return Ok(Ok(last)));
         plant!(ConflictTakenForSuccess if matches!(answer, Ok(AppendEntriesResponse::Conflict)) => {
-            return Ok(AppendEntriesResponse::Success);
+            return Ok(Ok(last));
         });
-        answer
+        result(answer?)
     }
 
     async fn vote(
-        &self,
-        target: ReplicaId,
-        shard: ShardId,
+        &mut self,
         rpc: VoteRequest<C>,
         option: RPCOption,
     ) -> Result<VoteResponse<C>, RPCError<C>> {
-        self.ask_for_vote(target, shard, Rpc::Vote(rpc), option).await
+        self.ask_for_vote(Rpc::Vote(rpc.into()), option).await
     }
 
     async fn pre_vote(
-        &self,
-        target: ReplicaId,
-        shard: ShardId,
+        &mut self,
         rpc: VoteRequest<C>,
         option: RPCOption,
     ) -> Result<VoteResponse<C>, RPCError<C>> {
+        let rpc = rpc.into();
         self.candidates.admit(Candidate::from(&rpc));
-        self.ask_for_vote(target, shard, Rpc::PreVote(rpc), option).await
+        self.ask_for_vote(Rpc::PreVote(rpc), option).await
     }
 
     async fn full_snapshot(
-        &self,
-        target: ReplicaId,
-        shard: ShardId,
+        &mut self,
         vote: Vote,
         snapshot: Snapshot,
         cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
         option: RPCOption,
     ) -> Result<SnapshotResponse<C>, StreamingError<C>> {
-        let sent = pin!(self.offer_and_send(target, shard, vote, snapshot, option.soft_ttl()));
+        let sent = pin!(self.offer_and_send(vote, snapshot, option.soft_ttl()));
         // A deposed leader must stop: its next snapshot would hold entries of its successor.
         match select(pin!(cancel), sent).await {
             Either::Left((closed, _)) => Err(StreamingError::Closed(closed)),
@@ -343,13 +325,11 @@ impl<P: Carrier> GroupRouter<C, ShardId> for Connection<P> {
     }
 
     async fn transfer_leader(
-        &self,
-        target: ReplicaId,
-        shard: ShardId,
+        &mut self,
         req: TransferLeaderRequest<C>,
         option: RPCOption,
     ) -> Result<TransferLeaderResponse<C>, RPCError<C>> {
-        match self.ask(target, shard, Rpc::Transfer(req), option.soft_ttl()).await? {
+        match self.ask(Rpc::Transfer(req), option.soft_ttl()).await? {
             RaftReply::Transfer(response) => Ok(response),
             _ => Err(unreachable_peer(&Failure::WrongReply)),
         }

@@ -29,6 +29,8 @@ impl<R: AsyncRuntime> RaftTypeConfig for Types<R> {
     // One leader in a term, as in the Raft paper. OpenRaft's default allows several.
     type LeaderId = LeaderId<u64, ReplicaId>;
     type Vote = Vote;
+    type Membership = Membership;
+    type MembershipEdit = openraft::ChangeMembers<ReplicaId, ReplicaNode>;
     type Payload = EntryPayload;
     type Entry = Entry;
     type AsyncRuntime = R;
@@ -55,19 +57,17 @@ pub type Vote = openraft::impls::Vote<LeaderId<u64, ReplicaId>>;
 /// A term and an index.
 pub type LogId = openraft::impls::LogId<CommittedLeaderId<u64>>;
 /// The payload of a log entry.
-pub type EntryPayload = openraft::EntryPayload<Proposal, ReplicaId, ReplicaNode>;
+pub type EntryPayload = openraft::EntryPayload<Proposal, Membership>;
 /// A log entry.
 pub type Entry = openraft::Entry<CommittedLeaderId<u64>, EntryPayload>;
 /// A membership: one set of voters, or two while joint, and the nodes of all members.
 pub type Membership = openraft::Membership<ReplicaId, ReplicaNode>;
 /// A membership with the log id of its entry.
-pub type StoredMembership =
-    openraft::StoredMembership<CommittedLeaderId<u64>, ReplicaId, ReplicaNode>;
+pub type StoredMembership = openraft::StoredMembership<CommittedLeaderId<u64>, Membership>;
 /// The last log id and membership in a snapshot.
-pub type SnapshotMeta = openraft::SnapshotMeta<CommittedLeaderId<u64>, ReplicaId, ReplicaNode>;
+pub type SnapshotMeta = openraft::SnapshotMeta<CommittedLeaderId<u64>, Membership>;
 /// A snapshot in memory.
-pub type Snapshot =
-    openraft::Snapshot<CommittedLeaderId<u64>, ReplicaId, ReplicaNode, Arc<ShardState>>;
+pub type Snapshot = openraft::Snapshot<CommittedLeaderId<u64>, Membership, Arc<ShardState>>;
 
 /// A term and an index as a [`LogId`].
 #[must_use]

@@ -103,7 +103,7 @@ impl Replica {
 
     /// Asks the leader to transfer its leadership to this follower (etcd: a follower forwards `MsgTransferLeader`).
     pub(super) fn request_leadership(&self, raft: &RaftHandle) {
-        let Some(leader) = raft.status().leader else { return };
+        let Some(leader) = self.leader(raft) else { return };
         let Some(node) = member_node(raft, leader) else { return };
         let context = &self.0.context;
         let (from, rpc) = (raft.machine().as_sender(), Rpc::RequestTransfer);
@@ -114,6 +114,8 @@ impl Replica {
 
     /// Carries out a [`Rpc::RequestTransfer`] of `to`, if that replica can take over.
     pub(super) async fn grant_leadership(self, raft: RaftHandle, to: ReplicaId) {
+        // The request may have woken this leader.
+        raft.wait_for_leader(Duration::from_millis(self.0.context.raft.election_timeout_max)).await;
         if Self::may_transfer(&raft)
             && to != self.0.address.replica
             && self.check_transfer_target(&raft, to).await.is_ok()

@@ -37,8 +37,9 @@ use crate::key::{Descriptor, Epoch, Key, KeyRange, Member};
 use crate::message::{Message, ShardLocation};
 use crate::network::{Envelope, Network};
 use crate::probe::Probe;
-use crate::raft::config::{RaftConfig, of_woken_leader};
+use crate::raft::config::RaftConfig;
 use crate::raft::handle::RaftParts;
+use crate::raft::log_store::LogStore;
 use crate::raft::transport::Transport;
 use crate::raft::types::{NodeBatch, NodeDisk, ReplicaRows};
 use crate::raft::{NotifyNode, RaftHandle, ToNode, bootstrap, rows};
@@ -81,7 +82,7 @@ impl NodeContext {
 /// ```text
 /// node 3 applies the split          replica 6 of shard 2 starts there, with the right half of the data
 /// nobody uses shard 2 for a while   the replica falls asleep
-/// a client writes to shard 2        the replica wakes, in the same term
+/// a client writes to shard 2        the replica wakes, and its leader is elected again
 /// shard 2 moves to another node     the replica is destroyed, and its id is never used again
 /// ```
 ///
@@ -106,6 +107,8 @@ struct ReplicaState {
     parent: Cell<Option<ShardId>>,
     /// The lease that the replica granted before it slept.
     lease: Cell<Option<GrantedLease>>,
+    /// While the replica wakes: the messages other than raft's that wait for it, at most [`WAITING_MAX`].
+    held: RefCell<Option<Vec<Envelope<Message>>>>,
     /// Requests for votes that an uninitialized replica has not answered, by message id. If a split
     /// initializes the replica, its raft restarts and must answer them, because a candidate does not ask
     /// twice (TiKV: `pending_msgs` in `fsm/store.rs`).
@@ -144,14 +147,12 @@ pub(crate) struct Start {
     pub(crate) origin: Origin,
     /// Whether the replica campaigns at once.
     pub(crate) campaigns: bool,
-    /// Whether the replica led when it fell asleep, and continues to lead in the same term.
-    pub(crate) leads: bool,
 }
 
 impl Start {
     /// A start without a campaign.
     pub(crate) fn new(origin: Origin) -> Self {
-        Self { origin, campaigns: false, leads: false }
+        Self { origin, campaigns: false }
     }
 }
 
@@ -167,6 +168,7 @@ impl Replica {
             last_used: Cell::new(now),
             parent: Cell::default(),
             lease: Cell::default(),
+            held: RefCell::default(),
             vote_requests: RefCell::default(),
             installing: RefCell::default(),
             apply_stall: StallDetector::default(),
@@ -181,7 +183,7 @@ impl Replica {
         let address = self.0.address;
         let context = &self.0.context;
         let parts = RaftParts {
-            config: if start.leads { of_woken_leader(&context.raft) } else { context.raft.clone() },
+            config: context.raft.clone(),
             disk: context.disk.clone(),
             transport: Transport::new(context.network.clone(), context.node)
                 .with_slow_round_trip(context.timeouts.slow_round_trip(&context.raft)),
@@ -198,7 +200,9 @@ impl Replica {
             // OpenRaft assumes that the rows from which it starts are durable.
             context.disk.write_durable(NodeBatch::default()).await;
         }
-        let raft = RaftHandle::start(address, parts).await.unwrap_or_else(|fatal| {
+        let log = LogStore::new(context.disk.clone(), address.replica);
+        let log = if self.wakes_without_leader() { log.without_leader() } else { log };
+        let raft = RaftHandle::start_with(address, parts, log).await.unwrap_or_else(|fatal| {
             panic!("{address:?} cannot start from rows that this program wrote: {fatal}")
         });
         let descriptor = raft.machine().descriptor();
@@ -268,7 +272,7 @@ impl Replica {
             Stage::Starting { waiting, .. } => std::mem::take(waiting),
             Stage::Running(_) | Stage::Asleep(_) => Vec::new(),
         };
-        requests.chain(waiting).collect()
+        requests.chain(waiting).chain(self.0.held.take().into_iter().flatten()).collect()
     }
 
     /// Campaigns now. With a pre-vote, the replica does so only if a quorum would vote for it.

@@ -37,7 +37,7 @@ impl Replica {
             {
                 self.request_leadership(&raft);
             }
-            let leader = raft.status().leader.filter(|leader| *leader != self.0.address.replica);
+            let leader = self.leader(&raft).filter(|leader| *leader != self.0.address.replica);
             return OrderReply::NotLeader(leader.and_then(|leader| member_node(&raft, leader)));
         }
         let set = |replicas: Vec<_>| replicas.into_iter().collect::<BTreeSet<_>>();

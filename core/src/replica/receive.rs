@@ -22,7 +22,7 @@ impl Replica {
             }
             return None;
         }
-        if rpc.challenges_leader() && self.lease_left().is_some() {
+        if self.lease_forbids(rpc) {
             let reply = RaftReply::NotNow { kind: MessageKind::from(rpc) };
             self.0.context.network.reply(&ReplyTo::from(&envelope), Message::RaftReply(reply));
             return None;

@@ -80,7 +80,7 @@ impl Replica {
         policy: ReadPolicy,
     ) -> Result<(), ReadError> {
         let context = &self.0.context;
-        let leader = raft.status().leader.filter(|_| self.hears_from_leader());
+        let leader = self.leader(raft).filter(|_| self.hears_from_leader());
         let leader = leader.ok_or(ReadError::NoQuorum)?;
         let node = member_node(raft, leader).ok_or(ReadError::NoQuorum)?;
         let from = Endpoint::Node(context.node);
@@ -123,7 +123,7 @@ impl Replica {
     /// The node of the leader, if this replica knows it.
     pub(crate) fn leader_node(&self) -> Option<NodeId> {
         let raft = self.raft()?;
-        member_node(&raft, raft.status().leader?)
+        member_node(&raft, self.leader(&raft)?)
     }
 
     /// The node of the leader, if only the leader may serve `request`, and this replica follows it.
@@ -150,7 +150,8 @@ impl Replica {
             // This is a new leader whose lease has not started yet.
             None if raft.is_leader() => Reply::NotReady,
             leader => {
-                let leader = leader.filter(|_| self.hears_from_leader());
+                let leader =
+                    leader.or_else(|| self.leader(raft)).filter(|_| self.hears_from_leader());
                 Reply::NotLeader(leader.and_then(|leader| member_node(raft, leader)))
             }
         }

@@ -31,8 +31,7 @@ impl SleepState {
     /// The state of a replica that starts asleep. Only replicas of a new cluster do: their shard has an elected
     /// leader, and nothing is written yet. `None` for every other replica.
     ///
-    /// After a restart nothing starts asleep: a leader may have sent entries that its disk has lost, so it
-    /// must not continue to lead in the same term.
+    /// After a restart nothing starts asleep: the node does not know what its shards have done meanwhile.
     pub(crate) fn unused(address: ReplicaAddress, disk: &NodeDisk) -> Option<Self> {
         let log = LogStore::new(disk.clone(), address.replica);
         let vote = log.vote().filter(|vote| vote.committed)?;

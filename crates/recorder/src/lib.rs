@@ -11,7 +11,7 @@
 //! copies them to the file every 20 ms, so raft never waits for that file. They contain ids of nodes, terms, positions of entries and
 //! times, but no contents.
 //!
-//! A feature chooses the version of OpenRaft: `alpha-25` to `alpha-37` (the default), or `openraft-0.9`, with `storage-v2` if the
+//! A feature chooses the version of OpenRaft: `openraft-0.10`, `alpha-25` to `alpha-37` (the default), or `openraft-0.9`, with `storage-v2` if the
 //! application has that feature of OpenRaft.
 
 // Times and sizes fit: 64 bits of nanoseconds last until the year 2554.

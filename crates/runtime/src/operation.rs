@@ -84,9 +84,8 @@ pub enum ReadPolicy {
     ReadIndex,
     /// The leader relies on its lease and asks a quorum only when the lease has expired.
     ///
-    /// This can return stale data if a follower breaks its promise. Before OpenRaft 0.10.0, a
-    /// follower forgets on restart which lease it granted and may elect another leader while the
-    /// old one still serves reads. A clock that drifts too far has the same effect.
+    /// This can return stale data if a follower's clock jumps ahead or drifts too far. The follower may then elect
+    /// another leader while the old one still serves reads.
     Lease,
 }
 

@@ -16,11 +16,11 @@
 //! }
 //! ```
 //!
-//! A feature chooses the version of OpenRaft: `openraft-0.9`, or one of `alpha-25` to `alpha-37` for 0.10.
+//! A feature chooses the version of OpenRaft: `openraft-0.10`, `openraft-0.9`, or one of `alpha-25` to `alpha-37`.
 
 #[cfg(not(any(feature = "openraft-0.9", feature = "alpha-25")))]
 compile_error!(
-    "choose the feature of your version of OpenRaft: `openraft-0.9`, or one of `alpha-25` to `alpha-37`"
+    "choose the feature of your version of OpenRaft: `openraft-0.10`, `openraft-0.9`, or one of `alpha-25` to `alpha-37`"
 );
 
 #[cfg(all(feature = "openraft-0.9", not(feature = "alpha-25")))]

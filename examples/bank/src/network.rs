@@ -13,7 +13,8 @@ use openraft::errors::{
 };
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, StreamAppendResult, VoteRequest,
+    VoteResponse,
 };
 use openraft::{BasicNode, OptionalSend, Raft};
 use openraft_recorder::Recorder;
@@ -38,7 +39,7 @@ pub enum Question {
 
 #[derive(Serialize, Deserialize)]
 pub enum Answer {
-    Appended(AppendEntriesResponse<C>),
+    Appended(StreamAppendResult<C>),
     Voted(VoteResponse<C>),
     Installed(SnapshotResponse<C>),
     Paid(Response),
@@ -163,9 +164,9 @@ impl RaftNetworkV2<C> for Connection {
         &mut self,
         rpc: AppendEntriesRequest<C>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<C>, RPCError<C>> {
+    ) -> Result<AppendResult<C>, RPCError<C>> {
         match self.request(Question::Append(rpc), &option).await? {
-            Answer::Appended(reply) => Ok(reply),
+            Answer::Appended(reply) => Ok(reply.map_err(Into::into)),
             _ => Err(unexpected()),
         }
     }
@@ -220,7 +221,8 @@ async fn answer(raft: &Raft<C, Bank<C>>, recorder: &Recorder, question: Question
     }
     match question {
         Question::Append(rpc) => {
-            raft.append_entries(rpc).await.map_or_else(failed, Answer::Appended)
+            let reply = raft.append_entries(rpc).await;
+            reply.map_or_else(failed, |reply| Answer::Appended(reply.map_err(Into::into)))
         }
         Question::Vote(rpc) => raft.vote(rpc).await.map_or_else(failed, Answer::Voted),
         Question::Snapshot(vote, meta, snapshot) => {

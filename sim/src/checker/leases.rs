@@ -3,9 +3,7 @@
 //! `components/raftstore/src/store/util.rs`).
 //!
 //! A lease is valid only while the replicas that granted it keep their promise and clocks run at
-//! the same rate. Before OpenRaft 0.10.0, a follower forgets on a restart what it has granted
-//! (`docs/findings/lease-read.md`), which `S16` finds. So leases are not checked for two of the
-//! longest election timeouts after a restart or a clock change.
+//! the same rate. So leases are not checked for two of the longest election timeouts after a clock change.
 
 use std::time::Duration;
 
@@ -21,7 +19,7 @@ use shardscope_core::runtime::Time;
 
 /// The checker for `S6`.
 pub(crate) struct Leases {
-    /// How long leases are not checked after a restart or a clock change.
+    /// How long leases are not checked after a clock change.
     grace_period: Duration,
     /// Leases are not checked until then.
     unchecked_until: Time,
@@ -47,7 +45,7 @@ impl Property for Leases {
 
     fn check_event(&mut self, event: &Event, _: &mut u64) -> Result<(), String> {
         match event.kind {
-            EventKind::NodeStarted { .. } | EventKind::ClockSet { .. } => {
+            EventKind::ClockSet { .. } => {
                 self.unchecked_until = event.time + self.grace_period;
             }
             EventKind::Applied { shard, term, .. } => {
@@ -112,13 +110,16 @@ mod tests {
     }
 
     #[test]
-    fn rejects_reads_on_an_old_lease_except_right_after_a_restart() {
+    fn rejects_reads_on_an_old_lease_except_right_after_a_clock_change() {
         let late = answered((1, 1, 1), (4_000_010, 4_000_011), lease(6));
         new_checker()
             .rejects_fact(&late, "an entry of term 7 was committed before the read arrived");
         let mut restarted = new_checker();
         restarted.accepts(started(3));
-        restarted.accepts_fact(&late);
-        assert_eq!(restarted.compared, 0);
+        restarted.rejects_fact(&late, "an entry of term 7 was committed before the read arrived");
+        let mut jumped = new_checker();
+        jumped.accepts(EventKind::ClockSet { node: NodeId(3), offset_ns: 1, drift_ppm: 0 });
+        jumped.accepts_fact(&late);
+        assert_eq!(jumped.compared, 0);
     }
 }

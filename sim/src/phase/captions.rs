@@ -285,7 +285,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
         say: "Learners have **no vote**, so writes do not wait for them.",
         more: "A write still needs two of n1, n2 and n3. As voters, n4 and n5 would raise the majority to \
                three before they could store anything, and a single failure would stop all writes.",
-        call: "raft.change_membership_if(AddNodes, …)",
+        call: "raft.append_membership(…)",
         tikv: "AddLearner",
         is_shown_by: creates_learner,
         on_nodes: 2,
@@ -309,7 +309,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
         say: "A **membership entry** (⚙) promotes n4 and n5 to voting followers.",
         more: "The entry starts a joint consensus: each decision needs a majority of the old voters and a \
                majority of the new ones. So the two groups can never decide differently.",
-        call: "raft.change_membership_if(AddVoterIds, …)",
+        call: "raft.append_membership(…)",
         tikv: "EnterJoint",
         is_shown_by: |e| {
             matches!(
@@ -331,7 +331,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
         phase: 4,
         say: "Old and new voters agree. **Another entry** completes the change.",
         more: "Once both majorities have stored the first entry, OpenRaft appends one that names the five voters as one group. From then on, a write needs three of them.",
-        call: "raft.change_membership_if(AddVoterIds, …)",
+        call: "raft.append_membership(…)",
         tikv: "LeaveJoint",
         is_shown_by: |e| has_voters(e, 5),
         ..Caption::BLANK
@@ -354,7 +354,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
         say: "Two more entries **remove** n1, n2 and n3 from shard_b.",
         more: "This is another joint consensus: a majority of the five old voters and both remaining ones \
                had to agree.",
-        call: "raft.change_membership_if(RemoveVoters, …)",
+        call: "raft.append_membership(…)",
         tikv: "RemovePeer",
         is_shown_by: |e| has_voters(e, 2),
         ..Caption::BLANK

@@ -82,7 +82,7 @@ fn a_short_outage_does_not_hide_a_long_time_without_a_leader() {
         "Its keys had a leader all the time",
         "The longest time without a working leader (keys ",
         "are both needed",
-        "| unchanged | 4.",
+        "| unchanged | 6.",
         "\"five replicas\" helps most",
     ];
     assert_has(&text(script), &expected);
@@ -198,7 +198,9 @@ fn an_outage_of_other_keys_does_not_stand_in_for_the_longest_one() {
         &[
             "Only keys 101–200 count.",
             "n2 thawed shard_b",
-            "\"merge shard_a shard_b\" at 1.701 s and \"crash n1\" at 1.733 s are both needed",
+            "\"merge shard_a shard_b\" at 1.",
+            " s and \"crash n1\" at 1.",
+            " s are both needed",
         ],
     );
 }

@@ -14,7 +14,7 @@ fn clients_leave_a_leader_that_cannot_wake() {
     for seed in 1..=3 {
         let options = Options {
             nodes: 3,
-            clients: 12,
+            clients: 200,
             initial_shards: 2,
             sleep_after_ms: 1_500,
             node_capacity: 0,
@@ -24,5 +24,17 @@ fn clients_leave_a_leader_that_cannot_wake() {
         let is_told_busy = |client: &ClientView| client.setback.contains("queued on n2");
         assert!(simulation.view().clients.iter().any(is_told_busy), "seed {seed}");
         continue_with(&mut simulation, "wait 6 s");
+    }
+}
+
+/// Given a leader of five voters that reaches two followers, one of them with a stuck disk: it can commit nothing. The other
+/// follower is a quorum with the two that the leader cannot reach.
+#[test]
+fn a_leader_steps_down_if_its_quorum_needs_a_stuck_disk() {
+    let script = "load on\nwait 1 s\nhold_disk n3\ncut n1 n4\ncut n1 n5\nwait 6 s";
+    for seed in 1..=3 {
+        let simulation = run(&Options { voters: 5, ..Options::seeded(seed) }, script);
+        let leader = simulation.view().shards[0].leader;
+        assert!(matches!(leader, Some(2 | 4 | 5)), "seed {seed}: {leader:?}");
     }
 }

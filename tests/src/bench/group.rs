@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, VoteRequest, VoteResponse,
 };
 use openraft::{AnyError, AsyncRuntime, Membership, OptionalSend, Raft, ServerState};
 use shardscope_core::id::ReplicaAddress;
@@ -171,7 +171,7 @@ impl<RT: AsyncRuntime> RaftNetworkV2<Types<RT>> for LocalConnection<RT> {
         &mut self,
         rpc: AppendEntriesRequest<Types<RT>>,
         _: RPCOption,
-    ) -> Result<AppendEntriesResponse<Types<RT>>, RPCError<Types<RT>>> {
+    ) -> Result<AppendResult<Types<RT>>, RPCError<Types<RT>>> {
         RT::sleep(LATENCY).await;
         let response = self.peer()?.append_entries(rpc).await;
         RT::sleep(LATENCY).await;

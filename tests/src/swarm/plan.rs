@@ -9,11 +9,9 @@ use super::fault::FaultKind;
 use super::rng::SwarmRng;
 use super::targets::{self, Focus};
 
-/// Faults that make lease reads unsafe. Before OpenRaft 0.10.0, a follower forgets on a restart which lease it has
-/// granted (docs/findings/lease-read.md). A drifting clock shortens a lease. A follower that is forced to campaign
+/// Faults that make lease reads unsafe. A drifting clock shortens a lease. A follower that is forced to campaign
 /// ignores the lease.
-const LEASE_BREAKING_FAULTS: [FaultKind; 3] =
-    [FaultKind::Crash, FaultKind::SetClock, FaultKind::Elect];
+const LEASE_BREAKING_FAULTS: [FaultKind; 2] = [FaultKind::SetClock, FaultKind::Elect];
 
 /// The maximum latency of far nodes: about the time that a signal needs around half of the earth.
 const FAR_MAX_MS: u64 = 100;
@@ -241,7 +239,7 @@ impl RunPlan {
         self.options.scan_percent = rng.choose(&[0, 0, 10, 30]);
     }
 
-    /// Answers reads from leases, under the faults that make them stale: isolated leaders and restarts.
+    /// Answers reads from leases, under the faults that would make them stale if a lease were forgotten: isolated leaders and restarts.
     pub(super) fn read_on_leases(&mut self) {
         self.options.read_policy = ReadPolicy::Lease;
         self.options.read_from = ReadFrom::Leader;

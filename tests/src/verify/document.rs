@@ -24,7 +24,7 @@ pub(super) fn text(data: &DocumentData<'_>, cli: &Cli) -> String {
     text
 }
 
-/// Whether the swarm detects the known bug of lease reads in OpenRaft.
+/// Whether leases survive restarts.
 fn leases_section(text: &mut String, (tried, detection): &(u64, Option<Detection>)) {
     line(text, "## Lease reads\n");
     line(
@@ -37,8 +37,7 @@ fn leases_section(text: &mut String, (tried, detection): &(u64, Option<Detection
     };
     let Detection { seed, verdict, .. } = detection;
     line(text, &format!("seed {seed} is the first to fail:\n\n> {verdict}\n"));
-    line(text, &format!("`cargo xtask swarm --lease-reads --seeds {seed}` repeats it."));
-    line(text, "For stale reads after a restart, see [lease-read](findings/lease-read.md).\n");
+    line(text, &format!("`cargo xtask swarm --lease-reads --seeds {seed}` repeats it.\n"));
 }
 
 /// Appends a line.

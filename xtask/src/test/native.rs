@@ -23,10 +23,11 @@ pub(super) const PROFILE: &str = "dev";
 
 /// The workspace's build. It has the planted bugs, which do nothing unless a run names one. The page's engine has none,
 /// and its runs are compared with those of this build.
-const WORKSPACE: [&str; 5] = [
+const WORKSPACE: [&str; 6] = [
     "--workspace",
     "--exclude=shardscope-web",
     "--exclude=openraft-simulator",
+    "--exclude=workspace-features",
     "--exclude=xtask-page",
     "--features=shardscope-tests/plants,xtask/page-tools",
 ];

@@ -21,10 +21,17 @@ const SIMULATOR_TESTS: [&str; 3] =
 /// A version of OpenRaft, and the features that go with it.
 struct Version {
     number: String,
-    /// The number of the alpha; 0 for 0.9.
-    alpha: u32,
+    api: Api,
     of_openraft: &'static [&'static str],
     is_tested_fully: bool,
+}
+
+/// Which traits a version has. Newer ones are greater.
+#[derive(Clone, Copy, PartialEq, PartialOrd)]
+enum Api {
+    V0_9,
+    Alpha(u32),
+    V0_10,
 }
 
 fn versions() -> Vec<Version> {
@@ -36,33 +43,46 @@ fn versions() -> Vec<Version> {
     ];
     let v0_9 = |(number, of_openraft, is_tested_fully): (&str, _, _)| Version {
         number: number.into(),
-        alpha: 0,
+        api: Api::V0_9,
         of_openraft,
         is_tested_fully,
     };
     let alpha = |alpha| Version {
         number: format!("0.10.0-alpha.{alpha}"),
-        alpha,
+        api: Api::Alpha(alpha),
         of_openraft: &[],
-        is_tested_fully: alpha == 25,
+        is_tested_fully: alpha == 25 || alpha == 37,
     };
-    old.into_iter().map(v0_9).chain((25..=37).map(alpha)).collect()
+    let release = Version {
+        number: "0.10.2".into(),
+        api: Api::V0_10,
+        of_openraft: &[],
+        is_tested_fully: true,
+    };
+    old.into_iter().map(v0_9).chain((25..=37).map(alpha)).chain([release]).collect()
 }
 
 impl Version {
     /// The features that choose this version in one of our crates, which has those of OpenRaft in `shared` too.
     fn features(&self, shared: &[&str]) -> Vec<String> {
-        let own =
-            if self.alpha == 0 { "openraft-0.9".into() } else { format!("alpha-{}", self.alpha) };
+        let own = match self.api {
+            Api::V0_9 => "openraft-0.9".into(),
+            Api::Alpha(alpha) => format!("alpha-{alpha}"),
+            Api::V0_10 => "openraft-0.10".into(),
+        };
         let shared = self.of_openraft.iter().filter(|name| shared.contains(name));
         [own].into_iter().chain(shared.map(ToString::to_string)).collect()
     }
 
     /// The table `[features]` of a test application, whose code asks for these alphas.
     fn features_of_application(&self, alphas: &[u32]) -> String {
-        let names = alphas.iter().map(|alpha| (format!("alpha-{alpha}"), *alpha <= self.alpha));
-        let others =
-            [("v0-9", self.alpha == 0), ("storage-v2", self.of_openraft.contains(&"storage-v2"))];
+        let names =
+            alphas.iter().map(|alpha| (format!("alpha-{alpha}"), Api::Alpha(*alpha) <= self.api));
+        let others = [
+            ("v0-9", self.api == Api::V0_9),
+            ("openraft-0.10", self.api == Api::V0_10),
+            ("storage-v2", self.of_openraft.contains(&"storage-v2")),
+        ];
         let unused = ["serde", "portable", "single-threaded"].map(|name| (name, false));
         let all: Vec<_> = names
             .chain(others.into_iter().chain(unused).map(|(name, is_on)| (name.into(), is_on)))
@@ -70,15 +90,16 @@ impl Version {
         let on: Vec<_> = all.iter().filter(|(_, is_on)| *is_on).map(|(name, _)| name).collect();
         format!(
             "[features]\ndefault = {on:?}\n{}",
-            all.iter().map(|(name, _)| format!("{name} = []\n")).collect::<String>()
+            all.iter().map(|(name, _)| format!("{name:?} = []\n")).collect::<String>()
         )
     }
 
     /// The lines of `[dependencies]` for OpenRaft.
     fn dependencies(&self, more: &[&str]) -> String {
         let Self { number, of_openraft, .. } = self;
-        // Cargo would choose newer versions of these helper crates, with which an older alpha does not compile.
-        let parts: &[&str] = if self.alpha > 0 { &["macros", "rt", "rt-tokio"] } else { &[] };
+        // Cargo would choose newer versions of these helper crates, with which an alpha does not compile.
+        let parts: &[&str] =
+            if matches!(self.api, Api::Alpha(_)) { &["macros", "rt", "rt-tokio"] } else { &[] };
         let parts = parts.iter().map(|part| {
             format!("openraft-{part} = {{ version = \"={number}\", default-features = false }}\n")
         });

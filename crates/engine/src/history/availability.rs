@@ -32,6 +32,8 @@ pub struct Availability {
     merging: LiteMap<(NodeId, ShardId), ()>,
     frozen: FrozenShards,
     transferring: LiteMap<(NodeId, ShardId), ()>,
+    /// The shards whose leader has woken, and that have had no new one since.
+    waking: LiteMap<ShardId, ()>,
     /// The term of leaders that were never elected, if there are such.
     pub(super) initial_term: Option<u64>,
     is_outdated: bool,
@@ -111,7 +113,7 @@ impl Segment {
         now.as_nanos() - self.since.as_nanos()
     }
 
-    /// The split, merge or leader transfer with which the current outage began.
+    /// The split, merge, leader transfer or wake-up with which the current outage began.
     pub fn handover(&self) -> Option<Handover> {
         self.handover.filter(|_| !self.writable)
     }
@@ -172,6 +174,7 @@ impl Availability {
             merging: LiteMap::new(),
             frozen: FrozenShards::default(),
             transferring: LiteMap::new(),
+            waking: LiteMap::new(),
             initial_term,
             is_outdated: true,
             changes: VecDeque::new(),
@@ -217,6 +220,8 @@ impl Availability {
             EventKind::TransferStarted { node, shard, .. } => {
                 self.transferring.insert((node, shard), ());
             }
+            EventKind::ReplicaWoke { node, shard, .. } => return self.note_woken(node, shard),
+            EventKind::SteppedDown { shard, .. } => _ = self.waking.remove(&shard),
             EventKind::ElectionForced { node, shard, .. } => {
                 self.ordered.insert(shard, (node, event.time));
             }
@@ -250,6 +255,14 @@ impl Availability {
         self.is_outdated = true;
     }
 
+    /// Remembers a shard whose newest leader has woken.
+    fn note_woken(&mut self, node: NodeId, shard: ShardId) {
+        let term = self.leaders.get(&(node, shard));
+        if term.is_some() && term == self.newest_terms.get(&shard) {
+            self.waking.insert(shard, ());
+        }
+    }
+
     fn note_role(&mut self, (node, shard): (NodeId, ShardId), role: Role, term: u64, at: Time) {
         if role == Role::Candidate {
             self.note_campaign(node, shard, term, at);
@@ -259,6 +272,7 @@ impl Availability {
         self.forget(node, shard);
         if role == Role::Leader {
             self.leaders.insert((node, shard), term);
+            self.waking.remove(&shard);
             let newest = self.newest_terms.entry(shard).or_default();
             *newest = term.max(*newest);
         }
@@ -273,7 +287,7 @@ impl Availability {
         let ordered = self.ordered.remove(&shard).filter(|(by, _)| *by == node).map(|(_, at)| at);
         self.candidates.insert(shard, Candidate { node, term, ordered });
         let is_led = self.segments.iter().any(|s| s.writable && s.shard == Some(shard));
-        if is_led && ordered.is_none() {
+        if is_led && ordered.is_none() && !self.waking.contains_key(&shard) {
             self.first_false_election.get_or_insert(at);
         }
         for segment in self.segments.iter_mut().filter(|s| !s.writable && s.shard == Some(shard)) {
@@ -390,8 +404,11 @@ impl Availability {
             let was_readable = std::mem::replace(&mut segment.readable, reader.is_some());
             let writer = here.clone().find(|leader| leader.handover.is_none());
             let is_frozen = segment.shard.is_some_and(|shard| self.frozen.contains(shard));
-            let handover =
-                here.find_map(|leader| leader.handover).or(is_frozen.then_some(Handover::Merge));
+            let wakes = segment.shard.is_some_and(|shard| self.waking.contains_key(&shard));
+            let handover = here
+                .find_map(|leader| leader.handover)
+                .or(is_frozen.then_some(Handover::Merge))
+                .or(wakes.then_some(Handover::Wake));
             match (segment.writable, writer) {
                 (false, Some(writer)) => self.end_outage(i, *writer, now),
                 (true, None) => {

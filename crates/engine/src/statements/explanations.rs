@@ -51,6 +51,9 @@ fn unwritable_shard(view: &View, shard: &ShardView) -> Option<ExplanationView> {
         Obstacle::Handover { handover: Handover::Merge } => {
             "Writes wait until a step of the merge is applied.".into()
         }
+        Obstacle::Handover { handover: Handover::Wake } => {
+            "It has just woken, and its leader must be elected again.".into()
+        }
         Obstacle::Handover { handover: Handover::Frozen } => {
             format!("It is frozen for a merge. {FROZEN}")
         }

@@ -2,8 +2,8 @@
 
 use crate::traffic::MessageKind;
 use crate::view::{
-    Availability, DiskFault, Fault, Handover, LinkView, MissingVoter, NodeStatus, Obstacle,
-    ReplicaView, RoleView, ShardView, Trouble, View,
+    Availability, DiskFault, Fault, HANDOVER_MAX_NS, Handover, LinkView, MissingVoter, NodeStatus,
+    Obstacle, ReplicaView, RoleView, ShardView, Trouble, View,
 };
 
 const ENTRIES: [MessageKind; 1] = [MessageKind::Append];
@@ -63,6 +63,12 @@ pub(super) fn obstacle(view: &View, shard: &ShardView) -> Option<Obstacle> {
         trouble => trouble.is_some(),
     };
     let failed = shard.last_leader.filter(has_fault);
+    if shard.handover == Some(Handover::Wake)
+        && failed.is_none()
+        && shard.since_ns <= HANDOVER_MAX_NS
+    {
+        return Some(Obstacle::Handover { handover: Handover::Wake });
+    }
     Some(Obstacle::NoLeader { failed, next })
 }
 

@@ -39,7 +39,7 @@ pub enum InterruptionKind {
     Outage,
     /// Inferred from roles, links and disks, where no measured outage covers it: no leader could commit and apply a write.
     NoLeader,
-    /// Inferred likewise: the short pause of a split, a merge, a leader transfer or an ordered election.
+    /// Inferred likewise: the short pause of a split, a merge, a leader transfer, a wake-up or an ordered election.
     Pause,
 }
 

@@ -19,7 +19,7 @@ pub struct Outage {
     pub from_ns: u64,
     /// When it ended; `None` while it lasts. Only an outage that is over has a length.
     pub to_ns: Option<u64>,
-    /// What it began with, if that was a split, a merge or a leader transfer.
+    /// What it began with, if that was a split, a merge, a leader transfer or a wake-up.
     pub handover: Option<Handover>,
     /// When a replica first asked for votes.
     pub campaign_ns: Option<u64>,
@@ -46,6 +46,8 @@ pub enum Handover {
     Merge,
     /// The shard is frozen for a merge. It serves no reads either.
     Frozen,
+    /// The leader has woken, and must be elected again. The shard serves no reads either.
+    Wake,
 }
 
 /// What became of a run so far, as its users felt it.
@@ -77,7 +79,7 @@ impl Outage {
         self.to_ns.map(|to_ns| to_ns - self.from_ns)
     }
 
-    /// Whether it is only the short pause of a split, a merge or a leader transfer, as seen at `now_ns`.
+    /// Whether it is only the short pause of a split, a merge, a leader transfer or a wake-up, as seen at `now_ns`.
     #[must_use]
     pub fn is_handover(&self, now_ns: u64) -> bool {
         let took_ns = self.to_ns.unwrap_or(now_ns).saturating_sub(self.from_ns);

@@ -9,6 +9,11 @@ use openraft::RaftTypeConfig;
 use openraft::type_config::alias::{CommittedLeaderIdOf, LogIdOf};
 use openraft::vote::{RaftLeaderId, RaftTerm, RaftVote};
 
+// This import fails with a release of 0.10, and the compiler then prints its comment.
+#[cfg(not(feature = "openraft-0.10"))]
+#[allow(unused_imports)]
+use openraft::raft::AppendEntriesResponse::Success as _; // With OpenRaft 0.10.2, turn on the feature "openraft-0.10" of openraft-recorder.
+
 /// The snapshot of a store or a network of this type. Before alpha.29, the type configuration says what it contains.
 #[cfg(feature = "alpha-29")]
 macro_rules! snapshot_of {

@@ -9,10 +9,10 @@ use openraft::network::{
     RaftNetworkFactory, RaftNetworkV2,
 };
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendError,
-    StreamAppendResult, TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
+    VoteRequest, VoteResponse,
 };
-use openraft::type_config::alias::VoteOf;
+use openraft::type_config::alias::{LogIdOf, VoteOf};
 use openraft::{AnyError, OptionalSend, RaftTypeConfig};
 
 use super::{index_of, snapshot_of, term_of_vote};
@@ -21,6 +21,27 @@ use crate::format::{Outcome, Request};
 use crate::ring::Entry;
 use crate::waiting::WaitingRequests;
 use crate::{RecordedConnection, RecordedNetwork, Recorder};
+
+// In the alphas, a single append has another type of answer than those of a stream.
+std::cfg_select! {
+    feature = "openraft-0.10" => {
+        use openraft::raft::{AppendResult, AppendResult as AppendResponse};
+
+        fn response<C: RaftTypeConfig>(result: AppendResult<C>, _: Option<&LogIdOf<C>>) -> AppendResponse<C> {
+            result
+        }
+    }
+    _ => {
+        use openraft::raft::{AppendEntriesResponse as AppendResponse, StreamAppendResult as AppendResult};
+
+        fn response<C: RaftTypeConfig>(result: AppendResult<C>, last: Option<&LogIdOf<C>>) -> AppendResponse<C> {
+            match result {
+                Ok(matched) if matched.as_ref() != last => AppendResponse::PartialSuccess(matched),
+                result => result.into(),
+            }
+        }
+    }
+}
 
 impl<C: RaftTypeConfig, F: RaftNetworkFactory<C>> RaftNetworkFactory<C> for RecordedNetwork<F> {
     type Network = RecordedConnection<F::Network>;
@@ -104,24 +125,19 @@ where
         &mut self,
         rpc: AppendEntriesRequest<C>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<C>, RPCError<C>> {
+    ) -> Result<AppendResponse<C>, RPCError<C>> {
         let last = rpc.entries.last().map(RaftEntry::log_id).or_else(|| rpc.prev_log_id.clone());
         let input = Box::pin(futures::stream::iter([rpc]));
         let reply = RaftNetworkV2::stream_append(self, input, option).await?.next().await;
         let no_reply = || Unreachable::new(&AnyError::error("the stream ended without a reply"));
-        Ok(match reply.ok_or_else(no_reply)?? {
-            Ok(matched) if matched == last => AppendEntriesResponse::Success,
-            Ok(matched) => AppendEntriesResponse::PartialSuccess(matched),
-            Err(StreamAppendError::Conflict(_)) => AppendEntriesResponse::Conflict,
-            Err(StreamAppendError::HigherVote(vote)) => AppendEntriesResponse::HigherVote(vote),
-        })
+        Ok(response::<C>(reply.ok_or_else(no_reply)??, last.as_ref()))
     }
 
     fn stream_append<'s, S>(
         &'s mut self,
         input: S,
         option: RPCOption,
-    ) -> BoxFuture<'s, Result<BoxStream<'s, Result<StreamAppendResult<C>, RPCError<C>>>, RPCError<C>>>
+    ) -> BoxFuture<'s, Result<BoxStream<'s, Result<AppendResult<C>, RPCError<C>>>, RPCError<C>>>
     where
         S: Stream<Item = AppendEntriesRequest<C>> + OptionalSend + Unpin + 'static,
     {

@@ -94,10 +94,21 @@ fn note<C: RaftTypeConfig>(
         since_quorum_ack: now.last_quorum_acked.as_ref().map(|at| C::now() - **at),
     });
     let (index, members) = (now.membership_config.log_id(), now.membership_config.membership());
+    // The analysis knows only majorities, so it gets no membership of another type.
+    #[cfg(feature = "openraft-0.10")]
+    let Some(members) =
+        (members as &dyn std::any::Any).downcast_ref::<openraft::Membership<C::NodeId, C::Node>>()
+    else {
+        return true;
+    };
+    let voters = members.get_joint_config();
     states.note_members(
         index.as_ref().map(LogId::index),
-        members.get_joint_config(),
-        members.learner_ids(),
+        voters,
+        members
+            .nodes()
+            .map(|(id, _)| id.clone())
+            .filter(|id| !voters.iter().any(|set| set.contains(id))),
     );
     true
 }

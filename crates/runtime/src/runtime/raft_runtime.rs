@@ -170,6 +170,11 @@ impl AsyncRuntime for RaftRuntime {
     }
 }
 
+// This import fails with a release of 0.10, and the compiler then prints its comment.
+#[cfg(not(feature = "openraft-0.10"))]
+#[allow(unused_imports)]
+use openraft::raft::AppendEntriesResponse::Success as _; // With OpenRaft 0.10.2, turn on the feature "openraft-0.10" of openraft-simulator.
+
 fn sleep_until(deadline: LocalInstant) -> Sleep {
     Sleep::new(Runtime::current(), context::owner(), deadline.0)
 }
@@ -199,6 +204,16 @@ impl Instant for LocalInstant {
     fn now() -> LocalInstant {
         let reading = context::with(|runtime, owner| runtime.reading(owner.node));
         LocalInstant(reading.expect("there is no current runtime, and so no clock"))
+    }
+
+    #[cfg(feature = "openraft-0.10")]
+    fn checked_add(&self, duration: Duration) -> Option<Self> {
+        self.0.checked_add_unsigned(duration.as_nanos().try_into().ok()?).map(Self)
+    }
+
+    #[cfg(feature = "openraft-0.10")]
+    fn checked_sub(&self, duration: Duration) -> Option<Self> {
+        self.0.checked_sub_unsigned(duration.as_nanos().try_into().ok()?).map(Self)
     }
 }
 
@@ -316,6 +331,11 @@ impl Mpsc for RuntimeChannels {
     fn channel<T: OptionalSend>(buffer: usize) -> (Self::Sender<T>, Self::Receiver<T>) {
         let (sender, receiver) = mpsc::channel(buffer);
         (OnThread::new(sender), OnThread::new(receiver))
+    }
+
+    #[cfg(feature = "openraft-0.10")]
+    fn buffer_size_range() -> std::ops::RangeInclusive<usize> {
+        1..=usize::MAX
     }
 }
 

@@ -5,9 +5,7 @@
 //! encodes neither names nor the width of an integer.
 
 use bytes::Bytes;
-use openraft::raft::{
-    AppendEntriesResponse, SnapshotResponse, TransferLeaderResponse, VoteResponse,
-};
+use openraft::raft::{SnapshotResponse, TransferLeaderResponse, VoteResponse};
 use serde::{Deserialize, Serialize};
 use shardscope_core::event;
 use shardscope_core::id::{ClientId, NodeId, ReplicaId, ShardId};
@@ -17,7 +15,7 @@ use shardscope_core::message::{
 };
 use shardscope_core::network::Envelope;
 use shardscope_core::operation::ReadPolicy;
-use shardscope_core::raft::message::{self as raft, C, RaftMessage, Rpc};
+use shardscope_core::raft::message::{self as raft, AppendEntriesResponse, C, RaftMessage, Rpc};
 use shardscope_core::traffic::{Endpoint, MessageKind};
 
 use crate::frame::admin::{AdminError, AdminRequest, AdminResponse};
@@ -150,9 +148,9 @@ enum Message {
 /// Today's replies have `Healthy` before `Gone`.
 #[derive(Clone, Serialize, Deserialize)]
 enum RaftReply {
-    Append(AppendEntriesResponse<C>),
+    Append(AppendEntriesResponse),
     Vote { kind: MessageKind, response: VoteResponse<C> },
-    Offer(AppendEntriesResponse<C>),
+    Offer(AppendEntriesResponse),
     Snapshot { response: SnapshotResponse<C>, taken: bool },
     Transfer(TransferLeaderResponse<C>),
     Gone { kind: MessageKind },

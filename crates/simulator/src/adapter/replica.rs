@@ -141,6 +141,8 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> Replica for Running<C, S> {
         let names = &self.node.names;
         let ids =
             |nodes: &[u16]| nodes.iter().map(|node| names.node(*node).0).collect::<BTreeSet<_>>();
+        #[cfg(feature = "openraft-0.10")]
+        let is_fault = matches!(change, MemberChange::Promote(_) | MemberChange::Demote(_));
         let change = match change {
             MemberChange::AddLearner(node) => {
                 let (id, node) = names.node(node);
@@ -152,7 +154,13 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> Replica for Running<C, S> {
             MemberChange::Demote(node) => ChangeMembers::RemoveVoters(ids(&[node])),
             MemberChange::SetVoters(nodes) => ChangeMembers::ReplaceAllVoters(ids(&nodes)),
         };
-        Box::pin(async move { self.raft.change_membership(change, true).await.is_ok() })
+        Box::pin(async move {
+            #[cfg(feature = "openraft-0.10")]
+            if is_fault && !version::enter_joint(&self.raft, change.clone()).await {
+                return false;
+            }
+            self.raft.change_membership(change, true).await.is_ok()
+        })
     }
 
     fn campaign(&self) -> LocalBoxFuture<'_, ()> {

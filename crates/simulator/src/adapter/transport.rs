@@ -84,7 +84,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> Connection<C, S> {
         };
         let serve = async move |Running { raft, node, .. }: &Running<C, S>| {
             let response = raft.append_entries(request).await.ok()?;
-            if let Some(last) = last.filter(|_| response.is_success()) {
+            if let Some(last) = last.filter(|_| version::is_success::<C>(&response)) {
                 node.stores.promise(Promise::Log(node.names.log_id(&last).point()));
             }
             Some(response)

@@ -369,7 +369,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         assert!(
             SIMULATES_TOKIO && !cfg!(feature = "single-threaded") || !version::uses_tokio::<C>(),
             "OpenRaft's `TokioRuntime` can be simulated only on 64-bit Linux with glibc, and without the feature `single-threaded`. \
-             With OpenRaft 0.10.0-alpha.37, a type configuration can have `AsyncRuntime = openraft_simulator::RaftRuntime` instead"
+             With OpenRaft 0.10.2 or 0.10.0-alpha.37, a type configuration can have `AsyncRuntime = openraft_simulator::RaftRuntime` instead"
         );
         Test::new(Arc::new(Self {
             members: self.members.clone(),

@@ -59,8 +59,11 @@ fn a_failure_that_the_reference_stores_have_too_is_not_the_applications() {
             simulation().fail_on_openraft_defects().follow(seed, script),
         )
     };
-    let (usual, strict) =
-        (1..=20).map(crashes).find(|(_, strict)| strict.is_err()).expect("a seed shows it");
+    let found = (1..=20).map(crashes).find(|(_, strict)| strict.is_err());
+    if cfg!(feature = "openraft-0.10") {
+        return assert_eq!(found, None, "0.10.2 has no such defect");
+    }
+    let (usual, strict) = found.expect("a seed shows it");
     assert_eq!(usual, Ok(()));
     let report = strict.expect_err("it was found").to_string();
     assert!(report.contains("This is not a defect of your stores"), "{report}");

@@ -8,8 +8,12 @@ use futures::future::{Either, select};
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
+#[cfg(not(feature = "openraft-0.10"))]
+use openraft::raft::AppendEntriesResponse;
+use openraft::raft::{AppendEntriesRequest, SnapshotResponse, VoteRequest, VoteResponse};
+#[cfg(feature = "openraft-0.10")]
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse,
+    AppendResult as AppendEntriesResponse, StreamAppendError, StreamAppendResult,
 };
 use openraft::type_config::TypeConfigExt;
 use openraft::{BasicNode, OptionalSend};
@@ -89,7 +93,10 @@ impl RaftNetworkV2<Types> for Connection {
         request: AppendEntriesRequest<Types>,
         option: RPCOption,
     ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
-        self.ask("append", request, &option).await
+        let answer = self.ask("append", request, &option).await;
+        #[cfg(feature = "openraft-0.10")]
+        let answer = answer.map(|answer: StreamAppendResult<Types>| answer.map_err(Into::into));
+        answer
     }
 
     async fn vote(
@@ -144,7 +151,11 @@ enum Refusal {
 /// Answers a request to a node. An error of raft becomes an empty answer, which its sender cannot read.
 async fn serve(raft: SimulatedRaft<Types, Store>, path: String, body: Vec<u8>) -> Vec<u8> {
     match path.as_str() {
-        "append" => raft.append_entries(parsed(&body)).await.map(|answer| json(&answer)),
+        "append" => raft.append_entries(parsed(&body)).await.map(|answer| {
+            #[cfg(feature = "openraft-0.10")]
+            let answer = answer.map_err(StreamAppendError::from);
+            json(&answer)
+        }),
         "vote" => raft.vote(parsed(&body)).await.map(|answer| json(&answer)),
         "snapshot" => {
             let (vote, meta, data): (_, Meta, _) = parsed(&body);
@@ -282,6 +293,9 @@ fn a_known_defect_of_openraft_is_named() {
         })
     };
     assert_eq!(run(Code::Right), Ok(()));
+    if cfg!(feature = "openraft-0.10") {
+        return assert_eq!(run(Code::IgnoresCancel), Ok(()), "0.10.2 has no such defect");
+    }
     let report = run(Code::IgnoresCancel).expect_err("the learner panics").to_string();
     assert!(
         report.contains("n6") && report.contains("This is a known defect of OpenRaft"),

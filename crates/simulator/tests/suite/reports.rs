@@ -135,7 +135,9 @@ fn the_page_has_all_messages_of_a_long_run() {
 #[test]
 fn a_failed_run_explains_itself_when_it_is_unwrapped() {
     let never = counters(Variant::Usual).invariant("it never holds", async |_: &Opened| false);
-    let failure = never.run(7, async |cluster| cluster.leader().await).expect_err("it is false");
+    let failure = never
+        .run(7, async |cluster| cluster.write(Add::new("city", 1), TIMEOUT).await)
+        .expect_err("it is false");
     let text = format!("{failure:?}");
     assert!(text.starts_with("seed 7, after 0."), "{text}");
     assert!(text.contains("\"it never holds\" is false on n"), "{text}");

@@ -326,7 +326,7 @@ pub(super) const MOVE_BACK: Scenario = Scenario {
                 "For a moment, **old and new voters must agree**.",
                 "Each decision needs a majority of both, so the two groups can never decide different things.",
             ],
-            ["raft.change_membership_if(AddVoterIds, …)", "EnterJoint"],
+            ["raft.append_membership(…)", "EnterJoint"],
             |e| matches!(e, EventKind::PlacementStep { step: PlacementStep::Promote { .. }, .. }),
         ),
         caption(
@@ -335,7 +335,7 @@ pub(super) const MOVE_BACK: Scenario = Scenario {
                 "shard_b **is back**, with every write acknowledged meanwhile.",
                 "Now n4 and n5 have the tombstones.",
             ],
-            ["raft.change_membership_if(RemoveVoters, …)", "RemovePeer"],
+            ["raft.append_membership(…)", "RemovePeer"],
             |e| matches!(e, EventKind::PlacementReached { shard: ShardId(2) }),
         ),
     ],

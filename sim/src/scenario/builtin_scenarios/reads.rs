@@ -1,6 +1,4 @@
-//! Scenarios with reads after a restart: a correct one and a stale one. The checkers found the
-//! stale read in the lease reads of OpenRaft 0.10.0-alpha.37; it is fixed in 0.10.0
-//! (`docs/findings/lease-read.md`).
+//! Scenarios with reads: a correct one after a restart, and a stale one after clocks have jumped.
 
 use super::{Scenario, caption, is_elected};
 use crate::options::Options;
@@ -76,24 +74,21 @@ pub(super) const READ_AFTER_RESTART: Scenario = Scenario {
 pub(super) const STALE_LEASE_READ: Scenario = Scenario {
     name: "stale-lease-read",
     title: "Can a client read an old value?",
-    about: "With lease reads, yes: two nodes restart and forget a lease. The checkers find it.",
+    about: "With lease reads, yes: two clocks jump, and a lease ends too early. The checkers find it.",
     property: "S16 linearizable histories",
     finds: Some("S16"),
     speeds_up: false,
-    script: "# n1 keeps its lease, but n2 and n3 forget it\n\
+    script: "# n1 keeps its lease, but for n2 and n3 it has ended\n\
              write 42 1\n\
              when completed isolate n1\n\
-             crash n2\n\
-             crash n3\n\
-             restart n2\n\
-             restart n3\n\
+             after 10 ms set_clock n2 offset_ns=4s drift_ppm=0\n\
+             set_clock n3 offset_ns=4s drift_ppm=0\n\
              write 42 2\n\
              read 42\n\
              wait 3 s",
     options: || Options {
         clients: 1,
-        // A lease lasts for the longer timeout, and a node that forgot it can campaign after the
-        // shorter one. The further apart they are, the more likely is an election within the lease.
+        // A lease lasts for the longer timeout. The election, the write and the read must fit into it.
         election_timeout_ms: (500, 2_400),
         read_policy: ReadPolicy::Lease,
         read_from: ReadFrom::Follower,
@@ -119,13 +114,13 @@ pub(super) const STALE_LEASE_READ: Scenario = Scenario {
             |e| matches!(e, EventKind::LinkCut { .. }),
         ),
         caption(
-            "restart",
+            "jump",
             [
-                "n2 and n3 restart and **have forgotten the lease**.",
-                "Their votes and logs are on disk, but the lease was only in memory.",
+                "The clocks of n2 and n3 jump ahead, so for them **the lease has ended**.",
+                "Each node measures the lease with its own clock.",
             ],
-            ["Leased::new(now, Duration::default(), vote)", "store restart"],
-            |e| matches!(e, EventKind::NodeStarted { node: NodeId(3), .. }),
+            ["", "leader lease"],
+            |e| matches!(e, EventKind::ClockSet { node: NodeId(3), .. }),
         ),
         caption(
             "other",

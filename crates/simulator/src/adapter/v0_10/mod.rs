@@ -24,12 +24,10 @@ pub(crate) use alias::{
     CommittedLeaderIdOf as LeaderOf, EntryPayloadOf as PayloadOf, LogIdOf,
     SnapshotMetaOf as MetaOf, StoredMembershipOf as MembershipOf, VoteOf,
 };
-pub(super) use openraft::raft::{
-    AppendEntriesRequest as AppendRequest, AppendEntriesResponse as AppendResponse, VoteRequest,
-    VoteResponse,
-};
+pub(super) use openraft::raft::{AppendEntriesRequest as AppendRequest, VoteRequest, VoteResponse};
 
 pub(crate) const NAME: &str = std::cfg_select! {
+    feature = "openraft-0.10" => { "0.10" }
     feature = "alpha-37" => { "0.10.0-alpha.37" }
     feature = "alpha-36" => { "0.10.0-alpha.36" }
     feature = "alpha-35" => { "0.10.0-alpha.35" }
@@ -48,13 +46,51 @@ pub(crate) const CAN_TRANSFER_LEADER: bool = true;
 pub(super) const REPAIRS: Repairs = Repairs { loads_snapshot: true, takes_early_end: false };
 pub(super) const TRUNCATE: &str = "`truncate_after`";
 
-/// The types of an application that can be simulated. Every [`RaftTypeConfig`] is one if its requests and entries can be cloned.
+std::cfg_select! {
+    feature = "openraft-0.10" => {
+        use alias::{NodeIdOf, NodeOf};
+        use openraft::ChangeMembers;
+        pub(super) use openraft::raft::{AppendResult as AppendResponse, AppendResult as StreamAppendResult};
+
+        /// Types with OpenRaft's default membership. The checkers know no other quorums than majorities.
+        pub trait MajorityTypes:
+            RaftTypeConfig<
+                Membership = Membership<NodeIdOf<Self>, NodeOf<Self>>,
+                MembershipEdit = ChangeMembers<NodeIdOf<Self>, NodeOf<Self>>,
+            >
+        {
+        }
+
+        impl<C> MajorityTypes for C where
+            C: RaftTypeConfig<
+                    Membership = Membership<NodeIdOf<C>, NodeOf<C>>,
+                    MembershipEdit = ChangeMembers<NodeIdOf<C>, NodeOf<C>>,
+                >
+        {
+        }
+
+        pub(super) fn is_success<C: SimulatedTypes>(response: &AppendResponse<C>) -> bool {
+            response.is_ok()
+        }
+    }
+    _ => {
+        use openraft::RaftTypeConfig as MajorityTypes;
+        pub(super) use openraft::raft::{AppendEntriesResponse as AppendResponse, StreamAppendResult};
+
+        pub(super) fn is_success<C: SimulatedTypes>(response: &AppendResponse<C>) -> bool {
+            response.is_success()
+        }
+    }
+}
+
+/// The types of an application that can be simulated. Every [`RaftTypeConfig`] is one if its requests and entries can be cloned, and
+/// it has OpenRaft's default membership.
 pub trait SimulatedTypes:
-    RaftTypeConfig<Entry: Clone, D: Clone, NodeId: Send + Sync, Node: Send + Sync>
+    MajorityTypes<Entry: Clone, D: Clone, NodeId: Send + Sync, Node: Send + Sync>
 {
 }
 
-impl<C: RaftTypeConfig<Entry: Clone, D: Clone, NodeId: Send + Sync, Node: Send + Sync>>
+impl<C: MajorityTypes<Entry: Clone, D: Clone, NodeId: Send + Sync, Node: Send + Sync>>
     SimulatedTypes for C
 {
 }
@@ -109,8 +145,10 @@ pub(crate) fn uses_tokio<C: SimulatedTypes>() -> bool {
 
 /// Sets what only this version has, where it has OpenRaft's default.
 pub(crate) fn avoid_defects(config: &mut Config) {
-    // A leader that has lost entries in a crash would lead in the same term again, and give their log ids to others.
-    config.enable_leader_restore.get_or_insert(false);
+    // In the alphas, a leader that has lost entries in a crash would lead in the same term again, and give their log ids to others.
+    if cfg!(not(feature = "openraft-0.10")) {
+        config.enable_leader_restore.get_or_insert(false);
+    }
 }
 
 /// Turns pre-vote on or off, unless `wanted` is `None`. Returns whether it is on.
@@ -192,6 +230,26 @@ pub(super) fn with_metrics<C: SimulatedTypes, S: RaftStateMachine<C>, T>(
     let metrics = raft.metrics();
     let metrics = metrics.borrow_watched();
     read(&metrics, metrics.last_quorum_acked.as_ref().map(|at| at.elapsed()))
+}
+
+/// Commits the joint membership before `change`, unless there is one already. OpenRaft skips it for a single voter, but stores
+/// must be able to keep one. Returns whether the change can follow.
+#[cfg(feature = "openraft-0.10")]
+pub(super) async fn enter_joint<C: SimulatedTypes, S: RaftStateMachine<C>>(
+    raft: &SimulatedRaft<C, S>,
+    change: C::MembershipEdit,
+) -> bool {
+    use openraft::entry::RaftPayload as _;
+    use openraft::membership::{RaftMembership as _, RaftMembershipEdit as _};
+    let stored = with_metrics(raft, |metrics, _| metrics.membership_config.clone());
+    let old = stored.membership();
+    let Ok(new) = change.apply(old, true) else { return false };
+    if old.get_joint_config().len() > 1 || *old == new {
+        return true;
+    }
+    let last_membership_log_id = stored.log_id().clone();
+    let unchanged = [openraft::Precondition::LastMembershipLogId { last_membership_log_id }];
+    raft.append_membership(old.joint_with(&new), C::Payload::blank(), unchanged).await.is_ok()
 }
 
 pub(super) async fn campaign<C: SimulatedTypes, S: RaftStateMachine<C>>(

@@ -8,13 +8,14 @@ use openraft::network::{
     Backoff, NetBackoff, NetSnapshot, NetStreamAppend, NetTransferLeader, NetVote, RPCOption,
     RaftNetworkFactory, RaftNetworkV2,
 };
-use openraft::raft::{
-    SnapshotResponse, StreamAppendResult, TransferLeaderRequest, TransferLeaderResponse,
-};
+use openraft::raft::{SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse};
 use openraft::type_config::alias::SnapshotOf;
 use shardscope_runtime::traffic::MessageKind;
 
-use super::{AppendRequest, AppendResponse, SimulatedTypes, VoteOf, VoteRequest, VoteResponse};
+use super::{
+    AppendRequest, AppendResponse, SimulatedTypes, StreamAppendResult, VoteOf, VoteRequest,
+    VoteResponse,
+};
 use crate::adapter::own_network::{Calls, CheckedConnection, CheckedFactory, watched};
 
 type Reply<T, C> = Result<T, RPCError<C>>;

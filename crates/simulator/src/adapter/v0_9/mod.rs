@@ -103,6 +103,10 @@ pub(super) fn leader_of<C: SimulatedTypes>(vote: &VoteOf<C>, node: &C::NodeId) -
     CommittedLeaderId::new(vote.leader_id.term, node.clone())
 }
 
+pub(super) fn is_success<C: SimulatedTypes>(response: &AppendResponse<C>) -> bool {
+    response.is_success()
+}
+
 pub(super) fn id_of<C: SimulatedTypes>(entry: &C::Entry) -> LogIdOf<C> {
     entry.get_log_id().clone()
 }
