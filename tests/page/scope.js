@@ -79,6 +79,7 @@ export async function showEverything(page) {
 export async function openTab(page, name) {
   const tab = page.getByRole('tab', { name });
   if ((await tab.getAttribute('aria-selected')) !== 'true') await tab.click();
+  await expect(tab).toHaveAttribute('aria-selected', 'true');
 }
 
 /**

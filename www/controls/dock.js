@@ -95,7 +95,8 @@ export function wireDock(store, embedded, startsOpen) {
         // "Show everything" puts the events beside the log.
         panel.hidden = name !== tab && !(isDetailed && tab === 'log' && name === 'events');
       });
-      if (isJustOpened) requestAnimationFrame(() => dock.scrollIntoView({ block: 'nearest' }));
+      // After the panels have been drawn, but in the same frame: a later scroll would undo one by the user.
+      if (isJustOpened) queueMicrotask(() => dock.scrollIntoView({ block: 'nearest' }));
       isJustOpened = false;
     },
   };
