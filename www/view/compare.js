@@ -253,12 +253,13 @@ function drawLane(name, nameY, top, x, endNs, gaps) {
 }
 
 /**
- * The differences, without events after the end of the shorter run: it may still reach them. The other run may also
- * have ended just before an event that this one has at the same time.
+ * The differences, without events that only the longer run has, after the end of the shorter one: it may still reach them.
+ * The other run may also have ended just before an event that this one has at the same time.
  * @param {Comparison} difference
  */
 function knownRows({ rows, endsNs: [hereEndNs, thereEndNs] }) {
   return rows.flatMap(separate).filter(({ atNs: [hereNs, thereNs] }) => {
+    if (hereNs !== null && thereNs !== null) return true;
     const isAtItsEnd = thereNs === null && hereNs === thereEndNs;
     return (hereNs ?? 0) <= thereEndNs && (thereNs ?? 0) <= hereEndNs && !isAtItsEnd;
   });
