@@ -354,3 +354,21 @@ fn a_node_that_has_yet_to_apply_a_split_is_not_called_faulty() {
     let (said, _) = headline(&run.view());
     assert_eq!(said, "Keys 1–200 cannot be written until shard_a and shard_b have leaders.");
 }
+
+#[test]
+fn a_learner_that_is_to_stay_one_is_promised_no_vote() {
+    let run = run(
+        7,
+        "load on; slow_link n1 n4 by_ns=600ms; move shard_a n1 n2 n3 learners n4; wait 10 s",
+    );
+    let note = run.view().placement_note;
+    assert!(note.contains("the move continues once it has caught up"), "{note}");
+}
+
+/// A leader that steps down starts its raft again, and must wait for its disk first.
+#[test]
+fn a_shard_is_shown_while_its_only_replica_cannot_start() {
+    let run =
+        run(7, "load on; wait 1 s; hold_disk n1; wait 20 ms; lose_disk n2; lose_disk n3; wait 4 s");
+    assert_eq!(run.view().shards.len(), 1);
+}

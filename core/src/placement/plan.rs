@@ -167,8 +167,10 @@ fn add(report: &ShardReport, layout: &Layout, obstacles: &Obstacles) -> Option<N
 fn promote(report: &ShardReport, layout: &Layout, obstacles: &Obstacles) -> Option<NextAction> {
     if let Some((m, lag)) = behind(report, layout, obstacles.old_log).next() {
         let (node, shard) = (m.node, report.descriptor.shard);
+        let next =
+            if layout.voters.contains(&node) { "it becomes a voter" } else { "the move continues" };
         let reason = format!(
-            "{node} has not confirmed {lag} entries of {shard} to its leader; it becomes a voter once it has caught up"
+            "{node} has not confirmed {lag} entries of {shard} to its leader; {next} once it has caught up"
         );
         return Some(NextAction::Wait(reason));
     }

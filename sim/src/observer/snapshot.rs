@@ -36,8 +36,8 @@ pub(super) fn take(cluster: &Cluster, steps: u64, logs: bool) -> ClusterSnapshot
         Some(shardscope_core::replica::stored_status(r.address, node.disk()))
     };
     let stopped = stopped.into_iter().filter_map(on_disk);
-    let stored: Vec<ReplicaStatus> = nodes.flat_map(Node::stored_replicas).collect();
-    // A shard whose nodes are all down still exists.
+    let stored: Vec<ReplicaStatus> = nodes.flat_map(Node::stored_replicas).chain(stopped).collect();
+    // A shard without a running replica still exists.
     let known = replicas.iter().chain(&stored).filter_map(|replica| replica.descriptor.as_ref());
     ClusterSnapshot {
         time: now,
@@ -50,7 +50,7 @@ pub(super) fn take(cluster: &Cluster, steps: u64, logs: bool) -> ClusterSnapshot
         nodes: cluster.nodes.iter().map(|n| node_view(n, cluster)).collect(),
         shards: status::shards(known.cloned()),
         logs: logs.collect(),
-        asleep: stored.iter().cloned().chain(stopped).map(|r| ReplicaView::asleep(&r)).collect(),
+        asleep: stored.iter().map(ReplicaView::asleep).collect(),
         replicas,
         destroyed: destroyed.map(|(_, address)| address).collect(),
         messages,
