@@ -38,6 +38,9 @@ const TIMEOUTS_MS: [(u64, (u64, u64)); 4] =
     [(50, (150, 300)), (50, (150, 1_500)), (100, (300, 600)), (100, (1_000, 1_200))];
 /// Shards merge in one of this many runs.
 const MERGES_IN: u64 = 3;
+/// From this seed on, nodes are overloaded in one of [`OVERLOAD_IN`] runs without sleep, sick machines or rest.
+const OVERLOAD_FROM: u64 = 9_001;
+const OVERLOAD_IN: u64 = 5;
 
 /// Separate random streams, so that these draws do not change others.
 const SLEEP_SALT: u64 = 0x51ee_9000_0000_0000;
@@ -45,6 +48,7 @@ const RACES_SALT: u64 = 0x4ace_5000_0000_0000;
 const SICK_SALT: u64 = 0x51c4_0000_0000_0000;
 const MERGES_SALT: u64 = 0x3e49_e000_0000_0000;
 const REST_SALT: u64 = 0x4e57_0000_0000_0000;
+const OVERLOAD_SALT: u64 = 0x10ad_0000_0000_0000;
 const TIMEOUTS_SALT: u64 = 0x713e_0000_0000_0000;
 
 /// The maximum flush latency.
@@ -157,7 +161,19 @@ impl RunPlan {
         if SwarmRng::new(seed ^ MERGES_SALT).chance(1, MERGES_IN) {
             plan.merge_shards(seed);
         }
+        plan.draw_overload(seed);
         plan
+    }
+
+    /// Sometimes gives the run many more clients than a node can queue.
+    fn draw_overload(&mut self, seed: u64) {
+        let mut rng = SwarmRng::new(seed ^ OVERLOAD_SALT);
+        let has_own_load = self.sick || self.rests || self.options.sleep_after_ms > 0;
+        if seed >= OVERLOAD_FROM && !has_own_load && rng.chance(1, OVERLOAD_IN) {
+            (self.options.clients, self.options.node_capacity) =
+                rng.choose(&[(16, 10), (30, 20), (40, 40), (60, 150)]);
+            self.options.last_key = 200;
+        }
     }
 
     /// Lets the operator merge shards, and sometimes placement too.
