@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::event::{MergeStep, Refusal};
-use crate::id::{NodeId, ReplicaId, ShardId};
+use crate::id::{ClientId, NodeId, ReplicaId, ShardId};
 use crate::key::{Descriptor, Epoch, Key, KeyRange};
 use crate::network::{HEADER_BYTES, Payload};
 use crate::operation::{ReadMode, ReadPolicy, WriteAnswer};
@@ -87,6 +87,29 @@ pub enum Message {
     /// A node whose replica has been frozen for too long asks a leader to cancel the merge: that of the left shard to
     /// fence it, and then that of the right shard to thaw it. The reply is a [`Self::OrderReply`].
     CancelMerge(Merge),
+    /// A later attempt of a client's operation. A busy node admits the oldest operations first.
+    Retry(Retry),
+}
+
+/// A [`Message::Request`] or [`Message::Forward`] that says whose operation it is, and how old.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Retry {
+    /// The client, also if a node forwards the request.
+    pub client: ClientId,
+    /// The time since the operation began.
+    pub age_ms: u32,
+    /// Whether the receiver must forward the request to the leader.
+    pub forward: bool,
+    /// The request.
+    pub request: Request,
+}
+
+impl Retry {
+    /// The same request without its client and age.
+    #[must_use]
+    pub fn plain(self) -> Message {
+        if self.forward { Message::Forward(self.request) } else { Message::Request(self.request) }
+    }
 }
 
 /// A request to put one replica to sleep, valid only if the replica's state matches.
@@ -364,6 +387,7 @@ impl Payload for Message {
         match self {
             Self::Raft(m) => m.kind(),
             Self::RaftReply(r) => r.kind(),
+            Self::Retry(retry) => retry.plain().kind(),
             Self::Request(Request::Write(_))
             | Self::Forward(Request::Write(_))
             | Self::Reply { write: true, .. } => MessageKind::Write,
@@ -434,6 +458,7 @@ impl Payload for Message {
         match self {
             Self::Raft(m) => m.summary(),
             Self::RaftReply(r) => r.summary(),
+            Self::Retry(retry) => retry.plain().summary(),
             Self::Request(request) => request.summary(),
             Self::Forward(request) => format!("forward: {}", request.summary()),
             Self::ReadIndex { .. } => "what is the read index?".into(),

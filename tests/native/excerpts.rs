@@ -24,7 +24,7 @@ const EXCERPTS: &[Excerpt] = &[
     ("split", "raft/state.rs", "ShardState::split", &[("pub fn split(", "pub fn split("), ("let first_moved", "data: Arc::new(moved)")]),
     ("child-leads", "node/split.rs", "start_child", &[("/// Starts the new shard's", "let campaigns"), ("let start = ", END)]),
     ("stale-route", "client/attempt.rs", "handle_reply", &[("fn handle_reply", "fn handle_reply"), ("Reply::EpochNotMatch", "router.repair("), ("if !repairs.is_empty() {", "record_failure"), ("}", "}")]),
-    ("two-shards", "node/operation_queue.rs", "enqueue", &[("pub(super) fn enqueue", "let context"), ("if operations.service_time", END)]),
+    ("two-shards", "node/operation_queue.rs", "enqueue", &[("pub(super) fn enqueue", "let operations"), ("operations.queue.borrow_mut().push_back", END)]),
     ("room", "node/catalog.rs", "admit", &[("pub(super) fn admit", ") -> Admission"), ("let address = self.address(shard, replica)", "let address"), ("self.start_replica(", END)]),
     ("snapshot", "raft/state_machine.rs", "install_snapshot", &[("async fn install_snapshot", "batch.put("), ("let durable", "durable.await")]),
     ("add-learner", "raft/handle.rs", "add_learner", &[("/// Adds a learner", END)]),

@@ -7,7 +7,7 @@ use super::failed_attempt::FailedAttempt;
 use crate::event::EventKind;
 use crate::id::{NodeId, ShardId};
 use crate::key::Key;
-use crate::message::{Message, Reply, Request, ShardLocation};
+use crate::message::{Message, Reply, Request, Retry, ShardLocation};
 use crate::operation::{Answer, Operation, ReadFrom, ReadMode};
 use crate::raft::entry::Write;
 use crate::router::{Repair, Route};
@@ -76,12 +76,9 @@ impl Client {
         let request = self.request(op, version);
         let (from, to) = (Endpoint::Client(self.0.id), Endpoint::Node(node));
         let (started, timeouts) = (self.0.runtime.now(), self.0.load.timeouts);
-        let (message, ttl) = if forward {
-            // The forwarding node waits for the leader.
-            (Message::Forward(request), timeouts.forwarded() + timeouts.answer)
-        } else {
-            (Message::Request(request), timeouts.answer)
-        };
+        // A forwarding node waits for the leader.
+        let ttl = if forward { timeouts.forwarded() + timeouts.answer } else { timeouts.answer };
+        let message = self.message(op, request, forward);
         let needs_leader = self.read_source(op) == ReadFrom::Leader;
         op.via = None;
         op.requests += 1;
@@ -102,7 +99,7 @@ impl Client {
                 // leader is. A node that rejects requests because it is busy answers fast, but that
                 // does not make it near.
                 if !op.operation.is_write() && reply != Reply::Busy {
-                    state.round_trips.record_reply(shard, node, took);
+                    state.round_trips.record_reply(shard, node, took, self.0.runtime.now());
                 }
                 state.silent.remove(&node);
                 if reply.is_done() {
@@ -124,6 +121,16 @@ impl Client {
                 AttemptResult::RetryLater
             }
         }
+    }
+
+    /// The message for the next attempt.
+    fn message(&self, op: &OperationState, request: Request, forward: bool) -> Message {
+        let pending = self.0.state.borrow().activity.pending;
+        let age =
+            pending.map(|pending| self.0.runtime.now().since(pending.since)).unwrap_or_default();
+        let age_ms = age.as_millis().try_into().unwrap_or(u32::MAX);
+        let retry = Retry { client: self.0.id, age_ms, forward, request };
+        if op.requests == 0 { retry.plain() } else { Message::Retry(retry) }
     }
 
     /// Whether the node recently failed to answer.

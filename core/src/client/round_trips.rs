@@ -10,11 +10,13 @@ use litemap::LiteMap;
 
 use crate::id::{NodeId, ShardId};
 use crate::insertion_sort;
+use crate::runtime::Time;
 
 /// Round-trip times, in nanoseconds.
 #[derive(Clone, Debug, Default)]
 pub(super) struct RoundTrips {
-    reads: LiteMap<ShardId, LiteMap<NodeId, u64>>,
+    /// Each with the time of its last reply.
+    reads: LiteMap<ShardId, LiteMap<NodeId, (u64, Time)>>,
     /// How far away each node is. A read takes at least as long.
     distances: LiteMap<NodeId, u64>,
 }
@@ -24,17 +26,25 @@ const REPLY_WEIGHT: u64 = 8;
 /// Each reply lowers the shard's estimates of all other nodes by this fraction. A node that takes twice as
 /// long is tried again after about a hundred replies.
 const DECAY: u64 = 128;
+/// While a client reads from afar, the estimate of a node at less than half that distance ends after this time. That node was
+/// slow because the leader was far away, which can change long before the client has had a hundred replies.
+const NEAR_ESTIMATE_LIFETIME: Duration = Duration::from_secs(3);
 
 impl RoundTrips {
     /// Records that `node` answered a read of `shard` after `took`.
-    pub(super) fn record_reply(&mut self, shard: ShardId, node: NodeId, took: Duration) {
+    pub(super) fn record_reply(&mut self, shard: ShardId, node: NodeId, took: Duration, now: Time) {
         let estimates = self.reads.entry(shard).or_default();
-        for (_, estimate) in estimates.iter_mut().filter(|(known, _)| **known != node) {
+        let half = self.distances.get(&node).map_or(0, |distance| distance / 2);
+        let is_near =
+            |other: &NodeId| self.distances.get(other).is_some_and(|distance| *distance < half);
+        estimates
+            .retain(|other, (_, at)| !is_near(other) || now.since(*at) < NEAR_ESTIMATE_LIFETIME);
+        for (_, (estimate, _)) in estimates.iter_mut().filter(|(known, _)| **known != node) {
             *estimate -= *estimate / DECAY;
         }
         let took = nanoseconds(took);
-        let last = estimates.get(&node).copied().unwrap_or(took);
-        estimates.insert(node, last - last / REPLY_WEIGHT + took / REPLY_WEIGHT);
+        let last = estimates.get(&node).map_or(took, |(estimate, _)| *estimate);
+        estimates.insert(node, (last - last / REPLY_WEIGHT + took / REPLY_WEIGHT, now));
     }
 
     /// Records how far away a node is.
@@ -60,7 +70,7 @@ impl RoundTrips {
     pub(super) fn sort_fastest_first(&self, shard: ShardId, nodes: &mut [NodeId]) {
         let reads = self.reads.get(&shard);
         insertion_sort::by_key(nodes, |node| {
-            let read = reads.and_then(|estimates| estimates.get(node));
+            let read = reads.and_then(|estimates| estimates.get(node)).map(|(read, _)| read);
             (read.or(self.distances.get(node)).copied().unwrap_or(u64::MAX), *node)
         });
     }
@@ -93,7 +103,7 @@ mod tests {
         let mut trips = RoundTrips::default();
         assert_eq!(sorted(&trips, A), N);
         for (node, took) in N.into_iter().zip([9, 3, 6]) {
-            trips.record_reply(A, node, ms(took));
+            trips.record_reply(A, node, ms(took), Time::ZERO);
         }
         assert_eq!(sorted(&trips, A), [N[1], N[2], N[0]]);
     }
@@ -106,9 +116,9 @@ mod tests {
             .zip([80, 3, 2])
             .for_each(|(node, took)| trips.record_distance(node, ms(took)));
         assert_eq!(sorted(&trips, A), [N[2], N[1], N[0]]);
-        trips.record_reply(A, N[2], ms(6));
+        trips.record_reply(A, N[2], ms(6), Time::ZERO);
         assert_eq!(sorted(&trips, A), [N[1], N[2], N[0]]);
-        trips.record_reply(A, N[1], ms(9));
+        trips.record_reply(A, N[1], ms(9), Time::ZERO);
         assert_eq!(sorted(&trips, A), [N[2], N[1], N[0]]);
     }
 
@@ -116,8 +126,8 @@ mod tests {
     fn each_shard_has_its_own_fastest_node() {
         let mut trips = RoundTrips::default();
         for (node, (a, b)) in N.into_iter().zip([(90, 90), (250, 80), (250, 170)]) {
-            trips.record_reply(A, node, ms(a));
-            trips.record_reply(B, node, ms(b));
+            trips.record_reply(A, node, ms(a), Time::ZERO);
+            trips.record_reply(B, node, ms(b), Time::ZERO);
         }
         assert_eq!([A, B].map(|shard| sorted(&trips, shard)[0]), [N[0], N[1]]);
     }
@@ -125,7 +135,7 @@ mod tests {
     #[test]
     fn a_node_that_did_not_answer_goes_last_until_it_is_measured() {
         let mut trips = RoundTrips::default();
-        N.into_iter().for_each(|node| trips.record_reply(A, node, ms(3)));
+        N.into_iter().for_each(|node| trips.record_reply(A, node, ms(3), Time::ZERO));
         trips.forget(N[0]);
         assert_eq!(sorted(&trips, A), [N[1], N[2], N[0]]);
         trips.record_distance(N[0], ms(1));

@@ -9,7 +9,7 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use super::Node;
-use super::turns::{Requester, Turns};
+use super::turns::{Turn, Turns};
 use crate::id::ShardId;
 use crate::message::{Message, Reply, Request};
 use crate::network::ReplyTo;
@@ -107,20 +107,20 @@ impl OperationQueue {
         self.queue.borrow().len()
     }
 
-    /// Whether there is room for an operation of `client`. If not, the client gets a turn for its next attempts.
-    fn admit(&self, client: Requester, now: Time) -> bool {
+    /// Whether there is room for an operation. If not, its client keeps the turn for its next attempts.
+    fn admit(&self, turn: Turn, now: Time) -> bool {
         if self.in_progress.get() >= SERVING_MAX {
             return false;
         }
         let (free, is_idle) =
             (self.queue_limit().saturating_sub(self.queued()), !self.serving.get());
-        self.service_time.is_zero() || self.turns.borrow_mut().admit(client, free, is_idle, now)
+        self.service_time.is_zero() || self.turns.borrow_mut().admit(turn, free, is_idle, now)
     }
 }
 
 impl Node {
     /// Serves a client's request when its turn comes. If there is no room, the node replies that it is busy.
-    pub(super) fn enqueue(&self, reply_to: ReplyTo, shard: ShardId, request: Request) {
+    pub(super) fn enqueue(&self, turn: Turn, reply_to: ReplyTo, shard: ShardId, request: Request) {
         let operations = &self.0.operations;
         let context = &self.0.context;
         let refuse = |reply| {
@@ -129,11 +129,11 @@ impl Node {
         };
         operations.expire_turns(context.runtime.now());
         // The clients of a busy leader also try its followers. If they waited there, they would lose their turns.
-        let crowded = self.replica(shard).filter(|_| operations.is_crowded());
+        let crowded = operations.is_crowded().then(|| self.replica(shard)).flatten();
         if let Some(leader) = crowded.and_then(|replica| replica.redirection(&request)) {
             return refuse(Reply::NotLeader(Some(leader)));
         }
-        if !operations.admit(Requester::of(reply_to.requester(), &request), context.runtime.now()) {
+        if !operations.admit(turn, context.runtime.now()) {
             return refuse(Reply::Busy);
         }
         if operations.service_time.is_zero() {

@@ -3,15 +3,16 @@
 use std::time::Duration;
 
 use super::catalog::Admission;
+use super::turns::Turn;
 use super::{INBOX_MAX, Node, NodeStatus};
 use crate::event::EventKind;
 use crate::id::ShardId;
-use crate::message::{Message, OrderReply, PlacementOrder};
+use crate::message::{Message, OrderReply, PlacementOrder, Retry};
 use crate::network::{Envelope, ReplyTo};
 use crate::raft::frozen;
 use crate::raft::message::{RaftMessage, RaftReply, Rpc};
 use crate::replica::WakeReason;
-use crate::traffic::MessageKind;
+use crate::traffic::{Endpoint, MessageKind};
 
 /// How long the offer of a snapshot waits for its range to become free. The leader waits longer for the
 /// reply.
@@ -33,7 +34,11 @@ impl Node {
         let reply_to = ReplyTo::from(&envelope);
         match (envelope.shard, &envelope.payload) {
             (Some(shard), Message::Raft(_)) => self.receive_raft(shard, envelope),
-            (Some(shard), Message::Request(request)) => self.enqueue(reply_to, shard, *request),
+            (Some(shard), &Message::Request(request)) => {
+                let turn = Turn { client: envelope.from, since: context.runtime.now() };
+                self.enqueue(turn, reply_to, shard, request);
+            }
+            (Some(shard), &Message::Retry(retry)) => self.receive_retry(reply_to, shard, retry),
             (Some(shard), &Message::ReadIndex { leader, policy }) => {
                 context.spawn(self.clone().answer_read_index(reply_to, shard, leader, policy));
             }
@@ -44,8 +49,14 @@ impl Node {
                 let order = super::merge::cancellation(shard, merge);
                 context.spawn(self.clone().execute_order(reply_to, shard, order));
             }
-            (Some(shard), Message::Forward(request)) => {
-                context.spawn(self.clone().forward(reply_to, shard, *request));
+            (Some(shard), &Message::Forward(request)) => {
+                if let Endpoint::Client(client) = envelope.from {
+                    self.receive_retry(
+                        reply_to,
+                        shard,
+                        Retry { client, age_ms: 0, forward: true, request },
+                    );
+                }
             }
             (_, Message::Locate(key)) => {
                 context.network.reply(&reply_to, Message::LocateReply(self.locate(*key)));

@@ -1,9 +1,10 @@
 //! Serves client requests: finds the replica that holds a key, or tells the client where the key is now.
 
 use super::Node;
-use crate::id::{ReplicaId, ShardId};
+use super::turns::Turn;
+use crate::id::{NodeId, ReplicaId, ShardId};
 use crate::key::{Key, KeyRange};
-use crate::message::{Message, Reply, Request, ShardLocation};
+use crate::message::{Message, Reply, Request, Retry, ShardLocation};
 use crate::network::ReplyTo;
 use crate::operation::{ReadMode, ReadPolicy};
 use crate::probe::{Answered, Fact, ReplyProof};
@@ -102,19 +103,30 @@ impl Node {
         located
     }
 
-    /// Forwards a request to a leader that the client cannot reach (TiKV's clients: `enable-forwarding`).
-    pub(super) async fn forward(self, reply_to: ReplyTo, shard: ShardId, request: Request) {
+    /// Forwards a request if the client asks for that and another node leads. Otherwise it serves the request.
+    pub(super) fn receive_retry(&self, reply_to: ReplyTo, shard: ShardId, retry: Retry) {
         let context = &self.0.context;
-        let leader = self.replica(shard).and_then(|replica| replica.leader_node());
-        let Some(leader) = leader.filter(|node| *node != context.node) else {
-            return self.enqueue(reply_to, shard, request);
-        };
+        let leader = retry.forward.then(|| self.replica(shard)?.leader_node()).flatten();
+        match leader.filter(|node| *node != context.node) {
+            Some(leader) => context.spawn(self.clone().forward(leader, reply_to, shard, retry)),
+            None => self.enqueue(
+                Turn::of(&retry, context.runtime.now()),
+                reply_to,
+                shard,
+                retry.request,
+            ),
+        }
+    }
+
+    /// Forwards a request to a leader that the client cannot reach (TiKV's clients: `enable-forwarding`).
+    async fn forward(self, leader: NodeId, reply_to: ReplyTo, shard: ShardId, retry: Retry) {
+        let context = &self.0.context;
         let from = Endpoint::Node(context.node);
         let to = Endpoint::Node(leader);
         let timeout = context.timeouts.forwarded();
-        let request_sent = Message::Request(request);
+        let request_sent = Message::Retry(Retry { forward: false, ..retry });
         let answer = context.network.call(from, to, Some(shard), request_sent, timeout).await;
-        let write = matches!(request, Request::Write(_));
+        let write = matches!(retry.request, Request::Write(_));
         let no_answer = Message::Reply { write, reply: Reply::Unknown };
         context.network.reply(&reply_to, answer.unwrap_or(no_answer));
     }

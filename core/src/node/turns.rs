@@ -1,40 +1,36 @@
 //! The order in which an overloaded node admits the clients that it has turned away.
 //!
 //! A client that was turned away pauses longer each time. Without this order, each free place in the queue would go to
-//! a client that has only just begun to try, and some would never get one.
+//! a client that has only just begun to try, and some would never get one. The order is that of the operations' ages, so a
+//! client keeps its place if another node becomes the leader.
 
 use std::time::Duration;
 
-use crate::id::ClientId;
-use crate::key::Key;
-use crate::message::Request;
+use crate::message::Retry;
 use crate::runtime::Time;
 use crate::traffic::Endpoint;
 
 /// Maximum number of clients that have a turn. Further ones are admitted after all of these.
 const TURNS_MAX: usize = 1 << 12;
 
-/// Whose turn it is.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Requester {
-    Client(ClientId),
-    /// A read does not name its client, so if another node forwards it, its first key stands for the client.
-    ForwardedRead(Key),
+/// A client's claim to a place in the queue.
+#[derive(Clone, Copy)]
+pub(super) struct Turn {
+    pub(super) client: Endpoint,
+    /// When its operation began.
+    pub(super) since: Time,
 }
 
-impl Requester {
-    pub(super) fn of(sender: Endpoint, request: &Request) -> Self {
-        match (sender, request) {
-            (Endpoint::Client(client), _) => Self::Client(client),
-            (_, Request::Write(write)) => Self::Client(write.client),
-            (_, read) => Self::ForwardedRead(read.keys().start),
-        }
+impl Turn {
+    pub(super) fn of(retry: &Retry, now: Time) -> Self {
+        let since_ns = now.as_nanos().saturating_sub(u64::from(retry.age_ms) * 1_000_000);
+        Self { client: Endpoint::Client(retry.client), since: Time::from_nanos(since_ns) }
     }
 }
 
-/// The clients that were turned away, in the order of their first attempts, each with the time of its last one.
+/// The turns of the clients that were turned away, oldest first, each with the time of its last attempt.
 #[derive(Default)]
-pub(super) struct Turns(Vec<(Requester, Time)>);
+pub(super) struct Turns(Vec<(Turn, Time)>);
 
 impl Turns {
     /// Ends the turns of the clients that have not tried for `patience`.
@@ -46,22 +42,18 @@ impl Turns {
         self.0.is_empty()
     }
 
-    /// Whether `client` gets one of the `free` places in the queue. The clients before it have the first right to them,
+    /// Whether a client gets one of the `free` places in the queue. The clients before it have the first right to them,
     /// unless the node `is_idle`.
-    pub(super) fn admit(
-        &mut self,
-        client: Requester,
-        free: usize,
-        is_idle: bool,
-        now: Time,
-    ) -> bool {
-        let turn = self.0.iter().position(|(waiting, _)| *waiting == client);
-        let is_admitted = is_idle || turn.unwrap_or(self.0.len()) < free;
-        match (turn, is_admitted) {
-            (Some(turn), true) => drop(self.0.remove(turn)),
-            (Some(turn), false) => self.0[turn].1 = now,
-            (None, false) if self.0.len() < TURNS_MAX => self.0.push((client, now)),
-            (None, _) => {}
+    pub(super) fn admit(&mut self, turn: Turn, free: usize, is_idle: bool, now: Time) -> bool {
+        let known = self.0.iter().position(|(other, _)| other.client == turn.client);
+        let place =
+            known.unwrap_or_else(|| self.0.partition_point(|(other, _)| other.since <= turn.since));
+        let is_admitted = is_idle || place < free;
+        match (known.is_some(), is_admitted) {
+            (true, true) => drop(self.0.remove(place)),
+            (true, false) => self.0[place].1 = now,
+            (false, false) if self.0.len() < TURNS_MAX => self.0.insert(place, (turn, now)),
+            (false, _) => {}
         }
         is_admitted
     }
@@ -70,15 +62,28 @@ impl Turns {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::id::ClientId;
+
+    #[test]
+    fn an_older_operation_comes_first_although_it_arrives_later() {
+        let (mut turns, now) = (Turns::default(), Time::from_nanos(9));
+        let mut admit = |client, since, free| {
+            let turn =
+                Turn { client: Endpoint::Client(ClientId(client)), since: Time::from_nanos(since) };
+            turns.admit(turn, free, false, now)
+        };
+        assert!(!admit(1, 5, 0) && !admit(2, 3, 0));
+        assert!(!admit(1, 5, 1) && admit(2, 3, 1));
+    }
 
     #[test]
     fn a_free_place_is_kept_for_the_first_client_while_it_retries() {
         let mut turns = Turns::default();
         let mut admit = |client, free, ms: u64| {
             let (client, now) =
-                (Requester::Client(ClientId(client)), Time::from_nanos(ms * 1_000_000));
+                (Endpoint::Client(ClientId(client)), Time::from_nanos(ms * 1_000_000));
             turns.expire(now, Duration::from_millis(300));
-            turns.admit(client, free, false, now)
+            turns.admit(Turn { client, since: now }, free, false, now)
         };
         assert!(!admit(1, 0, 0) && !admit(2, 0, 0) && !admit(3, 0, 0));
         assert!(!admit(2, 1, 100) && !admit(4, 3, 100));

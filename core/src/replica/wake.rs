@@ -9,7 +9,7 @@ use std::time::Duration;
 use super::{Replica, SleepState, Stage, WAITING_MAX};
 use crate::event::{EventKind, Role};
 use crate::id::{ReplicaAddress, ReplicaId};
-use crate::message::{Message, Reply, Request};
+use crate::message::{Message, Reply, Request, Retry};
 use crate::network::{Envelope, ReplyTo};
 use crate::raft::message::Rpc;
 use crate::raft::{RaftHandle, RaftStatus};
@@ -137,7 +137,10 @@ impl Replica {
         let Some(held) = held.as_mut() else { return Some(envelope) };
         if held.len() < WAITING_MAX {
             held.push(envelope);
-        } else if let Message::Request(request) | Message::Forward(request) = &envelope.payload {
+        } else if let Message::Request(request)
+        | Message::Forward(request)
+        | Message::Retry(Retry { request, .. }) = &envelope.payload
+        {
             let write = matches!(request, Request::Write(_));
             let busy = Message::Reply { write, reply: Reply::Busy };
             self.0.context.network.reply(&ReplyTo::from(&envelope), busy);
@@ -151,9 +154,9 @@ impl Replica {
         if let Some(raft) = self.raft().filter(|_| self.0.held.borrow().is_some()) {
             let timeout = self.0.context.timeouts.serve;
             if campaigns {
-                raft.wait_for_leader(timeout).await
+                raft.wait_for_leader(timeout).await;
             } else {
-                raft.wait_for_role(timeout).await
+                raft.wait_for_role(timeout).await;
             }
         }
         self.0.held.take().unwrap_or_default()

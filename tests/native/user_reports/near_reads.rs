@@ -89,3 +89,24 @@ fn clients_read_each_shard_from_where_it_is_fastest() {
         }
     }
 }
+
+/// Given clients that read rarely, and found the near followers slow while the leader was far away.
+#[test]
+fn clients_try_near_replicas_again_after_the_leader_has_changed() {
+    let options = Options {
+        clients: 2,
+        client_homes: Vec::new(),
+        far_nodes: vec![NodeId(1)],
+        far_latency_ns: 20_000_000,
+        node_capacity: 0,
+        think_ns: 500_000_000,
+        write_percent: 0,
+        ..options(7)
+    };
+    let script = "wait 1 s\nslow_link n1 n2 by_ns=20ms\nslow_link n1 n3 by_ns=20ms\nload on\nwait 5 s\nheal\ntransfer_leader shard_a n2\nwait 5 s";
+    let mut simulation = run(&options, script);
+    let from = last_seq(&simulation);
+    continue_with(&mut simulation, "wait 10 s");
+    let reads = reads(&simulation, A, from);
+    assert!(reads.len() > 10 && !reads.contains(&NodeId(1)), "{reads:?}");
+}

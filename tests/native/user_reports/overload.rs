@@ -76,13 +76,15 @@ fn clients_are_served_in_turn_again_after_their_shard_has_changed() {
 /// Clients reach the leader only through its followers, or wait for placement now and then. `T1` judges the runs.
 #[test]
 fn no_client_starves_while_something_is_unreachable() {
-    for (seed, latency_ms, fault) in
-        [(85, 3, "cut_off n1 from=clients"), (53, 45, "crash_placement")]
-    {
+    for (seed, latency_ms, write_percent, fault) in [
+        (85, 3, 100, "cut_off n1 from=clients"),
+        (51, 3, 0, "cut_off n2 from=clients"),
+        (53, 45, 100, "crash_placement"),
+    ] {
         let options = Options {
             clients: 60,
             node_capacity: 10,
-            write_percent: 100,
+            write_percent,
             initial_shards: 2,
             link_latency_ns: (latency_ms / 2 * 1_000_000, latency_ms * 1_000_000),
             ..Options::seeded(seed)
@@ -91,4 +93,14 @@ fn no_client_starves_while_something_is_unreachable() {
         let waits = latencies(&observe(&mut simulation, "", 22));
         assert!(waits.len() > 200, "{fault}: {} operations", waits.len());
     }
+}
+
+/// Property `T1` fails if a client goes to the end of the line at each new leader.
+#[test]
+fn clients_keep_their_turns_while_the_leader_keeps_changing() {
+    let round: String =
+        [2, 3, 4, 5, 1].map(|n| format!("after 600 ms transfer_leader shard_a n{n}\n")).concat();
+    let options = Options { clients: 30, node_capacity: 20, voters: 5, ..Options::seeded(7) };
+    let simulation = run(&options, &format!("load on\n{}", round.repeat(8)));
+    assert_eq!(simulation.violations(), []);
 }

@@ -14,6 +14,8 @@ use redb::{Database, TableDefinition};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use shardscope_core::disk::Disk;
+use shardscope_core::message::Message;
+use shardscope_core::network::Envelope;
 use shardscope_core::placement::PlacementDisk;
 use shardscope_core::raft::types::NodeDisk;
 use shardscope_core::runtime::Owner;
@@ -123,11 +125,11 @@ fn frames_of_version_2_are_understood() {
     }
 }
 
-/// Given frames that a program with format 4 or 5 has encoded: this version reads them, and sends that program the same bytes
+/// Given frames that a program with format 4, 5 or 6 has encoded: this version reads them, and sends that program the same bytes
 /// and no other kind of frame.
 #[test]
-fn frames_of_versions_4_and_5_are_understood() {
-    [4, 5].into_iter().for_each(understand_frames);
+fn frames_of_versions_4_to_6_are_understood() {
+    [4, 5, 6].into_iter().for_each(understand_frames);
 }
 
 fn understand_frames(version: u8) {
@@ -139,6 +141,14 @@ fn understand_frames(version: u8) {
     }
     for (variants, frame) in samples::<Frame>() {
         let sent = version_4::translate(version, &frame.to_bytes().expect("it is short"));
+        let sent = sent.expect("it is valid");
+        if let Frame::Message(Envelope { payload: Message::Retry(retry), .. }) = frame {
+            let sent = Frame::from_bytes(&sent.expect("it becomes a plain request"));
+            assert!(
+                matches!(sent, Ok(Frame::Message(Envelope { payload: Message::Forward(same), .. })) if same == retry.request)
+            );
+            continue;
+        }
         // A new variant also changes how the samples combine the old ones.
         let kind = format!("frame: {}", variants.split(' ').next().unwrap_or_default());
         let old = || {
@@ -148,7 +158,7 @@ fn understand_frames(version: u8) {
                 .flat_map(|line| line.what.split(' '))
         };
         let is_known = variants.split(' ').all(|variant| old().any(|name| name == variant));
-        assert_eq!(sent.expect("it is valid").is_some(), is_known, "{variants}");
+        assert_eq!(sent.is_some(), is_known, "{variants}");
     }
 }
 

@@ -27,7 +27,7 @@ pub use crate::deprecated::frame::*;
 
 /// The protocol version. Processes of versions 2, 4 and 5 are understood, too (`wire/version_2.rs`, `wire/version_4.rs`), and
 /// no others.
-pub const VERSION: u8 = 6;
+pub const VERSION: u8 = 7;
 
 /// The oldest version whose frames are decoded like today's. Later ones only add variants.
 pub(crate) const VERSION_4: u8 = 4;

@@ -11,7 +11,7 @@ use super::CloseReason;
 /// Checks that `sender` may send `message`.
 pub(super) fn check(sender: Endpoint, message: &Message) -> Result<(), CloseReason> {
     let (what, allowed, is_allowed): (_, _, fn(Endpoint) -> bool) = match message {
-        Message::Request(_) => {
+        Message::Request(_) | Message::Retry(_) => {
             ("a request to read or write", "clients and nodes", |s| is_client(s) || is_node(s))
         }
         Message::Forward(_) | Message::Locate(_) => ("a client's request", "clients", is_client),

@@ -200,6 +200,7 @@ impl From<message::Message> for Message {
         match message {
             M::Raft(message) => Self::Raft(message),
             M::RaftReply(reply) => Self::RaftReply(reply.into()),
+            M::Retry(retry) => retry.plain().into(),
             M::Request(request) => Self::Request(request),
             M::Forward(request) => Self::Forward(request),
             // The client tries again until it gives up, and then says that the outcome is unknown.

@@ -1,4 +1,4 @@
-//! Versions 4 and 5 of the protocol. Their frames are those of today, with another version byte and without the newer variants.
+//! Versions 4 to 6 of the protocol. Their frames are those of today, with another version byte and without the newer variants.
 
 use bytes::Bytes;
 use shardscope_core::event::EntryKind;
@@ -63,6 +63,13 @@ fn is_about_merges(frame: &Frame) -> bool {
 /// # Errors
 /// If the bytes are not a frame.
 pub(crate) fn translate(version: u8, frame: &[u8]) -> Result<Option<Bytes>, FrameError> {
-    let is_known = !lacks(version, &Frame::from_bytes(frame)?);
-    Ok(is_known.then(|| [&[version], &frame[1..]].concat().into()))
+    let with_version = |bytes: &[u8]| [&[version], &bytes[1..]].concat().into();
+    let mut decoded = Frame::from_bytes(frame)?;
+    if let Frame::Message(envelope) = &mut decoded
+        && let Message::Retry(retry) = envelope.payload
+    {
+        envelope.payload = retry.plain();
+        return Ok(Some(with_version(&decoded.to_bytes()?)));
+    }
+    Ok((!lacks(version, &decoded)).then(|| with_version(frame)))
 }
