@@ -80,7 +80,7 @@ pub enum Message {
         #[serde(rename = "floor")]
         min_replica_id: ReplicaId,
     },
-    /// A follower woke up and asks its leader to wake up too.
+    /// A follower woke up and asks its leader to wake up too, or a leader its followers.
     Wake,
     /// A node tells placement that it has started again.
     Restarted,

@@ -31,7 +31,7 @@ pub(crate) enum WakeReason {
 /// The lease that a follower granted its leader before it slept.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct GrantedLease {
-    /// The lease does not keep this replica from campaigning.
+    /// The leader, which may campaign despite the lease.
     leader: Option<ReplicaId>,
     /// The leader's term. In a newer term this lease does not count.
     term: u64,

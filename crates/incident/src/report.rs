@@ -228,8 +228,8 @@ impl Analysis {
                 span(NOTABLE_NS)
             ),
             format!(
-                "Safety: {restarts}the terms of {}.",
-                counted(self.checks.entries, "applied entry", "applied entries")
+                "Safety: {restarts}the terms of applied entries, in {} between nodes.",
+                counted(self.checks.entries, "comparison", "comparisons")
             ),
             "Not checked: reads, the contents of entries, and requests that never reached raft."
                 .into(),

@@ -75,7 +75,7 @@ pub(super) fn section(
         script(commands, facts).iter().map(|line| format!("        {line}\n")).collect();
     let mut text = vec![
         "With the crate openraft-simulator, this test injects these faults into an application of your own, with clients that only \
-         write. Give kv() the same voters as here. At most five seconds after the last command, all faults end. The \
+         write. Give kv() every node that is ever a voter here, from the start. At most five seconds after the last command, all faults end. The \
          test fails if the application loses something, or does not recover."
             .into(),
     ];

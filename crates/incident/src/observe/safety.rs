@@ -14,7 +14,7 @@ use crate::timeline::{Fact, Timeline};
 pub struct SafetyChecks {
     /// The restarts after which the log and the vote were compared with those before.
     pub restarts: u64,
-    /// The applied entries whose term was compared with that on another node.
+    /// How often the term of an applied entry was compared with that on another node.
     pub entries: u64,
 }
 
