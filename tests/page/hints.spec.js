@@ -1,6 +1,6 @@
 // The signs in the scene and the timeline explain themselves where they are.
 
-import { button, expect, open, test } from './scope.js';
+import { button, expect, open, select, test } from './scope.js';
 
 test('what the pointer rests on is explained in one sentence', async ({ page }) => {
   await open(page);
@@ -8,7 +8,8 @@ test('what the pointer rests on is explained in one sentence', async ({ page }) 
   await page.locator('.chip.leader').first().hover();
   await expect(hint).toContainText('The crown');
   // No client is in a queue of a node that is down, whatever the seed.
-  await button(page, 'Crash n1').click();
+  await select(page, 'node:1');
+  await button(page, 'Crash').click();
   await page.locator('.client.coming').first().hover();
   await expect(hint).toContainText('Dashed');
   await page.keyboard.press('Escape');

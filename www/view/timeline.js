@@ -146,7 +146,7 @@ export class Timeline {
       <g class="shut"><path class="readable hue-none" d=${pause}></path><path class="shut leaderless" d=${noLeader}></path><path class="shut" d=${outage}></path></g>
       <g class="ticks">${this.#drawTicks(scale, view.timeNs)}</g>
       <g class="marks">${repeat(withRoom(inside, scale), seqOf, (mark) => this.#drawMark(mark, scale, view))}</g>
-      <g class="owners">${repeat(elections, seqOf, (mark) => this.#drawLeader(mark, elections, ranges, scales, endNs))}</g>
+      <g class="owners">${repeat(elections, seqOf, (mark) => this.#drawLeader(mark, elections, ranges, interruptions, scales, endNs))}</g>
       <g class="lengths">${interruptions.map((one) => drawGapLabel(one, interruptions, scales, endNs))}</g>`;
   }
 
@@ -192,15 +192,23 @@ export class Timeline {
    * @param {Mark} mark
    * @param {Mark[]} elections
    * @param {HeldRange[]} ranges
+   * @param {Interruption[]} gaps
    * @param {Scales} scales
    * @param {number} endNs of the run so far
    */
-  #drawLeader({ seq, shard, node, text, timeNs }, elections, ranges, { x, y }, endNs) {
+  #drawLeader({ seq, shard, node, text, timeNs }, elections, ranges, gaps, { x, y }, endNs) {
     const keys = ranges.findLast((range) => range.shard === shard && range.fromNs <= timeNs);
     const [top, bottom] = keys ? [y(keys.first), y(keys.last + 1)] : [TOP, TOP + this.height];
     const height = bottom - top;
     const next = elections.find((m) => m.shard === shard && m.seq > seq);
-    const isCrowded = x(next?.timeNs ?? endNs) - x(timeNs) < LEADER_WIDTH;
+    const hasLabelHere = (/** @type {Interruption} */ { first, last, fromNs, toNs }) =>
+      y(first) < bottom &&
+      top < y(last + 1) &&
+      fromNs <= timeNs &&
+      x(timeNs) < Math.max(0, x(fromNs)) + GAP_SENTENCE_WIDTH &&
+      x(timeNs) + GAP_LABEL_WIDTH < x(toNs ?? endNs);
+    const isCrowded =
+      gaps.some(hasLabelHere) || x(next?.timeNs ?? endNs) - x(timeNs) < LEADER_WIDTH;
     return svg`<g class=${hue(shard)} transform="translate(${x(timeNs)} ${top})">
       <title>${clock(timeNs)} ${text}</title>
       <path class="lead" d="M0 0V${height}"></path>
