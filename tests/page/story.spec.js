@@ -61,9 +61,13 @@ test('a command in the past ends the story that followed', async ({ page }) => {
   await expect(sentences(page)).toHaveText([/^The split is one entry/, /^n3 has lost contact/]);
 });
 
-test('every sentence can be read before the next one comes', async ({ page }) => {
+test('every sentence can be read before the next one comes, even with late frames', async ({
+  page,
+}) => {
   await open(page, '');
   await page.evaluate(() => {
+    const request = requestAnimationFrame;
+    window.requestAnimationFrame = (draw) => window.setTimeout(() => request(draw), 150);
     const headline = document.getElementById('headline');
     const seen = /** @type {[number, string][]} */ ([]);
     Object.assign(globalThis, { seen });

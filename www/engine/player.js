@@ -32,6 +32,9 @@ export class Player {
     this.guard = guard;
     this.isPlaying = false;
     this.stopsAtPhaseEnd = false;
+    this.stopsAtEvents = false;
+    /** Whether the run has stopped at an event since the last poll. */
+    this.hasUnseenEvent = false;
     /** Where the run was when it began to play, and when the last script was started. */
     this.playedFromNs = -1;
     this.scriptFromNs = 0;
@@ -77,12 +80,14 @@ export class Player {
    */
   poll(speed, stopsAtEvents) {
     this.speed = speed;
+    this.stopsAtEvents = stopsAtEvents;
     this.lastPollMs = performance.now();
     if (this.isPlaying && !this.isTicking) {
       this.isTicking = true;
       setTimeout(() => this.#tick(), TICK_MS);
     }
-    this.#advance(stopsAtEvents);
+    if (!this.hasUnseenEvent) this.#advance();
+    this.hasUnseenEvent = false;
   }
 
   /** Whether the machine has been too slow for the speed for a while. */
@@ -91,8 +96,7 @@ export class Player {
     return this.isPlaying && since > 0 && performance.now() - since > LAG_SHOWN_MS;
   }
 
-  /** @param {boolean} stopsAtEvents */
-  #advance(stopsAtEvents) {
+  #advance() {
     if (!this.isPlaying || this.#leavesTimeToPage()) return;
     const { run } = this;
     const now = performance.now();
@@ -103,7 +107,11 @@ export class Player {
     this.lastSliceMs = now;
     let dueNs = timeNs + Math.min(CATCH_UP_MS * 1e6 * this.speed, this.owedNs + elapsedNs);
     if (this.endNs > 0) dueNs = Math.min(dueNs, this.endNs);
-    const stops = { atPhaseEnd: this.stopsAtPhaseEnd, atFindings: true, atEvents: stopsAtEvents };
+    const stops = {
+      atPhaseEnd: this.stopsAtPhaseEnd,
+      atFindings: true,
+      atEvents: this.stopsAtEvents,
+    };
     try {
       run.advance({ to: 'time', at: Math.floor(dueNs) }, stops, SLICE_MS);
     } catch (error) {
@@ -145,8 +153,12 @@ export class Player {
     this.isTicking = this.isPlaying && !this.run.isSeeking && isSeen;
     if (!this.isTicking) return;
     const isLate = this.laggingSinceMs > 0 && !this.#leavesTimeToPage();
-    if (isLate || performance.now() - this.lastSliceMs > TICK_MS)
-      this.guard(() => this.#advance(false));
+    // Only a poll continues after an event. Otherwise a late frame would skip sentences of the story.
+    const isAtEvent = () => this.stopsAtEvents && this.run.position.stop === 'event';
+    if (!isAtEvent() && (isLate || performance.now() - this.lastSliceMs > TICK_MS)) {
+      this.guard(() => this.#advance());
+      this.hasUnseenEvent = isAtEvent();
+    }
     if (isLate) yieldToMessages().then(() => this.#tick());
     else setTimeout(() => this.#tick(), TICK_MS);
   }
