@@ -204,8 +204,9 @@ impl Placement {
 
     /// Orders a leadership transfer, unless `member` already leads.
     pub(super) async fn transfer_once(self, shard: ShardId, member: Member) {
+        let dropped = EventKind::TransferDropped { shard, to: member.node };
         let Some((leader, _)) = self.ask_leader(shard).await else {
-            return;
+            return self.0.trace.record(dropped);
         };
         if leader == member.node {
             return;
@@ -213,9 +214,14 @@ impl Placement {
         let step = PlacementStep::Transfer { to: member.node };
         self.record_step(shard, step.clone());
         let order = PlacementOrder::Transfer { to: member.replica };
-        if let Some(OrderReply::Refused(why)) = self.order(shard, leader, order).await {
-            self.record_node_failure(member.node);
-            self.0.trace.record(EventKind::StepRefused { shard, step, why });
+        match self.order(shard, leader, order).await {
+            Some(OrderReply::Refused(why)) => {
+                self.record_node_failure(member.node);
+                self.0.trace.record(EventKind::StepRefused { shard, step, why });
+            }
+            Some(OrderReply::NotLeader(_)) => self.0.trace.record(dropped),
+            // The transfer may have started even without a reply.
+            _ => {}
         }
     }
 }

@@ -1,9 +1,10 @@
 //! Clients leave a node whose disk is stuck, whatever it answers.
 
+use shardscope_core::event::EventKind;
 use shardscope_sim::Options;
 use shardscope_sim::view::ClientView;
 
-use super::{continue_with, run};
+use super::{continue_with, count, observe, run};
 
 /// Given a sleeping leader that cannot wake, because its disk is stuck with its last commit index: so many messages
 /// wait that it replies "busy". Its clients still find the new leader in time, as property `T1` checks.
@@ -37,4 +38,14 @@ fn a_leader_steps_down_if_its_quorum_needs_a_stuck_disk() {
         let leader = simulation.view().shards[0].leader;
         assert!(matches!(leader, Some(2 | 4 | 5)), "seed {seed}: {leader:?}");
     }
+}
+
+/// Given a sleeping leader that cannot store its vote when it wakes: the operator learns that the transfer did not happen.
+#[test]
+fn a_transfer_that_reaches_no_leader_is_reported() {
+    let options = Options { sleep_after_ms: 1_500, ..Options::seeded(1) };
+    let mut simulation = run(&options, "wait 5 s\nhold_disk n1");
+    let events = observe(&mut simulation, "transfer_leader shard_a n2", 10);
+    assert_eq!(count(&events, |e| matches!(e, EventKind::TransferStarted { .. })), 0);
+    assert_eq!(count(&events, |e| matches!(e, EventKind::TransferDropped { .. })), 1);
 }

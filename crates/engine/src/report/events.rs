@@ -138,6 +138,7 @@ fn is_work(event: &EventKind) -> bool {
             | EventKind::MergeCompleted { .. }
             | EventKind::MergeCancelled { .. }
             | EventKind::StepRefused { .. }
+            | EventKind::TransferDropped { .. }
             | EventKind::RoleChanged { role: Role::Leader, .. }
             | EventKind::ElectionForced { .. }
             | EventKind::SteppedDown { .. }

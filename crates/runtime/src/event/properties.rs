@@ -118,6 +118,7 @@ impl EventKind {
             | Self::BalanceMoves { shard, .. }
             | Self::PlacementReached { shard }
             | Self::StepRefused { shard, .. }
+            | Self::TransferDropped { shard, .. }
             | Self::ElectionForced { shard, .. }
             | Self::ApplyHeld { shard, .. }
             | Self::ApplyReleased { shard, .. }
@@ -231,6 +232,7 @@ names! {
     ShardThawed: "shard_thawed",
     MergeCompleted: "merge_completed",
     MergeCancelled: "merge_cancelled",
+    TransferDropped: "transfer_dropped",
 }
 
 #[cfg(test)]

@@ -69,6 +69,12 @@ fn world(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
         E::StepRefused { shard, step, why } => {
             write!(f, "placement, {shard}: refused to {step}, because {why}")
         }
+        E::TransferDropped { shard, to } => {
+            write!(
+                f,
+                "placement, {shard}: gave up the transfer to {to}, because it reached no leader"
+            )
+        }
         E::PlacementCrashed { unflushed: 0 } => write!(f, "placement crashed"),
         E::PlacementCrashed { unflushed } => {
             write!(f, "placement crashed, {} lost", counted(*unflushed, "unflushed batch"))
