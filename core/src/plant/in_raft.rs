@@ -99,12 +99,6 @@ impl RaftHandle {
         self.transfer_started.get().is_some_and(|at| C::now() - at < LEASE_KEPT)
     }
 
-    /// Whether the replica has voted for itself, as a leader does that wakes, and no quorum has confirmed it.
-    pub(super) fn has_just_woken(&self) -> bool {
-        self.log().vote().is_some_and(|vote| vote.leader_id.voted_for == self.address.replica)
-            && self.last_quorum_ack().is_none()
-    }
-
     /// Claims that a quorum has confirmed this leader for a read.
     pub(super) fn claim_quorum(&self) -> Result<ReplyProof, ReadError> {
         let replica = self.address().replica;

@@ -259,7 +259,6 @@ impl RaftHandle {
         let replica = self.address.replica;
         plant!(LeaseKeptAfterTransfer if self.keeps_lease() => return self.claim_lease());
         plant!(ReadWithoutReadIndex if self.is_leader() => return self.claim_quorum());
-        plant!(WokenLeaderBelieved if self.has_just_woken() => return self.claim_quorum());
         let (linearizer, kind) = self.linearizer(policy).await?;
         // A leader reads no earlier than its own first entry, so this is the leader's term.
         let term = linearizer.read_log_id().committed_leader_id().term;
@@ -291,8 +290,8 @@ impl RaftHandle {
         &self,
         policy: ReadPolicy,
     ) -> Result<(Linearizer<C>, ProofKind), ReadError> {
-        // In an upgrade, a single remaining voter on an older OpenRaft elects itself at once, whatever lease it has granted
-        // (docs/findings/only-voter.md). So a leader that is no longer a voter cannot rely on its lease.
+        // A leader that is no longer a voter cannot rely on its lease. During an upgrade, the only remaining voter may run an
+        // older OpenRaft, which ignores the lease and elects itself at once (docs/findings/only-voter.md).
         let is_voter = || votes(&self.newest_membership(), self.address.replica);
         if policy == ReadPolicy::Lease && is_voter() {
             match self.raft.get_read_linearizer(openraft::ReadPolicy::LeaseRead).await {

@@ -60,6 +60,9 @@ impl Replica {
     /// The reply for the client.
     pub(crate) async fn read_barrier(&self, mode: ReadMode) -> Result<ReplyProof, Reply> {
         let raft = self.raft().ok_or(Reply::ShardNotFound)?;
+        plant!(WokenLeaderBelieved if self.is_woken_leader(&raft) => {
+            return Ok(self.proof(&raft, ProofKind::Quorum));
+        });
         let ready = if mode.allow_follower && !raft.is_leader() {
             let ready = self.follower_read_barrier(&raft, mode.policy).await;
             let kind = ProofKind::FollowerRead { lease: mode.policy == ReadPolicy::Lease };

@@ -51,6 +51,7 @@ impl Replica {
         let state = self.asleep()?;
         self.0.leader_heard.set(leader_heard);
         let lease = (!state.leads()).then(|| self.granted_lease(&state));
+        plant!(WokenLeaderBelieved => let lease = Some(self.granted_lease(&state)));
         self.0.lease.set(lease);
         self.set_used();
         self.0.held.borrow_mut().get_or_insert_default();
