@@ -1,6 +1,7 @@
 //! No limit changes the answer of a report, and it claims no more than its replays show.
 
 use shardscope::replay_study::ReplayStudy;
+use shardscope_runtime::time_text::clock;
 use shardscope_sim::{Prevention, ReplayFindings, ReplayPlan, Report};
 
 use super::{MS, run, script};
@@ -82,10 +83,14 @@ fn a_short_outage_does_not_hide_a_long_time_without_a_leader() {
         "Its keys had a leader all the time",
         "The longest time without a working leader (keys ",
         "are both needed",
-        "| unchanged | 6.",
         "\"five replicas\" helps most",
     ];
-    assert_has(&text(script), &expected);
+    let text = text(script);
+    assert_has(&text, &expected);
+    let (_, row) = text.split_once("| unchanged | ").expect(&text);
+    let median_s = row.split_once(" s |").and_then(|(number, _)| number.parse::<f64>().ok());
+    // The quorum is back after 4.5 s, and the only write comes after 8.5 s.
+    assert!(median_s.is_some_and(|median_s| (4.5..8.5).contains(&median_s)), "{text}");
 }
 
 #[test]
@@ -193,16 +198,12 @@ fn a_write_without_a_working_leader_proves_nothing_about_the_next_shard() {
 #[test]
 fn an_outage_of_other_keys_does_not_stand_in_for_the_longest_one() {
     let script = "phase 2\ntransfer_leader shard_b n2\nafter 300 ms merge shard_a shard_b\nwhen shard_frozen crash n1\nwait 4 s";
-    assert_has(
-        &text(script),
-        &[
-            "Only keys 101–200 count.",
-            "n2 thawed shard_b",
-            "\"merge shard_a shard_b\" at 1.",
-            " s and \"crash n1\" at 1.",
-            " s are both needed",
-        ],
-    );
+    let recording = run(script).recording();
+    let [merge, crash] = recording.commands.last_chunk().expect("it ends with these commands");
+    let [merge, crash] = [merge, crash].map(|timed| clock(timed.time_ns).replace('\u{a0}', " "));
+    let cause =
+        format!("\"merge shard_a shard_b\" at {merge} and \"crash n1\" at {crash} are both needed");
+    assert_has(&text(script), &["Only keys 101–200 count.", "n2 thawed shard_b", &cause]);
 }
 
 #[test]
