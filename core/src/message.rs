@@ -80,7 +80,7 @@ pub enum Message {
         #[serde(rename = "floor")]
         min_replica_id: ReplicaId,
     },
-    /// A follower woke up and asks its leader to wake up too, or a leader its followers.
+    /// Wakes a replica. A follower that has woken sends it to its leader, and a leader sends it to its followers.
     Wake,
     /// A node tells placement that it has started again.
     Restarted,

@@ -7,7 +7,7 @@ test('what the pointer rests on is explained in one sentence', async ({ page }) 
   const hint = page.getByRole('tooltip');
   await page.locator('.chip.leader').first().hover();
   await expect(hint).toContainText('The crown');
-  // No client is in a queue of a node that is down, whatever the seed.
+  // The crash empties the queue, so every seed has a client whose request has not arrived.
   await select(page, 'node:1');
   await button(page, 'Crash').click();
   await page.locator('.client.coming').first().hover();

@@ -26,8 +26,8 @@ const REPLY_WEIGHT: u64 = 8;
 /// Each reply lowers the shard's estimates of all other nodes by this fraction. A node that takes twice as
 /// long is tried again after about a hundred replies.
 const DECAY: u64 = 128;
-/// While a client reads from afar, the estimate of a node at less than half that distance ends after this time. That node was
-/// slow because the leader was far away, which can change long before the client has had a hundred replies.
+/// While a client reads from a far node, the estimates of nodes at less than half that distance expire after this time. Such
+/// a node was slow only because its leader was far away, and the leader can move long before the estimate has decayed.
 const NEAR_ESTIMATE_LIFETIME: Duration = Duration::from_secs(3);
 
 impl RoundTrips {

@@ -70,8 +70,8 @@ impl Compaction {
         self.receivers.borrow_mut().insert(follower, until);
     }
 
-    /// Records that `follower` has stored entries again. From now on, OpenRaft keeps those that it sends. It does not keep
-    /// them after a timeout, and on a slow link the first appends time out.
+    /// Records that `follower` has stored entries again. The end of its snapshot would be too early: OpenRaft keeps
+    /// only entries that are in flight, and on a slow link the first appends after a snapshot time out.
     pub(super) fn release_log(&self, follower: ReplicaId) {
         self.receivers.borrow_mut().remove(&follower);
     }

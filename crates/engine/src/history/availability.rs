@@ -403,15 +403,15 @@ impl Availability {
             let reader = here.clone().next().copied();
             let was_readable = std::mem::replace(&mut segment.readable, reader.is_some());
             let writer = here.clone().find(|leader| leader.handover.is_none());
-            let is_frozen = segment.shard.is_some_and(|shard| self.frozen.contains(shard));
-            let wakes = segment.shard.is_some_and(|shard| self.waking.contains_key(&shard));
-            let handover = here
-                .find_map(|leader| leader.handover)
-                .or(is_frozen.then_some(Handover::Merge))
-                .or(wakes.then_some(Handover::Wake));
             match (segment.writable, writer) {
                 (false, Some(writer)) => self.end_outage(i, *writer, now),
                 (true, None) => {
+                    let is_frozen = segment.shard.is_some_and(|shard| self.frozen.contains(shard));
+                    let wakes = segment.shard.is_some_and(|shard| self.waking.contains_key(&shard));
+                    let handover = here
+                        .find_map(|leader| leader.handover)
+                        .or(is_frozen.then_some(Handover::Merge))
+                        .or(wakes.then_some(Handover::Wake));
                     (segment.writable, segment.since) = (false, now);
                     (segment.handover, segment.campaign) = (handover, None);
                 }

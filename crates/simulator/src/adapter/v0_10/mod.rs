@@ -232,8 +232,8 @@ pub(super) fn with_metrics<C: SimulatedTypes, S: RaftStateMachine<C>, T>(
     read(&metrics, metrics.last_quorum_acked.as_ref().map(|at| at.elapsed()))
 }
 
-/// Commits the joint membership before `change`, unless there is one already. OpenRaft skips it for a single voter, but stores
-/// must be able to keep one. Returns whether the change can follow.
+/// Commits the joint membership before `change`, unless there is one already. OpenRaft skips it if only one voter changes,
+/// but stores must be able to keep one. Returns whether the change can follow.
 #[cfg(feature = "openraft-0.10")]
 pub(super) async fn enter_joint<C: SimulatedTypes, S: RaftStateMachine<C>>(
     raft: &SimulatedRaft<C, S>,
