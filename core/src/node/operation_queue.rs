@@ -24,6 +24,10 @@ const QUEUE_MAX: usize = 1 << 14;
 /// wait for a slow disk or a missing quorum.
 pub(super) const SERVING_MAX: usize = 1 << 14;
 
+/// How long a rejected client keeps its turn, as a multiple of the longest wait in the queue. Before it returns, it may try
+/// the other voters, and wait in vain for one of them or for placement.
+const TURN_LIFETIME_WAITS: u32 = 6;
+
 /// The queue of client operations.
 pub(super) struct OperationQueue {
     /// Time that one operation takes; zero without a limit.
@@ -92,8 +96,7 @@ impl OperationQueue {
     }
 
     fn expire_turns(&self, now: Time) {
-        // Before it returns, a client may try the other voters, and wait in vain for one of them or for placement.
-        self.turns.borrow_mut().expire(now, self.wait_max * 6);
+        self.turns.borrow_mut().expire(now, self.wait_max * TURN_LIFETIME_WAITS);
     }
 
     /// Clears the queue after a crash. The crash has also ended the task that serves it.

@@ -29,6 +29,10 @@ use crate::runtime::Time;
 /// Delay before placement looks at the shards again. While it cancels a merge, the delay doubles up to the maximum.
 const RETRY_DELAY: Duration = Duration::from_millis(50);
 const RETRY_DELAY_MAX: Duration = Duration::from_secs(4);
+/// How often placement sends a step while nodes reply that they do not lead. That outlasts a transfer of leadership.
+const ORDERS_MAX: u32 = 6;
+/// The pause between these orders starts at zero, and grows by this much each time.
+const ORDER_DELAY_STEP: Duration = Duration::from_millis(20);
 
 /// Placement's handle on the task of a merge.
 pub(super) struct MergeHandle {
@@ -235,17 +239,25 @@ impl Placement {
         if nodes.is_empty() { Ok(()) } else { Err(nodes) }
     }
 
-    /// Orders a step at the last known leader, and records the state that the leader reports.
+    /// Orders a step at the shard's leader, and records the state that the leader reports.
     async fn order_merge_step(&self, step: MergeStep, merge: Merge) -> Result<(), MergeFailure> {
         let (shard, other) = merge.shards(step);
-        let leader = self.leader(shard).ok_or(MergeFailure::NoLeader(shard))?;
+        let mut leader = self.leader(shard).ok_or(MergeFailure::NoLeader(shard))?;
         self.record_step(shard, PlacementStep::Merge { step, other });
-        match self.order(shard, leader, PlacementOrder::Merge(step, merge)).await {
-            Some(OrderReply::Done(now)) if self.update_shard(&now.descriptor, leader, now.term) => {
-                Ok(())
+        for repetition in 0..ORDERS_MAX {
+            match self.order(shard, leader, PlacementOrder::Merge(step, merge)).await {
+                Some(OrderReply::Done(now))
+                    if self.update_shard(&now.descriptor, leader, now.term) =>
+                {
+                    return Ok(());
+                }
+                // A repeated order is safe, because the epochs let each step apply only once.
+                Some(OrderReply::NotLeader(hint)) => leader = hint.unwrap_or(leader),
+                _ => break,
             }
-            _ => Err(MergeFailure::NotCommitted(shard)),
+            self.0.runtime.sleep(ORDER_DELAY_STEP * repetition).await;
         }
+        Err(MergeFailure::NotCommitted(shard))
     }
 
     /// Fences the left shard, and then thaws the right one, unless it turns out to be absorbed.

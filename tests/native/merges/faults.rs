@@ -52,6 +52,20 @@ fn a_distant_replica_does_not_prevent_a_merge() {
     assert_eq!(ranges(&run), MERGED);
 }
 
+/// The balancer can transfer a leadership at any step of a merge.
+#[test]
+fn a_merge_follows_a_transfer_of_leadership() {
+    for shard in ["shard_a", "shard_b"] {
+        for delay_ms in (0..=36).step_by(4) {
+            let mut run = under_load(&two_shards(7));
+            let script = format!("{MERGE}\nafter {delay_ms} ms transfer_leader {shard} n3");
+            let events = observe(&mut run, &script, 1);
+            assert_eq!(failure(&events), None, "{script}");
+            assert_eq!(ranges(&run), MERGED, "{script}");
+        }
+    }
+}
+
 /// Otherwise the operator could not move the left shard off that node, for as long as a move may take.
 #[test]
 fn a_merge_does_not_wait_for_a_move_to_a_dead_node() {

@@ -33,7 +33,7 @@ pub enum MergeFailure {
     NotReady(Vec<NodeId>),
     /// These nodes did not confirm that their replicas are durably frozen.
     NotConfirmed(Vec<NodeId>),
-    /// The leader of this shard did not confirm its entry.
+    /// No leader of this shard confirmed its entry.
     NotCommitted(ShardId),
     /// Placement restarted between two steps.
     PlacementRestarted,
@@ -49,7 +49,7 @@ impl Display for MergeFailure {
                 write!(f, "{} did not confirm the freeze when asked", list(nodes))
             }
             Self::NotCommitted(shard) => {
-                write!(f, "the leader of {shard} did not confirm its merge entry")
+                write!(f, "no leader of {shard} confirmed its merge entry")
             }
             Self::PlacementRestarted => write!(f, "placement went down in the middle of it"),
         }
