@@ -80,10 +80,24 @@ impl Flushed {
 
     /// This name of the file is about to be removed.
     pub(super) fn forget(&mut self, path: &Path) {
-        if let Some((id, _)) = identify(path).filter(|(_, found)| numbers(found).2 == 1) {
+        if let Some((id, _)) =
+            identify(path).filter(|(_, found)| numbers(found).2 == 1 && !path.is_symlink())
+        {
             self.files.remove(&id);
             self.mapped.remove(&id);
         }
+    }
+
+    /// The files in these folders that are known to have changed since their last flush.
+    pub(super) fn changed(&self, folders: &[PathBuf]) -> Vec<PathBuf> {
+        let has_changed = |(id, found): (FileId, Metadata)| match self.files.get(&id) {
+            Some(flushed) => {
+                flushed.length != found.len() || !(self.is_copied(&id) || flushed.pages.is_empty())
+            }
+            None => found.len() > 0,
+        };
+        let files = super::remains::list(folders).into_iter().filter(|(_, kind)| kind.is_file());
+        files.map(|(path, _)| path).filter(|path| identify(path).is_some_and(has_changed)).collect()
     }
 
     /// What a power loss leaves of the file.
@@ -99,9 +113,9 @@ impl Flushed {
     }
 }
 
-/// `None` if it is no regular file.
+/// `None` if the path leads to no regular file.
 fn identify(path: &Path) -> Option<(FileId, Metadata)> {
-    let found = fs::symlink_metadata(path).ok().filter(Metadata::is_file)?;
+    let found = fs::metadata(path).ok().filter(Metadata::is_file)?;
     let (device, inode, _) = numbers(&found);
     Some(((device, inode, found.created().ok()), found))
 }

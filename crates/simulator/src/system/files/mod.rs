@@ -241,6 +241,10 @@ impl Files {
     fn crash_with(&self, state: &mut State) {
         if !self.has_crashed.swap(true, Ordering::Relaxed) {
             state.remains = Some(Remains::read(&state.folders, state.flushed.as_ref()));
+            let unflushed =
+                state.flushed.iter().flat_map(|flushed| flushed.changed(&state.folders));
+            let names = unflushed.map(|path| state.name_of(&path).to_owned()).collect();
+            state.remarks.set_unflushed(names);
         }
     }
 
@@ -269,8 +273,14 @@ impl Files {
         });
     }
 
-    /// The application begins an operation on one of these files. Returns how many bytes of a write fit on the disk.
-    fn begin(self: &Arc<Self>, path: &Path, operation: &Operation) -> Result<u64, Error> {
+    /// The application begins an operation on the file `name`, whose contents are at `path`. Returns how many bytes of a write
+    /// fit on the disk.
+    fn begin(
+        self: &Arc<Self>,
+        name: &Path,
+        path: &Path,
+        operation: &Operation,
+    ) -> Result<u64, Error> {
         // Operations of other nodes and of the test never fail by plan.
         let is_own = current().is_some_and(|own| Arc::ptr_eq(&own, self));
         let state = &mut *self.state();
@@ -287,7 +297,7 @@ impl Files {
         } else {
             state.take_room(operation)
         };
-        let name = state.name_of(path);
+        let name = state.name_of(name);
         let fitting = fitting.inspect_err(|error| state.remarks.failed(name, operation, error))?;
         state.remarks.succeeded(name, operation, fitting);
         match (&mut state.flushed, operation) {

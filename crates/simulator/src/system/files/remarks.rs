@@ -5,6 +5,9 @@ use std::path::{Path, PathBuf};
 
 use super::{Error, Operation};
 
+/// The most files that a sentence names.
+const NAMED_MAX: usize = 3;
+
 /// Paths are relative to the node's folder.
 #[derive(Default)]
 pub(super) struct Remarks {
@@ -16,6 +19,8 @@ pub(super) struct Remarks {
     written_back: BTreeSet<PathBuf>,
     /// One of these at the last power loss.
     lost: Option<PathBuf>,
+    /// The files that had unflushed changes at the last power loss.
+    unflushed: Vec<PathBuf>,
 }
 
 impl Remarks {
@@ -58,6 +63,10 @@ impl Remarks {
         }
     }
 
+    pub(super) fn set_unflushed(&mut self, paths: Vec<PathBuf>) {
+        self.unflushed = paths;
+    }
+
     pub(super) fn crashed(&mut self, is_power_loss: bool) {
         if let Some((_, crashes)) = &mut self.error {
             *crashes += 1;
@@ -84,6 +93,18 @@ impl Remarks {
         let cut_off = self.cut_off.as_ref().map(|path| {
             format!(". At some time, a full disk had cut off a write to `{}`", path.display())
         });
-        error + &cut_off.unwrap_or_default() + &lost.unwrap_or_default()
+        error + &cut_off.unwrap_or_default() + &lost.unwrap_or_else(|| self.unflushed_text())
+    }
+
+    fn unflushed_text(&self) -> String {
+        if self.unflushed.is_empty() {
+            return String::new();
+        }
+        let names =
+            self.unflushed.iter().take(NAMED_MAX).map(|path| format!("`{}`", path.display()));
+        let more = self.unflushed.len().saturating_sub(NAMED_MAX);
+        let more = if more > 0 { format!(" and {more} more") } else { String::new() };
+        let names = names.collect::<Vec<_>>().join(", ");
+        format!(". Its last power loss discarded unflushed changes to {names}{more}")
     }
 }

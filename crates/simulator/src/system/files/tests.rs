@@ -50,6 +50,8 @@ fn a_power_loss_leaves_what_was_flushed() -> io::Result<()> {
     }
     assert_eq!(fs::read_to_string(path("never flushed"))?, "");
     assert!(!path("old name").exists());
+    let remarks = host.files.remarks();
+    assert!(remarks.ends_with("changes to `cut`, `never flushed`, `new name`"), "{remarks}");
     Ok(())
 }
 
@@ -65,6 +67,39 @@ fn a_flush_of_the_file_system_covers_all_files_of_the_node() -> io::Result<()> {
     fs::write(&after, "lost")?;
     crash(&host);
     assert_eq!([fs::read_to_string(before)?, fs::read_to_string(after)?], ["flushed", ""]);
+    Ok(())
+}
+
+#[cfg(all(target_os = "linux", target_pointer_width = "64"))]
+#[test]
+fn flushes_and_changes_count_however_the_file_is_reached() -> io::Result<()> {
+    let (host, folder) = node(true);
+    let path = |name: &str| folder.path().join(name);
+    let [unlinked, linked, truncated] =
+        ["first name", "linked", "truncated"].map(|name| File::create(path(name)));
+    fs::hard_link(path("first name"), path("second name"))?;
+    fs::remove_file(path("first name"))?;
+    for mut file in [unlinked?, linked?, truncated?] {
+        file.write_all(b"flushed")?;
+        file.sync_all()?;
+    }
+    std::os::unix::fs::symlink(path("linked"), path("link"))?;
+    fs::write(path("link"), "new")?;
+    fs::remove_file(path("link"))?;
+    let truncated = std::ffi::CString::new(path("truncated").as_os_str().as_encoded_bytes())?;
+    let (synchronous, parts) = (File::create(path("synchronous"))?, [IoSlice::new(b"flushed")]);
+    // SAFETY: the path is a C string, and an `IoSlice` has the layout of an `iovec`.
+    unsafe {
+        assert_eq!(libc::truncate(truncated.as_ptr(), 2), 0);
+        let file = synchronous.as_raw_fd();
+        assert_eq!(libc::pwritev2(file, parts.as_ptr().cast(), 1, -1, libc::RWF_DSYNC), 7);
+    }
+
+    crash(&host);
+
+    for name in ["second name", "linked", "truncated", "synchronous"] {
+        assert_eq!(fs::read_to_string(path(name))?, "flushed", "{name}");
+    }
     Ok(())
 }
 

@@ -5,8 +5,8 @@ use std::ffi::{c_char, c_int, c_uint, c_void};
 use libc::{iovec, mode_t, off_t};
 
 use super::{
-    Operation, announce, node_file, path_of, reading, resizing, unless_failing, writing,
-    writing_parts,
+    Operation, WriteMode, announce, node_file, open_node_file, path_at, reading, resizing,
+    unless_failing, writing, writing_parts,
 };
 use crate::system::replace::fail;
 use crate::system::{bypass, platform};
@@ -17,19 +17,35 @@ replace! {
     }
 
     fn pwrite64(file: c_int, buffer: *const c_void, size: usize, at: off_t) -> isize, with original {
-        writing(file, Some(at), size, |size| original(file, buffer, size, at))
+        writing(file, WriteMode::at(at), size, |size| original(file, buffer, size, at))
     }
 
     fn pwritev(file: c_int, parts: *const iovec, count: c_int, at: off_t) -> isize, with original {
-        writing_parts(file, Some(at), (parts, count), |parts, count| original(file, parts, count, at))
+        writing_parts(file, WriteMode::at(at), (parts, count), |parts, count| original(file, parts, count, at))
     }
 
     fn pwritev64(file: c_int, parts: *const iovec, count: c_int, at: off_t) -> isize, with original {
-        writing_parts(file, Some(at), (parts, count), |parts, count| original(file, parts, count, at))
+        writing_parts(file, WriteMode::at(at), (parts, count), |parts, count| original(file, parts, count, at))
+    }
+
+    fn pwritev2(file: c_int, parts: *const iovec, count: c_int, at: off_t, flags: c_int) -> isize, with original {
+        writing_parts(file, write_mode(at, flags), (parts, count), |parts, count| original(file, parts, count, at, flags))
+    }
+
+    fn pwritev64v2(file: c_int, parts: *const iovec, count: c_int, at: off_t, flags: c_int) -> isize, with original {
+        writing_parts(file, write_mode(at, flags), (parts, count), |parts, count| original(file, parts, count, at, flags))
+    }
+
+    fn truncate(path: *const c_char, length: off_t) -> c_int, with original {
+        truncating(path, length, || original(path, length))
+    }
+
+    fn truncate64(path: *const c_char, length: off_t) -> c_int, with original {
+        truncating(path, length, || original(path, length))
     }
 
     fn ftruncate64(file: c_int, length: off_t) -> c_int, with original {
-        resizing(file, length, || original(file, length))
+        resizing(open_node_file(file), length, || original(file, length))
     }
 
     fn fallocate(file: c_int, mode: c_int, at: off_t, size: off_t) -> c_int, with original {
@@ -54,13 +70,13 @@ replace! {
     }
 
     fn sync_file_range(file: c_int, at: off_t, size: off_t, flags: c_uint) -> c_int, with original {
-        let Some(own) = node_file(|| path_of(file)) else { return original(file, at, size, flags) };
-        bypass(|| own.0.write_back(&own.1));
+        let Some(own) = open_node_file(file) else { return original(file, at, size, flags) };
+        bypass(|| own.files.write_back(&own.name));
         0
     }
 
     fn syncfs(file: c_int) -> c_int, with original {
-        let Some(own) = node_file(|| path_of(file)) else { return original(file) };
+        let Some(own) = open_node_file(file) else { return original(file) };
         platform::wait_for_flush();
         own.begin(&Operation::FlushAll).map_or_else(fail, |_| 0)
     }
@@ -96,16 +112,30 @@ replace! {
     }
 }
 
+/// Translates the arguments of `pwritev2`.
+fn write_mode(at: off_t, flags: c_int) -> WriteMode {
+    let flag = |of_call, of_open| if flags & of_call == 0 { 0 } else { of_open };
+    WriteMode {
+        at: (at >= 0).then_some(at),
+        flags: flag(libc::RWF_APPEND, libc::O_APPEND)
+            | flag(libc::RWF_DSYNC | libc::RWF_SYNC, libc::O_DSYNC),
+    }
+}
+
+fn truncating(path: *const c_char, length: off_t, truncate: impl FnOnce() -> c_int) -> c_int {
+    resizing(node_file(|| path_at(path).canonicalize().ok()), length, truncate)
+}
+
 /// Fails with this error if the file is a node's.
 fn refusing(file: c_int, error: c_int, run: impl FnOnce() -> isize) -> isize {
-    if node_file(|| path_of(file)).is_some() { fail(error) } else { run() }
+    if open_node_file(file).is_some() { fail(error) } else { run() }
 }
 
 fn allocating(file: c_int, mode: c_int, allocate: impl FnOnce() -> c_int) -> c_int {
     match mode & !libc::FALLOC_FL_KEEP_SIZE {
-        0 => unless_failing(file, &Operation::Allocate, allocate),
+        0 => unless_failing(open_node_file(file), &Operation::Allocate, allocate),
         // The other modes remove or move data.
-        _ => unless_failing(file, &Operation::Resize(0), allocate),
+        _ => unless_failing(open_node_file(file), &Operation::Resize(0), allocate),
     }
 }
 
@@ -117,7 +147,7 @@ fn opening(folder: c_int, path: *const c_char, flags: c_int) {
 
 fn mapping(file: c_int, access: c_int, flags: c_int) {
     let writes = file >= 0 && access & libc::PROT_WRITE != 0 && flags & libc::MAP_SHARED != 0;
-    if let Some(file) = writes.then(|| node_file(|| path_of(file))).flatten() {
-        bypass(|| file.0.with_flushed(|flushed| flushed.map(&file.1)));
+    if let Some(file) = writes.then(|| open_node_file(file)).flatten() {
+        bypass(|| file.files.with_flushed(|flushed| flushed.map(&file.path)));
     }
 }

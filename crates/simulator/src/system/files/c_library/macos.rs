@@ -5,7 +5,7 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicUsize;
 
-use super::{flushing, node_file};
+use super::{flushing, open_node_file};
 use crate::system::replace::find;
 
 /// Rust flushes files with this function. It has a variable number of arguments. On ARM, macOS passes those in memory, after all
@@ -23,7 +23,7 @@ unsafe extern "C" fn fcntl(
     argument: usize,
 ) -> c_int {
     let is_flush = matches!(command, libc::F_FULLFSYNC | libc::F_BARRIERFSYNC);
-    let flushed = is_flush.then(|| node_file(|| path_of(file))).flatten();
+    let flushed = is_flush.then(|| open_node_file(file)).flatten();
     flushing(flushed, || original_fcntl(file, command, argument))
 }
 

@@ -32,28 +32,28 @@ replace! {
     }
 
     fn write(file: c_int, buffer: *const c_void, size: usize) -> isize, with original {
-        writing(file, None, size, |size| original(file, buffer, size))
+        writing(file, WriteMode::default(), size, |size| original(file, buffer, size))
     }
 
     fn pwrite(file: c_int, buffer: *const c_void, size: usize, at: off_t) -> isize, with original {
-        writing(file, Some(at), size, |size| original(file, buffer, size, at))
+        writing(file, WriteMode::at(at), size, |size| original(file, buffer, size, at))
     }
 
     fn writev(file: c_int, parts: *const iovec, count: c_int) -> isize, with original {
-        writing_parts(file, None, (parts, count), |parts, count| original(file, parts, count))
+        writing_parts(file, WriteMode::default(), (parts, count), |parts, count| original(file, parts, count))
     }
 
     fn ftruncate(file: c_int, length: off_t) -> c_int, with original {
-        resizing(file, length, || original(file, length))
+        resizing(open_node_file(file), length, || original(file, length))
     }
 
     fn fsync(file: c_int) -> c_int, with original {
-        flushing(node_file(|| path_of(file)), || original(file))
+        flushing(open_node_file(file), || original(file))
     }
 
     // macOS has this function too, without a declaration.
     fn fdatasync(file: c_int) -> c_int, with original {
-        flushing(node_file(|| path_of(file)), || original(file))
+        flushing(open_node_file(file), || original(file))
     }
 
     fn msync(address: *mut c_void, length: usize, flags: c_int) -> c_int, with original {
@@ -88,15 +88,23 @@ replace! {
 }
 
 /// A file of a simulated node.
-struct NodeFile(Arc<Files>, PathBuf);
+struct NodeFile {
+    files: Arc<Files>,
+    /// Its place in the node's folder. An open file may have no name there any more, or not yet (`O_TMPFILE`).
+    name: PathBuf,
+    /// A path that leads to its contents.
+    path: PathBuf,
+}
 
 impl NodeFile {
     /// Returns how many bytes may be written, or the number of an error.
     fn begin(&self, operation: &Operation) -> Result<u64, c_int> {
-        bypass(|| self.0.begin(&self.1, operation)).map_err(|error| match error {
-            Error::DiskFull => libc::ENOSPC,
-            Error::Device => libc::EIO,
-        })
+        bypass(|| self.files.begin(&self.name, &self.path, operation)).map_err(
+            |error| match error {
+                Error::DiskFull => libc::ENOSPC,
+                Error::Device => libc::EIO,
+            },
+        )
     }
 }
 
@@ -107,13 +115,24 @@ fn node_file(path: impl FnOnce() -> Option<PathBuf>) -> Option<NodeFile> {
     }
     bypass(|| {
         let path = path()?;
-        Some(NodeFile(owner_of(&path)?, path))
+        Some(NodeFile { files: owner_of(&path)?, name: path.clone(), path })
     })
 }
 
-/// Carries out an operation on an open file, unless it is to fail.
-fn unless_failing<T: From<i8>>(file: c_int, operation: &Operation, run: impl FnOnce() -> T) -> T {
-    match node_file(|| path_of(file)).map(|file| file.begin(operation)) {
+fn open_node_file(file: c_int) -> Option<NodeFile> {
+    let found = node_file(|| path_of(file))?;
+    #[cfg(target_os = "linux")]
+    let found = NodeFile { path: link_to(file), ..found };
+    Some(found)
+}
+
+/// Carries out an operation, unless it is to fail.
+fn unless_failing<T: From<i8>>(
+    file: Option<NodeFile>,
+    operation: &Operation,
+    run: impl FnOnce() -> T,
+) -> T {
+    match file.map(|file| file.begin(operation)) {
         Some(Err(error)) => fail(error),
         _ => run(),
     }
@@ -122,48 +141,57 @@ fn unless_failing<T: From<i8>>(file: c_int, operation: &Operation, run: impl FnO
 fn reading(file: c_int, read: impl FnOnce() -> isize) -> isize {
     let may_fail = || current().is_some_and(|files| files.state().failure.is_some());
     match is_watching() && !IS_BYPASSED.get() && bypass(may_fail) {
-        true => unless_failing(file, &Operation::Read, read),
+        true => unless_failing(open_node_file(file), &Operation::Read, read),
         false => read(),
     }
 }
 
-fn resizing(file: c_int, length: off_t, resize: impl FnOnce() -> c_int) -> c_int {
+fn resizing(file: Option<NodeFile>, length: off_t, resize: impl FnOnce() -> c_int) -> c_int {
     unless_failing(file, &Operation::Resize(length.try_into().unwrap_or(u64::MAX)), resize)
 }
 
-/// `write` gets the number of bytes that fit on the disk.
-fn writing(
-    file: c_int,
+/// How a call writes. By default, it writes at the file's position, with the flags of the open file.
+#[derive(Clone, Copy, Default)]
+struct WriteMode {
     at: Option<off_t>,
-    size: usize,
-    write: impl FnOnce(usize) -> isize,
-) -> isize {
-    let Some(own) = node_file(|| path_of(file)) else {
+    /// Flags of `open` that hold for this call too.
+    flags: c_int,
+}
+
+impl WriteMode {
+    fn at(offset: off_t) -> Self {
+        Self { at: Some(offset), flags: 0 }
+    }
+}
+
+/// `write` gets the number of bytes that fit on the disk.
+fn writing(file: c_int, mode: WriteMode, size: usize, write: impl FnOnce(usize) -> isize) -> isize {
+    let Some(own) = open_node_file(file) else {
         platform::wake_pollers();
         return write(size);
     };
     // SAFETY: these calls take no pointer.
     let (flags, at) = unsafe {
-        let at = at.unwrap_or_else(|| libc::lseek(file, 0, libc::SEEK_CUR));
-        (libc::fcntl(file, libc::F_GETFL), u64::try_from(at).unwrap_or_default())
+        let at = mode.at.unwrap_or_else(|| libc::lseek(file, 0, libc::SEEK_CUR));
+        (libc::fcntl(file, libc::F_GETFL) | mode.flags, u64::try_from(at).unwrap_or_default())
     };
     let at = match flags & libc::O_APPEND {
         0 => at,
-        _ => own.1.metadata().map_or(at, |found| found.len()),
+        _ => own.path.metadata().map_or(at, |found| found.len()),
     };
     let written = match own.begin(&Operation::Write(at..at + size as u64)) {
         Ok(fitting) => write(size.min(fitting.try_into().unwrap_or(usize::MAX))),
         Err(error) => return fail(error),
     };
     if written > 0 && flags & (libc::O_DSYNC | libc::O_SYNC) != 0 {
-        bypass(|| own.0.with_flushed(|flushed| flushed.flush(&own.1)));
+        bypass(|| own.files.with_flushed(|flushed| flushed.flush(&own.path)));
     }
     written
 }
 
 fn writing_parts(
     file: c_int,
-    at: Option<off_t>,
+    mode: WriteMode,
     (first, count): (*const iovec, c_int),
     write: impl FnOnce(*const iovec, c_int) -> isize,
 ) -> isize {
@@ -171,7 +199,7 @@ fn writing_parts(
     // SAFETY: the caller passes this many parts.
     let parts = unsafe { std::slice::from_raw_parts(first, length) };
     let size = parts.iter().map(|part| part.iov_len).sum();
-    writing(file, at, size, |mut fitting| {
+    writing(file, mode, size, |mut fitting| {
         if fitting == size {
             return write(first, count);
         }
@@ -211,7 +239,12 @@ fn path_at<'a>(path: *const c_char) -> &'a Path {
 
 #[cfg(target_os = "linux")]
 fn path_of(file: c_int) -> Option<PathBuf> {
-    std::fs::read_link(format!("/proc/self/fd/{file}")).ok()
+    std::fs::read_link(link_to(file)).ok()
+}
+
+#[cfg(target_os = "linux")]
+fn link_to(file: c_int) -> PathBuf {
+    format!("/proc/self/fd/{file}").into()
 }
 
 /// The file that is mapped at this address.
