@@ -192,14 +192,15 @@ pub(super) async fn checked_read<C: SimulatedTypes, E: Display>(
             return found;
         }
     };
-    let count = match found.len() {
-        1 => "1 entry".to_owned(),
-        count => format!("{count} entries"),
+    let returned = match ids().collect::<Vec<_>>()[..] {
+        [] => "0 entries".to_owned(),
+        [only] => format!("1 entry, {only}"),
+        [first, .., last] => format!("{} entries, from {first} to {last}", found.len()),
     };
     stores.report(
         rule,
         format_args!(
-            "'s {name} {text} when OpenRaft read {range:?}. It returned {count}{}",
+            "'s {name} {text} when OpenRaft read {range:?}. It returned {returned}{}",
             purge.unwrap_or_default()
         ),
     );

@@ -88,6 +88,22 @@ impl NodeStores {
         self.wake_waiting();
     }
 
+    /// The store has dropped the callback without calling it. OpenRaft 0.10 does not notice that, and lets each callback stand for
+    /// all earlier ones. So a group commit needs only its last one.
+    #[cfg(feature = "alpha-25")]
+    pub(crate) async fn callback_dropped(&self, Append { call, begun, .. }: Append) {
+        if !self.log.borrow().is_last_call(call) {
+            return self.end(begun).await;
+        }
+        if !self.host.files.has_failed() {
+            self.report(
+                "the last callback is called",
+                "dropped the callback of its latest `append` without calling it, so OpenRaft keeps waiting for these entries",
+            );
+        }
+        self.crash_now().await;
+    }
+
     /// Waits until everything up to this entry is durable, or has been removed.
     pub(crate) async fn until_durable(&self, index: u64) {
         self.until(|| self.log.borrow().is_durable(index)).await;

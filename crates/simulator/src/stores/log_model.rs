@@ -73,6 +73,11 @@ impl LogModel {
         self.readable_end = self.readable_end.max(end);
     }
 
+    #[cfg(feature = "alpha-25")]
+    pub(super) fn is_last_call(&self, call: u64) -> bool {
+        call == self.last_call
+    }
+
     /// The store has acknowledged this call.
     pub(super) fn acknowledged(&mut self, call: u64) {
         self.acknowledged_call = self.acknowledged_call.max(call);

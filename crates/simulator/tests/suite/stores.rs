@@ -39,6 +39,12 @@ fn appends_may_be_acknowledged_later() {
 }
 
 #[test]
+fn a_group_commit_may_call_only_its_last_callback() {
+    passes(Variant::GroupCommit);
+    passes_power_losses(Variant::GroupCommit);
+}
+
+#[test]
 fn a_machine_in_memory_may_forget_what_it_has_applied() {
     passes(Variant::MachineInMemory);
 }

@@ -58,13 +58,10 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>> RaftLogStorage<C> for SimulatedLog
             stores.appended(&append);
             let is_last = append.is_last;
             stores.observer.runtime.clone().spawn(stores.owner(), async move {
-                let dropped =
-                    |_| Err(std::io::Error::other("the store dropped it without calling it"));
-                stores
-                    .call("the callback of `append`", async {
-                        report.await.unwrap_or_else(dropped)
-                    })
-                    .await;
+                let report = async { report.await.ok().transpose() };
+                if stores.call("the callback of `append`", report).await.is_none() {
+                    return stores.callback_dropped(append).await;
+                }
                 stores.acknowledged(append).await;
                 callback.io_completed(Ok(()));
             });

@@ -30,6 +30,8 @@ pub(crate) enum Variant {
     DurableBeforeReturning,
     /// Appends are on the disk and acknowledged after their call has returned.
     AcknowledgedLater,
+    /// The same, but appends are flushed in groups, and only the last callback of each group is called.
+    GroupCommit,
     /// The counters are only in memory, and the commit index is not saved. Snapshots are on the disk.
     MachineInMemory,
     /// Each change is made in `tokio::task::spawn_blocking`.
@@ -279,6 +281,7 @@ struct InMemory {
 /// What is lost in a crash.
 #[derive(Default)]
 struct Memory {
+    last_callback: Option<Callback>,
     vote: Option<Vote>,
     unwritten: Vec<Entry>,
     /// Entries after this one are removed, but still on the disk.
@@ -426,6 +429,16 @@ impl Backend for InMemory {
                                 .expect("it does not panic");
                         }
                         done(Ok(()));
+                    });
+                }
+                Variant::GroupCommit => {
+                    self.memory().last_callback = Some(done);
+                    let store = self.clone();
+                    spawn(async move {
+                        sleep(Duration::from_millis(3)).await;
+                        store.write_rest();
+                        let last = store.memory().last_callback.take();
+                        last.into_iter().for_each(|done| done(Ok(())));
                     });
                 }
                 Variant::Deadlocks if is_fatal => drop((self.memory(), self.memory())),
