@@ -126,3 +126,11 @@ fn a_report_heeds_the_other_options_and_a_violation_fails_it() {
     assert_eq!((code, &*output), (Some(2), ""), "{errors}");
     assert!(errors.contains("did you mean \"pre_vote\"?"), "{errors}");
 }
+
+#[test]
+fn the_summary_names_a_cancelled_merge() {
+    let script = b"phase 2\nhold_disk n3\nmerge shard_a shard_b\nwait 6 s";
+    let (_, output, errors) = run(script, &["--quiet"]);
+    let line = output.lines().find(|line| line.contains("last cancelled merge"));
+    assert!(line.is_some_and(|line| line.contains("because n3 ")), "{output}{errors}");
+}

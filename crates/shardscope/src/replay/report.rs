@@ -7,7 +7,7 @@ use shardscope_runtime::time_text::{milliseconds, seconds, span};
 use shardscope_sim::view::{
     Handover, Interruption, InterruptionKind, OUTAGE_MIN_NS, Slowdown, View,
 };
-use shardscope_sim::{Report, Simulation, Violation};
+use shardscope_sim::{EventKind, Report, Simulation, Violation};
 
 use super::FileKind;
 
@@ -128,7 +128,7 @@ pub(super) fn print_observations(run: &Simulation) {
     }
 }
 
-/// Prints the final state: the replicas on each node, and the operations that still wait.
+/// Prints the final state: the replicas on each node, the operations that still wait, and what placement has not done.
 pub(super) fn print_end(run: &Simulation) {
     let view = run.view();
     for row in &view.placement {
@@ -150,6 +150,11 @@ pub(super) fn print_end(run: &Simulation) {
     }
     if let more @ 1.. = run.history().clients.waiting().saturating_sub(waiting.len()) {
         println!("  other waiting clients: {more}");
+    }
+    let mut events = run.major_events_since(0).into_iter();
+    if let Some(last) = events.rfind(|event| matches!(event.kind, EventKind::MergeCancelled { .. }))
+    {
+        println!("  last cancelled merge, at {}: {}", last.time, last.kind);
     }
     if !view.placement_note.is_empty() {
         println!("  placement: {}", view.placement_note);
