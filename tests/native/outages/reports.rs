@@ -207,6 +207,28 @@ fn an_outage_of_other_keys_does_not_stand_in_for_the_longest_one() {
 }
 
 #[test]
+fn an_outage_that_lasts_is_not_judged_by_the_length_of_an_earlier_one() {
+    let script = "option clients = 2\nload on\nat 1 s hold_disk n2\nhold_disk n3 for 6 s\nrelease_disk n2\n\
+                  at 12 s pause leader\nwait 600 ms";
+    let study = ReplayStudy::of(&run(script).recording(), 2).expect("it can be run");
+    let search = study.search_causes().expect("all replays run").expect("there is an outage");
+    let causes: Vec<_> = search.causes().iter().map(|cause| cause.removal.time_ns).collect();
+    assert_eq!(causes, [12_000 * MS], "{search:?}");
+}
+
+#[test]
+fn options_that_recordings_leave_out_by_default_can_be_causes() {
+    let options =
+        ["option auto_merge = on", "option pre_vote = off", "option sleep_after_ms = 2000"];
+    for option in options {
+        let plan = ReplayPlan::from_run(&run(&format!("{option}\nwait 10 ms")));
+        let [removal] = &plan.removals()[..] else { panic!("{option} cannot be reset") };
+        let (reset, _) = plan.with_change(&removal.change).expect(option).for_seed(1);
+        assert_eq!(reset, shardscope_sim::Options::seeded(1), "{option}");
+    }
+}
+
+#[test]
 fn a_change_can_name_the_shard_of_a_recent_split() {
     let plan = ReplayPlan::from_run(&run("at 1 s split shard_a 101\nat 2 s crash n3\nwait 1 s"));
     let outcome = plan.with_change("move shard_b n1 n2 n4").and_then(|plan| plan.replay(7));

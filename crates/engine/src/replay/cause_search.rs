@@ -42,6 +42,10 @@ pub struct CauseSearch {
     /// When the last command before the failure was given, if earlier outages have to be told apart from it; otherwise 0.
     #[serde(default)]
     since_ns: u64,
+    /// Whether the subject is an outage whose length is not known yet. The run may have stopped before its end, and the longest
+    /// outage of a replay may be another one.
+    #[serde(default)]
+    is_unmeasured: bool,
 }
 
 /// What becomes of the outcome if some commands are left out.
@@ -118,8 +122,16 @@ impl CauseSearch {
         let removed = |removal| RemovedCommand { removal, replays: ReplayCount::default() };
         let removals: Vec<RemovedCommand> = removals.into_iter().map(removed).collect();
         let (unchanged, groups, later) = (ReplayCount::default(), Vec::new(), Vec::new());
-        let search =
-            Self { symptom, unchanged, removals, groups, subject: None, later, since_ns: 0 };
+        let search = Self {
+            symptom,
+            unchanged,
+            removals,
+            groups,
+            subject: None,
+            later,
+            since_ns: 0,
+            is_unmeasured: false,
+        };
         Some(search).filter(|search| !search.removals.is_empty())
     }
 
@@ -140,13 +152,16 @@ impl CauseSearch {
             subject.filter(|one| one.is_preceded).map_or(0, |one| one.from_ns + OUTAGE_MIN_NS);
         let times = earlier.iter().map(|removal| removal.time_ns);
         let since_ns = times.filter(|ns| *ns <= latest_ns).max().unwrap_or(0);
-        Some(Self { subject, later, since_ns, ..Self::new(outcome, earlier)? })
+        let is_unmeasured = subject.is_some() && outcome.outcome.violations == 0;
+        Some(Self { subject, later, since_ns, is_unmeasured, ..Self::new(outcome, earlier)? })
     }
 
     /// What the change of each replay begins with.
     fn common_change(&self) -> String {
         let later = (!self.later.is_empty()).then(|| Removal::change_for(&self.later) + ";");
-        let since = (self.since_ns > 0).then(|| format!("{SINCE}{};", self.since_ns));
+        let unmeasured = self.subject.filter(|_| self.is_unmeasured);
+        let since_ns = unmeasured.map_or(self.since_ns, |subject| subject.from_ns);
+        let since = (since_ns > 0).then(|| format!("{SINCE}{since_ns};"));
         let keys = self.subject.and_then(|subject| subject.keys).map(|_| format!("{SAME_KEYS};"));
         later.into_iter().chain(since).chain(keys).collect()
     }
@@ -221,6 +236,10 @@ impl CauseSearch {
 
     /// Counts the outcome of a replay with this change.
     pub fn record(&mut self, change: &str, replay: &MeasuredReplay) {
+        if std::mem::take(&mut self.is_unmeasured) {
+            self.symptom = Symptom::of_outage(&replay.outcome);
+            return;
+        }
         let change = change.strip_prefix(&self.common_change()).unwrap_or(change);
         let is_match = (!replay.outcome.is_refused).then(|| self.symptom.is_true_of(replay));
         let mut count = self.replays(change);
@@ -264,6 +283,10 @@ impl CauseSearch {
 
     /// The whole search, on the replays so far. Returns the commands that can be left out together; `None` if the outcome is too rare.
     fn search(&self) -> Progress<Option<Vec<u32>>> {
+        if self.is_unmeasured {
+            // The first seed is the run's own.
+            return Err(self.unchanged.more(String::new(), 1));
+        }
         let is_common = self.unchanged.all < FIRST_SAMPLE || self.shows_absence(SMALL_SAMPLE);
         let sample = if is_common { FIRST_SAMPLE } else { FULL_SAMPLE };
         if self.unchanged.all < sample {

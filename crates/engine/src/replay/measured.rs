@@ -78,13 +78,7 @@ impl Symptom {
     ) -> Option<Self> {
         let by_severity = [
             (outcome.violations > 0, Self::Failure(Question::Violation)),
-            (!outcome.is_over, Self::Failure(Question::Unrecovered)),
-            (
-                outcome.outage_ns >= OUTAGE_MIN_NS,
-                Self::Failure(Question::Outage {
-                    least_ns: OUTAGE_MIN_NS.max(outcome.outage_ns / 3 * 2),
-                }),
-            ),
+            (!outcome.is_over || outcome.outage_ns >= OUTAGE_MIN_NS, Self::of_outage(outcome)),
             (outcome.not_done > 0, Self::Failure(Question::FaultError)),
             (
                 *longest_wait_ns >= SLOW_OPERATION_NS,
@@ -92,6 +86,16 @@ impl Symptom {
             ),
         ];
         by_severity.into_iter().find_map(|(is_there, symptom)| is_there.then_some(symptom))
+    }
+
+    /// An outage like the longest one of a replay.
+    pub(super) fn of_outage(outcome: &ReplayOutcome) -> Self {
+        let least_ns = OUTAGE_MIN_NS.max(outcome.outage_ns / 3 * 2);
+        Self::Failure(if outcome.is_over {
+            Question::Outage { least_ns }
+        } else {
+            Question::Unrecovered
+        })
     }
 
     pub(super) fn is_true_of(self, replay: &MeasuredReplay) -> bool {

@@ -86,7 +86,10 @@ impl<O: RunOptions> ReplayPlan<O> {
     /// Each option that can be reset, as it is and with its default.
     fn resettable_options(&self) -> Vec<[String; 2]> {
         let reset = |(name, value): (String, String)| {
-            let default = format!("{name} = {}", option_text(&O::default(), &name)?);
+            // The JSON form of the options leaves out some switches that are off, and some numbers that are zero.
+            let unset = || if value.starts_with(char::is_numeric) { "0" } else { "off" }.into();
+            let default = option_text(&O::default(), &name).unwrap_or_else(unset);
+            let default = format!("{name} = {default}");
             let fits = BEHAVIOURS.contains(&&*name) && self.with_change(&default).is_ok();
             fits.then(|| [format!("{OPTION}{name} = {value}"), default])
         };
