@@ -244,7 +244,7 @@ impl Files {
             let unflushed =
                 state.flushed.iter().flat_map(|flushed| flushed.changed(&state.folders));
             let names = unflushed.map(|path| state.name_of(&path).to_owned()).collect();
-            state.remarks.set_unflushed(names);
+            state.remarks.discarded(names);
         }
     }
 

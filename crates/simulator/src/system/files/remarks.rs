@@ -19,7 +19,7 @@ pub(super) struct Remarks {
     written_back: BTreeSet<PathBuf>,
     /// One of these at the last power loss.
     lost: Option<PathBuf>,
-    /// The files that had unflushed changes at the last power loss.
+    /// The files that lost changes in the last power loss that discarded any.
     unflushed: Vec<PathBuf>,
 }
 
@@ -63,8 +63,10 @@ impl Remarks {
         }
     }
 
-    pub(super) fn set_unflushed(&mut self, paths: Vec<PathBuf>) {
-        self.unflushed = paths;
+    pub(super) fn discarded(&mut self, paths: Vec<PathBuf>) {
+        if !paths.is_empty() {
+            self.unflushed = paths;
+        }
     }
 
     pub(super) fn crashed(&mut self, is_power_loss: bool) {
@@ -105,6 +107,6 @@ impl Remarks {
         let more = self.unflushed.len().saturating_sub(NAMED_MAX);
         let more = if more > 0 { format!(" and {more} more") } else { String::new() };
         let names = names.collect::<Vec<_>>().join(", ");
-        format!(". Its last power loss discarded unflushed changes to {names}{more}")
+        format!(". A power loss had discarded unflushed changes to {names}{more}")
     }
 }

@@ -50,6 +50,8 @@ fn a_power_loss_leaves_what_was_flushed() -> io::Result<()> {
     }
     assert_eq!(fs::read_to_string(path("never flushed"))?, "");
     assert!(!path("old name").exists());
+    // A second crash during the restart must not hide the first one.
+    crash(&host);
     let remarks = host.files.remarks();
     assert!(remarks.ends_with("changes to `cut`, `never flushed`, `new name`"), "{remarks}");
     Ok(())
