@@ -90,6 +90,24 @@ test('the timeline shows leaders and write gaps', async ({ page }) => {
   await expect(page.locator('#cursor')).toHaveAttribute('min', '0');
 });
 
+test("no leader's name overlaps the label of an outage", async ({ page }) => {
+  // n2 and n3 take over during the outage, but the clients can reach no node.
+  const script = `load on
+    at 1 s cut_off n1 from=clients
+    cut_off n2 from=clients
+    cut_off n3 from=clients
+    cut_off n4 from=clients
+    cut_off n5 from=clients
+    at 1300 ms transfer_leader shard_a n2
+    at 4 s transfer_leader shard_a n3
+    wait 1 s`;
+  await page.route('**/outage.txt', (route) => route.fulfill({ body: script }));
+  await open(page, '?speed=100&script=outage.txt');
+  const timeline = page.locator('#timeline');
+  await expect(timeline.locator('.lengths')).toContainText('write outage');
+  await expect(timeline.locator('.owner')).toHaveText(['n1', '', 'n3']);
+});
+
 test('the help names the OpenRaft version and the licences', async ({ page }) => {
   await open(page);
   await button(page, 'Help').click();

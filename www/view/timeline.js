@@ -2,7 +2,7 @@
 
 import { byId, createSvg, fieldOf, setAttribute, watchSize } from '../dom.js';
 import { clock, hue, nodeName, span } from '../format.js';
-import { html, nothing, render, repeat, svg } from '../vendor/lit-html.js';
+import { html, render, repeat, svg } from '../vendor/lit-html.js';
 import { partOf, ticks } from './scale.js';
 
 /** @import { Session } from '../session.js' */
@@ -11,6 +11,7 @@ import { partOf, ticks } from './scale.js';
 
 /** @typedef {{ from: number, to: number, width: number, x(ns: number): number }} Scale */
 /** @typedef {Scale & { y(key: number): number }} Scales */
+/** @typedef {{ text: string, left: number, right: number, middle: number }} GapLabel */
 
 /** Room above the bands for marks, and below them for times. */
 const [TOP, BOTTOM] = [14, 16];
@@ -140,14 +141,17 @@ export class Timeline {
     const elections = inside.filter(
       (m) => m.name === 'role_changed' && / leads /.test(m.text) && isShown(m),
     );
+    const labels = interruptions.flatMap(
+      (one) => gapLabel(one, interruptions, scales, endNs) ?? [],
+    );
     const seqOf = (/** @type {Mark} */ { seq }) => seq;
     return svg`
       <g class="bands">${[...bands].map(([shard, d]) => svg`<path class="band ${hue(shard)}" d=${d}></path>`)}</g>
       <g class="shut"><path class="readable hue-none" d=${pause}></path><path class="shut leaderless" d=${noLeader}></path><path class="shut" d=${outage}></path></g>
       <g class="ticks">${this.#drawTicks(scale, view.timeNs)}</g>
       <g class="marks">${repeat(withRoom(inside, scale), seqOf, (mark) => this.#drawMark(mark, scale, view))}</g>
-      <g class="owners">${repeat(elections, seqOf, (mark) => this.#drawLeader(mark, elections, ranges, interruptions, scales, endNs))}</g>
-      <g class="lengths">${interruptions.map((one) => drawGapLabel(one, interruptions, scales, endNs))}</g>`;
+      <g class="owners">${repeat(elections, seqOf, (mark) => this.#drawLeader(mark, elections, ranges, labels, scales, endNs))}</g>
+      <g class="lengths">${labels.map(({ text, left, middle }) => svg`<text x=${left} y=${middle + 4}>${text}</text>`)}</g>`;
   }
 
   /**
@@ -192,23 +196,20 @@ export class Timeline {
    * @param {Mark} mark
    * @param {Mark[]} elections
    * @param {HeldRange[]} ranges
-   * @param {Interruption[]} gaps
+   * @param {GapLabel[]} labels
    * @param {Scales} scales
    * @param {number} endNs of the run so far
    */
-  #drawLeader({ seq, shard, node, text, timeNs }, elections, ranges, gaps, { x, y }, endNs) {
+  #drawLeader({ seq, shard, node, text, timeNs }, elections, ranges, labels, { x, y }, endNs) {
     const keys = ranges.findLast((range) => range.shard === shard && range.fromNs <= timeNs);
     const [top, bottom] = keys ? [y(keys.first), y(keys.last + 1)] : [TOP, TOP + this.height];
     const height = bottom - top;
     const next = elections.find((m) => m.shard === shard && m.seq > seq);
-    const hasLabelHere = (/** @type {Interruption} */ { first, last, fromNs, toNs }) =>
-      y(first) < bottom &&
-      top < y(last + 1) &&
-      fromNs <= timeNs &&
-      x(timeNs) < Math.max(0, x(fromNs)) + GAP_SENTENCE_WIDTH &&
-      x(timeNs) + GAP_LABEL_WIDTH < x(toNs ?? endNs);
-    const isCrowded =
-      gaps.some(hasLabelHere) || x(next?.timeNs ?? endNs) - x(timeNs) < LEADER_WIDTH;
+    const hidesName = (/** @type {GapLabel} */ { left, right, middle }) =>
+      Math.abs(middle - (top + bottom) / 2) < TEXT_HEIGHT &&
+      left < x(timeNs) + LEADER_WIDTH &&
+      x(timeNs) < right;
+    const isCrowded = labels.some(hidesName) || x(next?.timeNs ?? endNs) - x(timeNs) < LEADER_WIDTH;
     return svg`<g class=${hue(shard)} transform="translate(${x(timeNs)} ${top})">
       <title>${clock(timeNs)} ${text}</title>
       <path class="lead" d="M0 0V${height}"></path>
@@ -222,8 +223,9 @@ export class Timeline {
  * @param {Interruption[]} all
  * @param {Scales} scales
  * @param {number} endNs of the run so far
+ * @returns {GapLabel | null} null if there is no room
  */
-function drawGapLabel({ kind, fromNs, toNs, first, last }, all, { x, y }, endNs) {
+function gapLabel({ kind, fromNs, toNs, first, last }, all, { x, y }, endNs) {
   const untilNs = toNs ?? endNs;
   const covers = (/** @type {Interruption} */ other) =>
     other.kind === 'outage' &&
@@ -238,9 +240,10 @@ function drawGapLabel({ kind, fromNs, toNs, first, last }, all, { x, y }, endNs)
   const left = Math.max(0, x(fromNs));
   const [width, height] = [x(roomNs) - left, y(last + 1) - y(first)];
   const hasWords = width > GAP_SENTENCE_WIDTH;
-  if (width <= GAP_LABEL_WIDTH || height < TEXT_HEIGHT) return nothing;
-  const label = `${hasWords ? `${GAP_WORDS[kind]}: ` : ''}${span(untilNs - fromNs)}`;
-  return svg`<text x=${left + 8} y=${(y(first) + y(last + 1)) / 2 + 4}>${label}</text>`;
+  if (width <= GAP_LABEL_WIDTH || height < TEXT_HEIGHT) return null;
+  const text = `${hasWords ? `${GAP_WORDS[kind]}: ` : ''}${span(untilNs - fromNs)}`;
+  const right = left + (hasWords ? GAP_SENTENCE_WIDTH : GAP_LABEL_WIDTH);
+  return { text, left: left + 8, right, middle: y(first) + height / 2 };
 }
 
 /**
