@@ -178,6 +178,8 @@ impl Placement {
                     }
                 }
                 Some(OrderReply::NotLeader(Some(hint))) => ask.insert(asked, hint),
+                // The leader may be back long before all dead members have timed out.
+                None if !ask[asked..].iter().any(|node| self.is_live(*node)) => break,
                 _ => {}
             }
         }

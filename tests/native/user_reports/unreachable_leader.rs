@@ -88,3 +88,12 @@ fn a_slow_follower_without_a_quorum_is_asked_once_a_minute() {
     let events = observe(&mut run(&Options::seeded(7), script), "", 90);
     assert_eq!(count(&events, |kind| matches!(kind, EventKind::PlacementStep { .. })), 2);
 }
+
+/// Given a leader that misses one order, and four dead learners: placement does not wait for each of them before it asks again.
+#[test]
+fn dead_members_do_not_delay_the_search_for_a_leader() {
+    let script = "move shard_a n1 learners=n2,n3,n4,n5\nwait 2 s\ncrash n2\ncrash n3\ncrash n4\ncrash n5\nwait 1 s\n\
+                  move shard_a n1\ncut_off n1 from=placement for 100 ms\nwait 4 s";
+    let simulation = run(&Options::seeded(1), script);
+    assert_eq!(simulation.descriptors()[0].members.len(), 1);
+}
