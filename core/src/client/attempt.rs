@@ -236,7 +236,7 @@ impl Client {
                 return AttemptResult::RetryNow;
             }
             Reply::NotLeader(Some(leader)) if leader != node => {
-                self.0.state.borrow_mut().router.set_leader(key, leader);
+                self.0.state.borrow_mut().router.record_hint(key, node, leader);
                 return AttemptResult::RetryNow;
             }
             Reply::ShardNotFound | Reply::NotLeader(_) | Reply::Unknown => {

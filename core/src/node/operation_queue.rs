@@ -88,10 +88,10 @@ impl OperationQueue {
         usize::try_from(turns.saturating_sub(1)).unwrap_or(QUEUE_MAX).clamp(1, QUEUE_MAX)
     }
 
-    /// Whether a new operation could be turned away, or take half of the longest wait or more.
-    fn is_crowded(&self) -> bool {
+    /// Whether an operation of this age could be turned away, or would be older than half of the longest wait when it is served.
+    fn would_delay(&self, age: Duration) -> bool {
         let turns = u32::try_from(self.queued() + 1).unwrap_or(u32::MAX);
-        self.service_time.saturating_mul(turns) >= self.wait_max / 2
+        self.service_time.saturating_mul(turns) >= (self.wait_max / 2).saturating_sub(age)
             || !self.turns.borrow().is_empty()
     }
 
@@ -132,8 +132,10 @@ impl Node {
         };
         operations.expire_turns(context.runtime.now());
         // The clients of a busy leader also try its followers. If they waited there, they would lose their turns.
-        let crowded = operations.is_crowded().then(|| self.replica(shard)).flatten();
-        if let Some(leader) = crowded.and_then(|replica| replica.redirection(&request)) {
+        if operations.would_delay(context.runtime.now().since(turn.since))
+            && let Some(leader) =
+                self.replica(shard).and_then(|replica| replica.redirection(&request))
+        {
             return refuse(Reply::NotLeader(Some(leader)));
         }
         if !operations.admit(turn, context.runtime.now()) {

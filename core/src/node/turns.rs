@@ -12,6 +12,11 @@ use crate::traffic::Endpoint;
 
 /// Maximum number of clients that have a turn. Further ones are admitted after all of these.
 const TURNS_MAX: usize = 1 << 12;
+/// A client that still wants its turn usually tries again within this time.
+const RETRY_GAP_MAX: Duration = Duration::from_millis(200);
+/// How many such clients another one may overtake at an idle node. A slow node has a short queue, and so is often idle while
+/// the first client pauses. Without this limit, new operations would take those places.
+const OVERTAKEN_MAX: usize = 3;
 
 /// A client's claim to a place in the queue.
 #[derive(Clone, Copy)]
@@ -42,13 +47,14 @@ impl Turns {
         self.0.is_empty()
     }
 
-    /// Whether a client gets one of the `free` places in the queue. The clients before it have the first right to them,
-    /// unless the node `is_idle`.
+    /// Whether a client gets one of the `free` places in the queue. The clients before it have the first right to them.
+    /// A node that `is_idle` waits for them only if one is sure to come soon.
     pub(super) fn admit(&mut self, turn: Turn, free: usize, is_idle: bool, now: Time) -> bool {
         let known = self.0.iter().position(|(other, _)| other.client == turn.client);
         let place =
             known.unwrap_or_else(|| self.0.partition_point(|(other, _)| other.since <= turn.since));
-        let is_admitted = is_idle || place < free;
+        let older = self.0[..place].iter().filter(|(_, tried)| now.since(*tried) <= RETRY_GAP_MAX);
+        let is_admitted = place < free || is_idle && older.count() <= OVERTAKEN_MAX;
         match (known.is_some(), is_admitted) {
             (true, true) => drop(self.0.remove(place)),
             (true, false) => self.0[place].1 = now,

@@ -129,14 +129,20 @@ impl Replica {
         member_node(&raft, self.leader(&raft)?)
     }
 
-    /// The node of the leader, if only the leader may serve `request`, and this replica follows it.
+    /// The node of the leader, if this replica follows it and has no better reply to `request`. It has one if it may serve the
+    /// read, has applied the write already, or knows another epoch.
     pub(crate) fn redirection(&self, request: &Request) -> Option<NodeId> {
-        let needs_leader = match request {
-            Request::Write(_) => true,
-            Request::Read { mode, .. } | Request::Scan { mode, .. } => !mode.allow_follower,
+        let (version, needs_leader) = match request {
+            Request::Write(write) => {
+                (write.version, self.raft()?.machine().answered(write).is_none())
+            }
+            Request::Read { version, mode, .. } | Request::Scan { version, mode, .. } => {
+                (*version, !mode.allow_follower)
+            }
         };
-        let leader = self.leader_node().filter(|node| *node != self.0.address.node);
-        leader.filter(|_| needs_leader && self.hears_from_leader())
+        let leader = self.leader_node().filter(|node| *node != self.0.address.node)?;
+        let is_route_current = self.serves(request.keys().start, version)?;
+        (needs_leader && is_route_current && self.hears_from_leader()).then_some(leader)
     }
 
     /// Whether a message of a leader arrived within the shortest election timeout. If not, the replica may

@@ -65,6 +65,12 @@ impl Route {
         let answers = voters.iter().copied().find(|node| !silent(*node));
         self.leader.or(answers).or(voters.first().copied())
     }
+
+    /// Continues the search for the leader with the voter after `asked`.
+    fn continue_after(&mut self, asked: NodeId) {
+        let position = self.voters().position(|node| node == asked);
+        self.next = position.map_or(0, |at| at + 1);
+    }
 }
 
 impl Router {
@@ -134,6 +140,15 @@ impl Router {
         }
     }
 
+    /// Records that `asked` has named another node as the leader.
+    pub(crate) fn record_hint(&mut self, key: Key, asked: NodeId, leader: NodeId) {
+        if let Some(route) = self.route_mut(key)
+            && route.leader.replace(leader).is_none()
+        {
+            route.continue_after(asked);
+        }
+    }
+
     /// Records that `asked` could not serve `key`, so that the next attempt goes to another voter.
     /// If `asked` is not the cached leader but a follower that was asked for a read, the leader
     /// stays.
@@ -145,9 +160,12 @@ impl Router {
         if route.leader.is_some_and(|leader| leader != asked) {
             return;
         }
-        let voters: Vec<NodeId> = route.voters().collect();
-        route.leader = None;
-        route.next = voters.iter().position(|n| *n == asked).map_or(0, |at| at + 1);
+        // After a wrong hint, the search continues where it was. Continuing after the old leader could lead to the same
+        // hint for ever.
+        let was_hint = route.leader.take().is_some() && route.failed_attempts > 1;
+        if !was_hint || route.target(|_| false) == Some(asked) {
+            route.continue_after(asked);
+        }
     }
 
     /// Marks the route of `key` as exhausted: none of its nodes holds the shard any more.

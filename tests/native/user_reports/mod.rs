@@ -40,7 +40,7 @@ pub(crate) fn continue_with(simulation: &mut Simulation, script: &str) {
 pub(crate) fn observe(simulation: &mut Simulation, script: &str, seconds: usize) -> Vec<Event> {
     let mut events = Vec::new();
     // The simulation keeps only its last events.
-    for part in script.lines().chain(std::iter::repeat_n("wait 1 s", seconds)) {
+    for part in script.lines().chain(std::iter::repeat_n("wait 500 ms", 2 * seconds)) {
         let from = last_seq(simulation);
         continue_with(simulation, part);
         let new = events_since(simulation, from);

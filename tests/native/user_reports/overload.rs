@@ -35,6 +35,17 @@ fn the_clients_of_a_very_slow_node_are_served_in_turn_too() {
     }
 }
 
+/// Its queue has one place, which the first client can miss while it pauses.
+#[test]
+fn new_operations_do_not_take_over_a_node_that_is_often_idle() {
+    for seed in 1..=30 {
+        let options = Options { clients: 10, node_capacity: 12, ..Options::seeded(seed) };
+        let waits = latencies(&observe(&mut run(&options, "wait 1 s"), "load on", 3));
+        let most = waits.last().expect("operations end");
+        assert!(*most <= Duration::from_millis(1_250), "seed {seed}: {most:?}");
+    }
+}
+
 /// The queue and the round trips after it take longer than a client waits in a cluster without overload.
 #[test]
 fn clients_are_served_in_turn_on_slow_links_and_disks_too() {

@@ -49,3 +49,18 @@ fn a_transfer_that_reaches_no_leader_is_reported() {
     assert_eq!(count(&events, |e| matches!(e, EventKind::TransferStarted { .. })), 0);
     assert_eq!(count(&events, |e| matches!(e, EventKind::TransferDropped { .. })), 1);
 }
+
+/// Given a follower that cannot store its vote for the new leader, and so keeps naming the old one: clients still try the
+/// other voters in time, as property `T1` checks.
+#[test]
+fn clients_get_past_a_follower_that_names_the_old_leader() {
+    for fault in ["hold_disk n1", "hold_apply n1 shard_a", "isolate n1", "crash n1"] {
+        for follower in 2..=5 {
+            let options = Options { voters: 5, clients: 3, ..Options::seeded(follower) };
+            run(
+                &options,
+                &format!("load on\nwait 500 ms\nhold_disk n{follower}\n{fault}\nwait 6 s"),
+            );
+        }
+    }
+}
