@@ -1263,6 +1263,8 @@ export type Shard = {
   rangeSinceNs: number,
   /** The ranges that shards had earlier, and whose first key it holds now. */
   formerRanges: Array<FormerRange>,
+  /** The nodes that cannot install a snapshot of it, because they apply no entries. They neither store entries nor vote. */
+  stuckSnapshots: Array<number>,
   /** The node that took its last writes. */
   lastLeader: number | null,
   /** The shard for which every client waits, if this one gets no requests for that reason. */
@@ -1348,7 +1350,7 @@ export type Traffic = {
   /** Their total size. */
   bytes: number, };
 
-export type Trouble = "down" | "paused" | "cut_off" | "unreachable" | "disk_full" | "disk_stuck" | "no_data" | "apply_stuck";
+export type Trouble = "down" | "paused" | "cut_off" | "unreachable" | "disk_full" | "disk_stuck" | "no_data" | "apply_stuck" | "snapshot_stuck";
 
 export type Versions = {
   /** The version of ShardScope. */

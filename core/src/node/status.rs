@@ -104,6 +104,12 @@ impl Node {
         }
     }
 
+    /// Whether the replica of `shard` cannot install a snapshot that it has received, because its apply loop is stuck. Until
+    /// it can, it neither stores entries nor votes.
+    pub fn has_stuck_snapshot(&self, shard: ShardId) -> bool {
+        self.replica(shard).is_some_and(|replica| replica.has_stuck_snapshot())
+    }
+
     /// The log id of the last entry of `replica`.
     pub fn last_log_id(&self, address: ReplicaAddress) -> Option<LogId> {
         LogStore::new(self.0.context.disk.clone(), address.replica).last_log_id()

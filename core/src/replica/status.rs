@@ -106,6 +106,15 @@ impl Replica {
         }
     }
 
+    /// Whether a snapshot waits for a stuck apply loop. OpenRaft installs it only after the entries that are committed already.
+    pub(crate) fn has_stuck_snapshot(&self) -> bool {
+        !self.0.installing.borrow().is_empty()
+            && self.raft().is_some_and(|raft| {
+                let machine = raft.machine();
+                machine.gate().is_closed() && machine.applied_index() < raft.status().committed
+            })
+    }
+
     /// The replica's current role, term and log, or those with which it fell asleep.
     pub(super) fn raft_status(&self) -> Option<RaftStatus> {
         match self.raft() {

@@ -112,7 +112,9 @@ impl Observer {
         let summary = CheckerSummary::new(counts, checkers.violations().first());
         let traffic = self.traffic.views();
         let snapshot = ClusterSnapshot { traffic, ..snapshot::take(cluster, steps, logs) };
-        self.history.view(snapshot, narration, summary)
+        self.history.view_with(snapshot, narration, summary, |node, shard| {
+            cluster.node(node).is_ok_and(|node| node.has_stuck_snapshot(shard))
+        })
     }
 
     /// All violations so far.

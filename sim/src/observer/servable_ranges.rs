@@ -3,8 +3,8 @@
 //!
 //! A key can be served if some replica of its shard can be elected and commit. That replica is healthy and
 //! applies entries, reaches a quorum of healthy voters of the newest membership in its log, and its log is at
-//! least as long as theirs. A replica is healthy if it is initialized and its node runs, flushes in
-//! reasonable time and reaches clients. A disk that is too slow for an election does no harm while the shard
+//! least as long as theirs. A replica is healthy if it is initialized and has no stuck snapshot, and its node runs,
+//! flushes in reasonable time and reaches clients. A disk that is too slow for an election does no harm while the shard
 //! has a leader. The keys of a frozen shard also need the left shard, whose log decides the merge.
 //! Everything is computed again only after an event that may change it.
 
@@ -24,7 +24,7 @@ use shardscope_core::node::status::shards;
 use shardscope_core::raft::state::has_quorum;
 use shardscope_core::raft::types::LogId;
 use shardscope_core::replica::ReplicaStatus;
-use shardscope_core::traffic::{Endpoint, ExternalPeer};
+use shardscope_core::traffic::{Endpoint, ExternalPeer, MessageKind};
 
 /// How many delayed messages are remembered.
 const DELAYED_MAX: usize = 1 << 10;
@@ -86,6 +86,8 @@ impl ServableRanges {
             let hit = self.leaders.iter().filter(|(_, node)| fault.is_at(node.0));
             self.disturbed.extend(hit.map(|(shard, _)| *shard));
         }
+        self.is_outdated |=
+            matches!(event.kind, EventKind::MessageDelivered { kind: MessageKind::Snapshot, .. });
         self.is_outdated |= !matches!(
             event.kind,
             EventKind::MessageSent { .. }
@@ -164,7 +166,7 @@ fn can_serve(cluster: &Cluster, replicas: &[&ReplicaStatus]) -> bool {
     healthy.iter().any(|candidate| !candidate.status.is_apply_held && can_lead(candidate))
 }
 
-/// An initialized replica whose node runs, flushes its disk and reaches clients.
+/// An initialized replica that can store entries, and whose node runs, flushes its disk and reaches clients.
 struct Healthy<'a> {
     status: &'a ReplicaStatus,
     /// The last entry in its log.
@@ -176,8 +178,9 @@ impl<'a> Healthy<'a> {
     fn check(cluster: &Cluster, status: &'a ReplicaStatus) -> Option<Self> {
         let is_initialized = status.raft.is_some() && status.descriptor.is_some();
         let node = cluster.node(status.address.node).ok().filter(|_| is_initialized)?;
-        let is_healthy =
-            cluster.can_flush(node) && cluster.wire.is_connected(node.id(), ExternalPeer::Clients);
+        let is_healthy = cluster.can_flush(node)
+            && cluster.wire.is_connected(node.id(), ExternalPeer::Clients)
+            && !node.has_stuck_snapshot(status.address.shard);
         is_healthy.then(|| Self {
             status,
             last_entry: node.last_log_id(status.address),
@@ -195,7 +198,6 @@ impl<'a> Healthy<'a> {
 #[cfg(test)]
 mod tests {
     use shardscope_core::runtime::Time;
-    use shardscope_core::traffic::MessageKind;
 
     use super::*;
     use crate::options::Options;

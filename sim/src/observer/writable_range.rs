@@ -20,7 +20,10 @@ pub(super) fn writable_range(cluster: &Cluster, node: NodeId, shard: ShardId) ->
     };
     // An uninitialized replica votes, but stores no entries.
     let takes = |n: &Node, replica| {
-        cluster.can_flush(n) && n.may_hold(replica) && rows::is_initialized(n.disk(), replica)
+        cluster.can_flush(n)
+            && n.may_hold(replica)
+            && rows::is_initialized(n.disk(), replica)
+            && !n.has_stuck_snapshot(shard)
     };
     let reached = |m: &Member| {
         let there = cluster.node(m.node).is_ok_and(|n| takes(n, m.replica));

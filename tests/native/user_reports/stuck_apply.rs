@@ -1,6 +1,7 @@
-//! A follower whose apply loop is stuck still stores entries and votes.
+//! A follower whose apply loop is stuck still stores entries and votes, until it needs a snapshot.
 
 use shardscope_sim::{EventKind, OperationOutcome, Options, Simulation};
+use shardscope_tests::sentences::check_sentences;
 
 use super::{continue_with, run};
 use crate::single_client::{events_since, last_seq};
@@ -43,5 +44,22 @@ fn a_stuck_replica_passes_its_log_on() {
         let applied: Vec<u64> =
             view.replicas.iter().filter(|r| r.node != 1).map(|r| r.applied).collect();
         assert!(applied.iter().all(|index| *index == applied[0]), "seed {seed}: {applied:?}");
+    }
+}
+
+/// Given a stuck replica that has missed purged entries, when another machine fails: then the shard has no quorum until the
+/// replica applies entries again, and the page says so.
+#[test]
+fn a_stuck_replica_that_needs_a_snapshot_is_missing_from_the_quorum() {
+    let stuck = "load on\nwait 1 s\nhold_apply n3 shard_a\nwait 200 ms\nisolate n3 for 3 s";
+    for (seed, crashed) in [(7, "n2"), (8, "n1")] {
+        let script = format!("{stuck}\nwait 3 s\ncrash {crashed}\nwait 7 s");
+        let mut simulation = run(&Options::seeded(seed), &script);
+        let whys = simulation.view().whys;
+        let reason = "a stuck apply loop keeps n3 from installing a snapshot";
+        assert!(whys.iter().any(|why| why.answer.contains(reason)), "seed {seed}: {whys:?}");
+        continue_with(&mut simulation, "release_apply n3 shard_a\nwait 3 s");
+        assert!(completed(&mut simulation) > 500, "seed {seed}");
+        check_sentences(&simulation.recording(), 20).assert_passed(600, "a stuck snapshot");
     }
 }

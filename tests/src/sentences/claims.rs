@@ -290,7 +290,8 @@ impl Claims<'_> {
                     self.view.replicas.iter().any(|r| (r.shard, r.node) == (shard.id, node))
                 };
                 let works = failed.is_some_and(|node| {
-                    let is_well = self.ledger.facts(node) == NodeFacts::default();
+                    let is_well = self.ledger.facts(node) == NodeFacts::default()
+                        && !self.ledger.has_stuck_snapshot(node, shard.id);
                     is_well && has_data(node) && !self.ledger.is_cut_off(node)
                 });
                 self.expect(!works, || format!("{say}: the old leader n{failed:?} works"));
@@ -305,7 +306,9 @@ impl Claims<'_> {
             let facts = NodeFacts { is_hidden: false, ..self.ledger.facts(node) };
             let has_data =
                 |r: &ReplicaView| (r.shard, r.node) == (shard.id, node) && r.range.is_some();
-            facts == NodeFacts::default() && self.view.replicas.iter().any(has_data)
+            facts == NodeFacts::default()
+                && self.view.replicas.iter().any(has_data)
+                && !self.ledger.has_stuck_snapshot(node, shard.id)
         };
         let is_reached =
             |other: &&u16| works(**other) && !self.ledger.is_apart(node, **other, shard.id);
@@ -325,6 +328,7 @@ impl Claims<'_> {
             Trouble::DiskStuck => facts.has_stuck_disk,
             Trouble::NoData => !facts.is_down || self.ledger.emptied.contains(&voter.node),
             Trouble::ApplyStuck => !facts.is_down,
+            Trouble::SnapshotStuck => self.ledger.has_stuck_snapshot(voter.node, shard),
         };
         self.expect(is_true, || format!("{say}: n{} is not {:?}", voter.node, voter.trouble));
     }

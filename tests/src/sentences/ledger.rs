@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use shardscope_sim::{
-    ClientId, Event, EventKind, ExternalPeer, MergeStep, MessageKind, NodeId, Operation,
+    ClientId, Endpoint, Event, EventKind, ExternalPeer, MergeStep, MessageKind, NodeId, Operation,
     OperationOutcome, PlacementStep, Role, ShardId, Time, Traffic,
 };
 
@@ -22,6 +22,10 @@ pub(super) struct Ledger {
     roles: BTreeMap<(NodeId, ShardId), (Role, u64)>,
     /// When a replica of each shard last stopped to apply entries.
     stuck_apply: BTreeMap<ShardId, Time>,
+    /// The replicas that apply no entries.
+    held_apply: BTreeSet<(NodeId, ShardId)>,
+    /// The replicas that have been sent or offered a snapshot since they last installed one.
+    sent_snapshot: BTreeSet<(NodeId, ShardId)>,
     /// When a command last broke or mended something.
     disturbed: Time,
     pending: BTreeMap<ClientId, (Time, u64, bool)>,
@@ -85,6 +89,33 @@ impl Ledger {
         }
     }
 
+    fn note_snapshot(&mut self, kind: &EventKind) {
+        match *kind {
+            EventKind::ApplyHeld { node, shard, .. } => _ = self.held_apply.insert((node, shard)),
+            EventKind::ApplyReleased { node, shard, .. }
+            | EventKind::ReplicaStarted { node, shard, .. } => {
+                self.held_apply.remove(&(node, shard));
+            }
+            EventKind::MessageDelivered {
+                kind: MessageKind::Snapshot,
+                reply: false,
+                shard: Some(shard),
+                to: Endpoint::Node(node),
+                ..
+            } => _ = self.sent_snapshot.insert((node, shard)),
+            EventKind::SnapshotInstalled { node, shard, .. } => {
+                self.sent_snapshot.remove(&(node, shard));
+            }
+            _ => {}
+        }
+    }
+
+    /// Whether a replica applies no entries, and has not installed the last snapshot that it was sent.
+    pub(super) fn has_stuck_snapshot(&self, node: u16, shard: u64) -> bool {
+        let replica = (NodeId(node), ShardId(shard));
+        self.held_apply.contains(&replica) && self.sent_snapshot.contains(&replica)
+    }
+
     pub(super) fn is_frozen(&self, shard: u64) -> bool {
         self.frozen.difference(&self.thawed).any(|(frozen, _)| *frozen == shard)
     }
@@ -92,6 +123,7 @@ impl Ledger {
     pub(super) fn note(&mut self, event: &Event) {
         self.oracle.note(event);
         self.note_merge(event);
+        self.note_snapshot(&event.kind);
         if is_disturbance(&event.kind) {
             self.disturbed = event.time;
         }

@@ -15,6 +15,7 @@ use crate::event::{EntryKind, Event, EventKind, Role};
 use crate::id::{NodeId, ShardId};
 use crate::key::{Key, KeyRange};
 use crate::runtime::Time;
+use crate::traffic::MessageKind;
 use crate::view::{self, AvailabilityChange, Handover, Outage};
 
 /// The availability of all keys.
@@ -248,6 +249,7 @@ impl Availability {
             | EventKind::NodeJoined { .. }
             | EventKind::ApplyHeld { .. }
             | EventKind::ApplyReleased { .. }
+            | EventKind::MessageDelivered { kind: MessageKind::Snapshot, .. }
             | EventKind::MembershipApplied { .. }
             | EventKind::ReplicaStarted { .. } => {}
             _ => return,

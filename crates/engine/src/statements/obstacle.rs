@@ -92,6 +92,7 @@ pub(super) fn own_trouble(view: &View, shard: &ShardView, node: u16) -> Option<T
         NodeStatus::Up if at.disk_full => Trouble::DiskFull,
         NodeStatus::Up if at.disk_held => Trouble::DiskStuck,
         NodeStatus::Up if is_empty => Trouble::NoData,
+        NodeStatus::Up if shard.stuck_snapshots.contains(&node) => Trouble::SnapshotStuck,
         NodeStatus::Up if is_leader && replica.is_some_and(|r| r.apply_held) => Trouble::ApplyStuck,
         NodeStatus::Up => return None,
     })

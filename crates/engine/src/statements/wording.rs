@@ -347,6 +347,7 @@ fn remedy(missing: &[MissingVoter], lacking: usize) -> String {
     let (one, many) = match shared_trouble(missing) {
         Some(Trouble::DiskFull) => ("has room on its disk", "have room on their disks"),
         Some(Trouble::DiskStuck) => ("can store data", "can store data"),
+        Some(Trouble::SnapshotStuck) => ("applies entries", "apply entries"),
         Some(Trouble::NoData) => ("has a replica", "have replicas"),
         Some(Trouble::CutOff | Trouble::Unreachable) => ("is reconnected", "are reconnected"),
         Some(_) => ("is back", "are back"),
@@ -406,6 +407,9 @@ fn troubled(nodes: &[u16], trouble: Trouble, has_lost_data: bool) -> String {
         Trouble::NoData => format!("{names} {has} no initialized replica yet"),
         Trouble::ApplyStuck if one => format!("{names} applies no entries"),
         Trouble::ApplyStuck => format!("{names} apply no entries"),
+        Trouble::SnapshotStuck => {
+            format!("a stuck apply loop keeps {names} from installing a snapshot")
+        }
     }
 }
 
@@ -419,7 +423,7 @@ pub(super) fn word(trouble: Trouble) -> &'static str {
         Trouble::DiskFull => "disk full",
         Trouble::DiskStuck => "disk stuck",
         Trouble::NoData => "not initialized",
-        Trouble::ApplyStuck => "apply stuck",
+        Trouble::ApplyStuck | Trouble::SnapshotStuck => "apply stuck",
     }
 }
 
@@ -433,7 +437,7 @@ pub(super) fn leader_trouble(trouble: Trouble) -> &'static str {
         Trouble::DiskFull => "its disk is full",
         Trouble::DiskStuck => "its disk is stuck",
         Trouble::NoData => "has no initialized replica yet",
-        Trouble::ApplyStuck => "applies no entries",
+        Trouble::ApplyStuck | Trouble::SnapshotStuck => "applies no entries",
     }
 }
 

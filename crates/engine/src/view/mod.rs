@@ -286,6 +286,9 @@ pub struct ShardView {
     /// The ranges that shards had earlier, and whose first key it holds now.
     #[serde(default)]
     pub former_ranges: Vec<FormerRange>,
+    /// The nodes that cannot install a snapshot of it, because they apply no entries. They neither store entries nor vote.
+    #[serde(default)]
+    pub stuck_snapshots: Vec<u16>,
     /// The node that took its last writes.
     pub last_leader: Option<u16>,
     /// The shard for which every client waits, if this one gets no requests for that reason.

@@ -146,4 +146,6 @@ pub enum Trouble {
     NoData,
     /// It does not apply entries.
     ApplyStuck,
+    /// It cannot install a snapshot, because it does not apply entries.
+    SnapshotStuck,
 }

@@ -111,9 +111,20 @@ impl ClusterHistory {
     #[must_use]
     pub fn view(
         &self,
+        snapshot: ClusterSnapshot,
+        narration: Narration,
+        summary: CheckerSummary,
+    ) -> View {
+        self.view_with(snapshot, narration, summary, |_, _| false)
+    }
+
+    /// The view of a cluster whose apply loops can be stuck.
+    pub(super) fn view_with(
+        &self,
         mut snapshot: ClusterSnapshot,
         narration: Narration,
         summary: CheckerSummary,
+        has_stuck_snapshot: impl Fn(NodeId, ShardId) -> bool,
     ) -> View {
         snapshot.shards = self.all_shards(snapshot.shards);
         self.hide_absorbed(&mut snapshot);
@@ -130,7 +141,14 @@ impl ClusterHistory {
             shards.iter().filter_map(|d| Some((d.shard, of(d.shard)?))).collect();
         let leader = |shard: ShardId| leaders.iter().find(|(s, _)| *s == shard).map(|(_, n)| *n);
         let interruptions = self.interruptions(now);
-        let shard_view = |d: &Descriptor| self.shard_view(d, leader(d.shard), &interruptions, now);
+        let shard_view = |d: &Descriptor| {
+            let stuck = d.members.iter().filter(|m| has_stuck_snapshot(m.node, d.shard));
+            let stuck_snapshots = stuck.map(|m| m.node.0).collect();
+            ShardView {
+                stuck_snapshots,
+                ..self.shard_view(d, leader(d.shard), &interruptions, now)
+            }
+        };
         let mut view = View {
             time_ns: now.as_nanos(),
             steps: snapshot.steps,
