@@ -63,3 +63,20 @@ fn a_stuck_replica_that_needs_a_snapshot_is_missing_from_the_quorum() {
         check_sentences(&simulation.recording(), 20).assert_passed(600, "a stuck snapshot");
     }
 }
+
+/// The swarm always leaves a quorum of healthy machines, so it never needs a stuck replica for long. `T1` judges these runs.
+#[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
+fn a_stuck_replica_with_another_fault_is_counted_only_while_it_stores_entries() {
+    for (stuck, other) in [("n1", "n2"), ("n3", "n1"), ("n3", "n2")] {
+        for fault in ["isolate", "pause", "hold_disk"] {
+            for (seed, length_ms) in [(1, 100), (2, 2_500)] {
+                let script = format!(
+                    "load on\nwait 500 ms\nhold_apply {stuck} shard_a\n\
+                     after 200 ms {fault} {stuck} for {length_ms} ms\nafter 1 s crash {other}\nwait 7 s"
+                );
+                run(&Options::seeded(seed), &script);
+            }
+        }
+    }
+}
