@@ -29,9 +29,9 @@ pub enum MergeFailure {
     NotColocated,
     /// No leader of this shard answered.
     NoLeader(ShardId),
-    /// These nodes were down, or their replicas did not keep up with their leader, or did not confirm that they work.
+    /// These nodes were down, or their replicas did not keep up with their leader, or placement got no confirmation that they work.
     NotReady(Vec<NodeId>),
-    /// These nodes did not confirm that their replicas are durably frozen.
+    /// Placement got no confirmation that the replicas on these nodes are durably frozen.
     NotConfirmed(Vec<NodeId>),
     /// No leader of this shard confirmed its entry.
     NotCommitted(ShardId),
@@ -42,11 +42,13 @@ pub enum MergeFailure {
 impl Display for MergeFailure {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         match self {
-            Self::NotColocated => write!(f, "the shards did not reach the same nodes"),
+            Self::NotColocated => write!(f, "the shards did not reach the same nodes in time"),
             Self::NoLeader(shard) => write!(f, "no leader of {shard} answered"),
-            Self::NotReady(nodes) => write!(f, "{} did not become ready in time", list(nodes)),
+            Self::NotReady(nodes) => {
+                write!(f, "placement could not confirm in time that {} can take part", list(nodes))
+            }
             Self::NotConfirmed(nodes) => {
-                write!(f, "{} did not confirm the freeze when asked", list(nodes))
+                write!(f, "placement got no confirmation of the freeze from {}", list(nodes))
             }
             Self::NotCommitted(shard) => {
                 write!(f, "no leader of {shard} confirmed its merge entry")
