@@ -141,13 +141,9 @@ impl ClusterHistory {
             shards.iter().filter_map(|d| Some((d.shard, of(d.shard)?))).collect();
         let leader = |shard: ShardId| leaders.iter().find(|(s, _)| *s == shard).map(|(_, n)| *n);
         let interruptions = self.interruptions(now);
-        let shard_view = |d: &Descriptor| {
-            let stuck = d.members.iter().filter(|m| has_stuck_snapshot(m.node, d.shard));
-            let stuck_snapshots = stuck.map(|m| m.node.0).collect();
-            ShardView {
-                stuck_snapshots,
-                ..self.shard_view(d, leader(d.shard), &interruptions, now)
-            }
+        let shard_view = |d: &Descriptor| ShardView {
+            stuck_snapshots: nodes_of(d, &has_stuck_snapshot),
+            ..self.shard_view(d, leader(d.shard), &interruptions, now)
         };
         let mut view = View {
             time_ns: now.as_nanos(),
@@ -194,10 +190,7 @@ impl ClusterHistory {
             node.guest = is_guest(NodeId(node.id), &snapshot.replicas);
         }
         mark_awaited_splits(&mut view);
-        let awaited = awaited_shard(&snapshot.clients, &snapshot.shards);
-        for shard in view.shards.iter_mut().filter(|shard| shard.ops_per_second == 0) {
-            shard.starved_by = awaited.clone().filter(|name| *name != shard.name);
-        }
+        mark_starved_shards(&mut view, &snapshot.clients, &snapshot.shards);
         headline::add_headline(&mut view, self, &interruptions);
         view.whys = explanations(&view);
         view
@@ -295,6 +288,19 @@ fn mark_awaited_splits(view: &mut View) {
         .collect();
     for replica in view.replicas.iter_mut().filter(|replica| waiting.contains(&replica.id)) {
         replica.awaits_split = true;
+    }
+}
+
+/// The nodes of a shard's members that are `chosen`.
+fn nodes_of(shard: &Descriptor, chosen: impl Fn(NodeId, ShardId) -> bool) -> Vec<u16> {
+    shard.members.iter().filter(|m| chosen(m.node, shard.shard)).map(|m| m.node.0).collect()
+}
+
+/// Marks the shards that get no requests because all clients wait for another one.
+fn mark_starved_shards(view: &mut View, clients: &[ClientSnapshot], shards: &[Descriptor]) {
+    let awaited = awaited_shard(clients, shards);
+    for shard in view.shards.iter_mut().filter(|shard| shard.ops_per_second == 0) {
+        shard.starved_by = awaited.clone().filter(|name| *name != shard.name);
     }
 }
 
