@@ -135,7 +135,10 @@ impl RaftHandle {
                 };
                 let Some(found) = found else { return Ok(()) };
                 // The watch also fails when this replica has stopped: no reply will follow.
-                if !matches!(C::timeout_at(deadline, watch.changed()).await, Ok(Ok(()))) {
+                let has_changed =
+                    matches!(C::timeout_at(deadline, watch.changed()).await, Ok(Ok(())));
+                // After a pause, replies can be ready together with the timer. They no longer show who can store an entry now.
+                if !has_changed || C::now() > deadline {
                     return Err(found);
                 }
             }

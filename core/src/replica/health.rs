@@ -8,13 +8,14 @@ use std::time::Duration;
 use futures::StreamExt;
 use futures::future::{Either, select};
 use futures::stream::FuturesUnordered;
+use openraft::type_config::TypeConfigExt;
 
 use super::Replica;
 use crate::event::Refusal;
 use crate::id::ReplicaId;
 use crate::key::Member;
 use crate::message::Message;
-use crate::raft::message::{RaftMessage, RaftReply, Rpc};
+use crate::raft::message::{C, RaftMessage, RaftReply, Rpc};
 use crate::raft::state::has_quorum;
 use crate::raft::{RaftHandle, WriteError};
 use crate::runtime::Time;
@@ -79,8 +80,11 @@ impl Replica {
         (check, timeout): (Rpc, Duration),
         enough: &dyn Fn(&[ReplicaId]) -> bool,
     ) -> Vec<ReplicaId> {
+        let deadline = C::now() + timeout;
         let checks = members.iter().map(async |member| {
-            self.passes(raft, *member, check.clone(), timeout).await.then_some(member.replica)
+            let passes = self.passes(raft, *member, check.clone(), timeout).await;
+            // After a pause, a reply can be ready together with its timer. The earlier replies are then out of date.
+            (passes && C::now() <= deadline).then_some(member.replica)
         });
         let mut checks: FuturesUnordered<_> = checks.collect();
         let mut passed = Vec::new();

@@ -49,3 +49,12 @@ fn clients_stay_with_a_leader_that_has_served_them_again() {
         assert!(most.as_millis() < 300, "seed {seed}: a client has timed out: {most:?}");
     }
 }
+
+/// Given a leader that is paused while it checks its quorum, and whose disk got stuck after it had checked it: when a follower's
+/// reply arrives during the pause, then the leader does not act on it. Property `S22` judges the runs.
+#[test]
+fn a_check_of_the_quorum_does_not_outlast_a_pause() {
+    let script = "wait 1 s\nhold_disk n2\nhold_disk n3\nsplit shard_a 101\nafter 50 ms hold_disk n1\n\
+                  after 700 ms pause n1\nafter 200 ms release_disk n2\nafter 450 ms resume n1\nwait 1 s";
+    run(&Options::seeded(7), script);
+}
