@@ -132,5 +132,5 @@ fn the_summary_names_a_cancelled_merge() {
     let script = b"phase 2\nhold_disk n3\nmerge shard_a shard_b\nwait 6 s";
     let (_, output, errors) = run(script, &["--quiet"]);
     let line = output.lines().find(|line| line.contains("last cancelled merge"));
-    assert!(line.is_some_and(|line| line.contains("because n3 ")), "{output}{errors}");
+    assert!(line.is_some_and(|line| line.ends_with("that n3 can take part")), "{output}{errors}");
 }
