@@ -5,7 +5,7 @@ use std::time::Duration;
 use shardscope_engine::cluster::CAUSES_MAX;
 
 use super::kept_events;
-use crate::{Budget, Event, Options, Script, Simulation};
+use crate::{Budget, Event, EventKind, Options, Script, Simulation};
 
 fn run(seed: u64, text: &str) -> Simulation {
     let mut run = Simulation::new(&Options::seeded(seed)).expect("the defaults are valid");
@@ -59,9 +59,57 @@ fn an_election_leads_to_the_fault_that_silenced_the_leader() {
     }
 }
 
+/// The last cause of each major event after phase 1, apart from a client's repair of its route.
+fn starts_under_load(seed: u64, script: &str) -> Vec<(String, String)> {
+    let mut run = run(seed, "phase 1");
+    let mut seen = kept_events(&run).last().map_or(0, |event| event.seq);
+    let mut starts = Vec::new();
+    // Only the latest events have causes.
+    for part in script.split(" | ") {
+        let part = Script::parse(&part.replace("; ", "\n")).expect("the script is valid");
+        part.run(&mut run, Duration::from_secs(20)).expect("no command is refused");
+        for event in
+            kept_events(&run).into_iter().filter(|event| event.seq > seen).collect::<Vec<_>>()
+        {
+            seen = event.seq;
+            if event.kind.is_major() && !matches!(event.kind, EventKind::RouteRepaired { .. }) {
+                starts
+                    .push((event.kind.to_string(), causes(&run, &event).pop().unwrap_or_default()));
+            }
+        }
+    }
+    starts
+}
+
+/// Given clients whose writes share the leader's appends with a split, a move or a merge, then no step of that change
+/// comes from a client.
+#[test]
+fn a_change_of_the_layout_leads_to_its_command() {
+    let scripts = [
+        "phase 2 | phase 3 | phase 4",
+        "move shard_a n2 n3 n4; wait 1 s",
+        "phase 2 | transfer_leader shard_b n2; wait 300 ms | merge shard_a shard_b; wait 1 s",
+    ];
+    for (seed, script) in (7..13).zip(scripts.iter().cycle()) {
+        let starts = starts_under_load(seed, script);
+        assert!(starts.len() > 20, "{script}: {starts:#?}");
+        for (event, start) in starts {
+            assert!(start.starts_with("a command was given"), "{seed}, {script}: {event}: {start}");
+        }
+    }
+}
+
+#[test]
+fn a_handover_that_nobody_has_ordered_starts_with_the_leader() {
+    let starts =
+        starts_under_load(7, "hold_disk n1; when transfer_started say \"now\"; wait 50 ms");
+    let (_, start) = starts.iter().rfind(|(event, _)| event.contains(" leads ")).expect("one does");
+    assert_eq!(start, "n1 had decided to hand over", "{starts:#?}");
+}
+
 #[test]
 fn every_chain_reaches_what_started_it() {
-    const STARTS: [&str; 7] = [
+    const STARTS: [&str; 8] = [
         "a command was given",
         "the run began",
         "the next heartbeat of",
@@ -69,6 +117,7 @@ fn every_chain_reaches_what_started_it() {
         " starts: ",
         " had waited for ",
         " had heard nothing from ",
+        " had decided to hand over",
     ];
     let scripts = [
         "phase 1; phase 2; phase 3; phase 4; write 17 4; wait 100 ms",

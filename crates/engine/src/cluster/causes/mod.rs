@@ -6,9 +6,10 @@
 //! that created the timer. So it is enough to remember where each step started and which timers it
 //! created.
 //!
-//! Some causes are in no timer. A message can bring news of something that began elsewhere: a split, a client's
-//! write, or a higher term. The chain then goes on with the proposal, the request, or the campaign. And a timeout
-//! ends because somebody was silent: the chain goes on with the fault that silenced them.
+//! Some causes are in no timer. A message can bring news of something that began elsewhere: see [`origins`]. And a
+//! timeout ends because somebody was silent: the chain goes on with the fault that silenced them.
+
+mod origins;
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -114,6 +115,12 @@ impl StepStarts {
         self.0.range(..at).rev().find(|start| start.has_events).copied()
     }
 
+    /// The number of the first event after the step that began at `start`, unless that is the last step.
+    fn next_event_after(&self, start: StepStart) -> Option<u64> {
+        let next = self.0.partition_point(|other| other.event <= start.event);
+        self.0.get(next).map(|next| next.event)
+    }
+
     /// The step that created this timer.
     fn with_timer(&self, timer: u64) -> Option<StepStart> {
         let at = self.0.partition_point(|start| start.created.0 <= timer).checked_sub(1)?;
@@ -130,6 +137,7 @@ impl RunLog {
         let mut causes: Vec<CauseView> = Vec::new();
         let mut origin = None;
         let mut next = self.kept_event(event);
+        let is_major = next.as_ref().is_some_and(|event| event.kind.is_major());
         while let Some(effect) = next.take()
             && causes.len() < CAUSES_MAX
         {
@@ -144,7 +152,16 @@ impl RunLog {
                 causes.push(view(&invoked, format!("{given}{}", invoked.kind)));
                 break;
             }
-            origin = self.origin(&effect).or(origin);
+            if let Some(node) = self.hands_over_by_itself(&effect, &first) {
+                causes.push(view(&effect, format!("{node} had decided to hand over")));
+                break;
+            }
+            let of_step = || is_major.then(|| self.origin_of_step(start)).flatten();
+            origin = self.origin(&effect, &first).or_else(of_step).or(origin);
+            if let Some(began) = origin.take_if(|at| (first.seq + 1..effect.seq).contains(at)) {
+                next = self.go_to_origin(began, &mut causes);
+                continue;
+            }
             let cause = self.cause(start, &first, &effect);
             next = cause.before.and_then(|seq| self.kept_event(seq));
             if !cause.text.is_empty() {
@@ -162,16 +179,24 @@ impl RunLog {
                 EventKind::MessageSent { reply: true, to: Endpoint::Client(_), .. }
             );
             let is_message = matches!(first.kind, EventKind::MessageDelivered { .. });
-            if (is_message || is_reply || cause.is_turn)
+            // Work can join a flush that began before its origin.
+            let has_joined = matches!(start.trigger, Trigger::Work(_))
+                && next.as_ref().is_some_and(|next| origin > Some(next.seq));
+            if (is_message || has_joined || cause.is_turn || is_reply)
                 && let Some(began) = origin.take().filter(|at| *at < first.seq)
             {
                 // The message only brought the news.
-                next = self.kept_event(began);
-                let major = next.as_ref().filter(|event| event.kind.is_major());
-                causes.extend(major.map(|event| view(event, event.kind.to_string())));
+                next = self.go_to_origin(began, &mut causes);
             }
         }
         causes
+    }
+
+    /// The event with which a chain goes on. A major one is a cause in itself.
+    fn go_to_origin(&self, origin: u64, causes: &mut Vec<CauseView>) -> Option<Event> {
+        let event = self.kept_event(origin)?;
+        causes.extend(event.kind.is_major().then(|| view(&event, event.kind.to_string())));
+        Some(event)
     }
 
     /// Why a step took place that began with the event `first`, and led to `effect`.
@@ -218,9 +243,12 @@ impl RunLog {
         let text = match start.trigger {
             _ if took <= YIELD_MAX => String::new(),
             Trigger::Work(_) => format!("{actor} flushed its disk in {}", format_duration(took)),
+            _ if is_of_placement(&first.kind) => {
+                format!("placement had waited for {}", format_duration(took))
+            }
             _ => format!("{actor} finished serving a request after {}", format_duration(took)),
         };
-        let is_turn = matches!(start.trigger, Trigger::Sleep(_));
+        let is_turn = matches!(start.trigger, Trigger::Sleep(_)) && !is_of_placement(&first.kind);
         Cause { text, before: Some(step.event), is_turn }
     }
 
@@ -236,148 +264,6 @@ impl RunLog {
             |kind| matches!(kind, EventKind::Invoked { client: of, .. } if *of == client),
         );
         invoked.filter(|seq| *seq >= first.seq).and_then(|seq| self.kept_event(seq))
-    }
-
-    /// The event with which began what `effect` only completes, if that is another chain than that of the last
-    /// message: under load, each message follows the answer to the one before.
-    fn origin(&self, effect: &Event) -> Option<u64> {
-        use EventKind as E;
-        match &effect.kind {
-            E::RoleChanged { shard, role: Role::Follower | Role::Learner, term, .. } => self
-                .last_event(effect.seq, |kind| match kind {
-                    E::RoleChanged { shard: of, role: Role::Candidate, term: new, .. } => {
-                        (of, new) == (shard, term)
-                    }
-                    _ => false,
-                }),
-            E::SplitApplied { parent, child, .. } => {
-                self.last_event(effect.seq, |kind| match kind {
-                    E::SplitProposed { shard, child: new, .. } => {
-                        (*shard, *new) == (parent.shard, child.shard)
-                    }
-                    _ => false,
-                })
-            }
-            E::ShardFrozen { .. }
-            | E::MergeApplied { .. }
-            | E::ShardFenced { .. }
-            | E::ShardThawed { .. } => self.merge_proposal(effect),
-            E::MembershipApplied { descriptor, .. } => self.last_event(
-                effect.seq,
-                |kind| matches!(kind, E::PlacementStep { shard, .. } if *shard == descriptor.shard),
-            ),
-            E::PlacementStep { shard, .. } => self.command_for(*shard, effect.seq),
-            E::WriteApplied { client, .. }
-            | E::MessageSent { reply: true, to: Endpoint::Client(client), .. } => {
-                self.last_event(effect.seq, |kind| match kind {
-                    E::MessageDelivered { from, reply: false, .. } => {
-                        *from == Endpoint::Client(*client)
-                    }
-                    _ => false,
-                })
-            }
-            E::MessageSent {
-                kind: MessageKind::Append,
-                reply: false,
-                shard: Some(shard),
-                from: Endpoint::Node(node),
-                ..
-            } => self.appended(*shard, *node, effect.seq),
-            _ => None,
-        }
-    }
-
-    /// The proposal of the merge's step that `effect` applies. A replica that lags applies it after later steps were proposed, so
-    /// the search begins where the entry was first applied.
-    fn merge_proposal(&self, effect: &Event) -> Option<u64> {
-        use EventKind as E;
-        let entry = |kind: &EventKind| match *kind {
-            E::ShardFrozen { index, .. }
-            | E::MergeApplied { index, .. }
-            | E::ShardFenced { index, .. }
-            | E::ShardThawed { index, .. } => Some((kind.shard()?, index)),
-            _ => None,
-        };
-        let own = entry(&effect.kind)?;
-        let (mut proposed, mut found) = (None, None);
-        self.trace.for_each_since(0, |event| match event.kind {
-            E::MergeProposed { shard, .. } if shard == own.0 => proposed = Some(event.seq),
-            _ if entry(&event.kind) == Some(own) => _ = found.get_or_insert(proposed),
-            _ => {}
-        });
-        found?
-    }
-
-    /// The origin of the entry that a leader sends with event `sent`: of the one that it applies next.
-    fn appended(&self, shard: ShardId, node: NodeId, sent: u64) -> Option<u64> {
-        let mut applied = None;
-        self.trace.for_each_since(sent, |event| {
-            let is_entry = matches!(
-                event.kind,
-                EventKind::WriteApplied { .. }
-                    | EventKind::SplitApplied { .. }
-                    | EventKind::ShardFrozen { .. }
-                    | EventKind::MergeApplied { .. }
-                    | EventKind::ShardFenced { .. }
-                    | EventKind::ShardThawed { .. }
-                    | EventKind::MembershipApplied { .. }
-            );
-            let is_here = (event.kind.node(), event.kind.shard()) == (Some(node), Some(shard));
-            if applied.is_none() && is_entry && is_here {
-                applied = Some(event.clone());
-            }
-        });
-        self.origin(&applied?).filter(|began| *began < sent)
-    }
-
-    /// The client's request that has waited longest for an answer of this node.
-    fn oldest_request(&self, node: NodeId, before: u64) -> Option<u64> {
-        let mut waiting: Vec<(Endpoint, u64)> = Vec::new();
-        self.trace.for_each_since(0, |event| match event.kind {
-            EventKind::MessageDelivered {
-                reply: false,
-                from: from @ Endpoint::Client(_),
-                to,
-                ..
-            } if event.seq < before && to == Endpoint::Node(node) => {
-                waiting.retain(|(client, _)| *client != from);
-                waiting.push((from, event.seq));
-            }
-            EventKind::MessageSent { reply: true, from, to, .. }
-                if event.seq < before && from == Endpoint::Node(node) =>
-            {
-                waiting.retain(|(client, _)| *client != to);
-            }
-            _ => {}
-        });
-        waiting.first().map(|(_, seq)| *seq)
-    }
-
-    /// The command that changed the layout of a shard, unless placement has carried it out before.
-    fn command_for(&self, shard: ShardId, before: u64) -> Option<u64> {
-        let is_about = |command: &Command| match command {
-            Command::NextPhase | Command::Phase { .. } => true,
-            Command::Split { shard: of, .. }
-            | Command::Move { shard: of, .. }
-            | Command::TransferLeader { shard: of, .. } => *of == shard,
-            Command::Merge { shard: of, with } => [*of, *with].contains(&shard),
-            _ => false,
-        };
-        let reached = self.last_event(before, |kind| match *kind {
-            EventKind::PlacementReached { shard: of } => of == shard,
-            EventKind::MergeCompleted { left, right }
-            | EventKind::MergeCancelled { left, right, .. } => [left, right].contains(&shard),
-            _ => false,
-        });
-        let command = self.starts.0.iter().rev().find(|start| match start.trigger {
-            Trigger::Command(index) => {
-                let command = self.commands.get(index);
-                start.event < before && command.is_some_and(|timed| is_about(&timed.command))
-            }
-            _ => false,
-        });
-        let event = command.filter(|start| start.has_events)?.event;
-        Some(event).filter(|at| reached.is_none_or(|reached| reached < *at))
     }
 
     /// Why a sleep that took this long ended in `effect`.
@@ -597,6 +483,22 @@ fn is_campaign(kind: &EventKind) -> bool {
     )
 }
 
+fn is_of_placement(kind: &EventKind) -> bool {
+    use EventKind as E;
+    matches!(
+        kind,
+        E::MessageSent { from: Endpoint::Placement, .. }
+            | E::PlacementStep { .. }
+            | E::PlacementReached { .. }
+            | E::ShardHot { .. }
+            | E::BalanceMoves { .. }
+            | E::TransferDropped { .. }
+            | E::MergeStarted { .. }
+            | E::MergeCompleted { .. }
+            | E::MergeCancelled { .. }
+    )
+}
+
 /// The node or client that caused an event.
 fn actor(kind: &EventKind) -> String {
     match kind {
@@ -604,9 +506,7 @@ fn actor(kind: &EventKind) -> String {
         EventKind::Invoked { client, .. } | EventKind::Completed { client, .. } => {
             client.to_string()
         }
-        EventKind::PlacementStep { .. } | EventKind::PlacementReached { .. } => {
-            "placement".to_owned()
-        }
+        kind if is_of_placement(kind) => "placement".to_owned(),
         kind => kind.node().map_or_else(|| "the cluster".to_owned(), |node| node.to_string()),
     }
 }
