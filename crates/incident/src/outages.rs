@@ -104,7 +104,10 @@ pub(crate) fn find(
             let appended = appends
                 .find(|fact| matches!(fact.content, Content::Append { .. }))
                 .map(|fact| fact.at);
-            let is_within = |since: &u64| length > NOTABLE_NS && period.has(since + NOTABLE_NS);
+            let is_within = |since: &u64| {
+                let notable = since + NOTABLE_NS;
+                length > NOTABLE_NS && period.has(notable) && notable <= presence.end
+            };
             let leads =
                 |node| node == before.leader || after.is_some_and(|next| next.leader == node);
             let waits = waits.iter().filter(|(node, _)| leads(*node)).map(|(_, since)| *since);
