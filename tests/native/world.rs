@@ -103,11 +103,14 @@ impl World {
     }
 
     /// Triggers `node`'s election timeout until it leads. The other replicas refuse to vote until the old leader's
-    /// lease has expired.
+    /// lease has expired. If a campaign leaves its log behind, it waits until another leader has repaired that.
     pub(crate) fn elect(&mut self, shard: ShardId, node: NodeId) {
-        for _ in 0..30 {
+        for _ in 0..100 {
+            let last_log = |node| self.replica(node, shard).map(|replica| replica.last_log);
+            let is_behind = NODES.into_iter().any(|other| last_log(other) > last_log(node));
+            let can_win = self.leader(shard).is_some() || !is_behind;
             // Refused once it leads.
-            if self.sim.submit(Command::Elect { shard, node }).is_err() {
+            if can_win && self.sim.submit(Command::Elect { shard, node }).is_err() {
                 return self.read_events();
             }
             self.advance_ms(100);
@@ -267,7 +270,8 @@ impl World {
         self.end_faults();
         self.settle();
         self.submit(Command::Load { on: false });
-        self.advance_ms(2_000);
+        // A leader waits up to 2.4 s for the reply to an append that it sent while its follower was down.
+        self.advance_ms(3_000);
         let view = self.sim.view();
         let mut next = 1;
         for shard in &view.shards {

@@ -137,8 +137,8 @@ test('slides go through a scenario caption by caption', async ({ page, baseURL }
     await expect(inside.getByRole('button', { name: 'Play' })).toBeVisible();
   };
   await showsNext('n1 crashes');
-  // Until then, nothing happens for two seconds.
-  await call(page, 'seek', '3.5s');
+  // No election timeout ends before this.
+  await call(page, 'seek', '2s');
   await showsNext('elect a new leader');
   await showsNext('find the new leader');
   // It goes on from the caption that is shown, also if the run has been further.

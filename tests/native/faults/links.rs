@@ -41,7 +41,8 @@ fn held_appends_are_delivered_after_their_release() {
     for to in [N2, N3] {
         world.submit(Command::Hold(Traffic::between(N1, to).of_kind(MessageKind::Append)));
     }
-    let held = world.wait_for_message(append(N1, N2));
+    let held_ns = world.sim.time().as_nanos();
+    let held = world.wait_for_message(|m| append(N1, N2)(m) && m.sent_ns > held_ns);
     assert_eq!(held.due_ns, None, "it waits");
     world.advance_ms(10);
     assert_eq!(world.operations_in_ms(400), 0);
@@ -61,7 +62,8 @@ fn a_slow_link_adds_its_delay_to_each_message() {
     for (from, to) in [(N1, N2), (N1, N3), (N2, N1), (N2, N3)] {
         world.submit(Command::SlowLink { from, to, by_ns: 50_000_000 });
     }
-    let message = world.wait_for_message(append(N1, N2));
+    let slowed_ns = world.sim.time().as_nanos();
+    let message = world.wait_for_message(|m| append(N1, N2)(m) && m.sent_ns > slowed_ns);
     let travels = message.due_ns.expect("it is not held") - message.sent_ns;
     assert!(travels >= 51_500_000, "{travels} ns");
     let slowed = world.operations_in_ms(1_000);

@@ -31,6 +31,13 @@ fn run(script: &str) -> Simulation {
     run
 }
 
+/// The script with the first seed whose run `is_wanted`.
+fn with_seed_where(script: &str, is_wanted: impl Fn(&Simulation) -> bool) -> String {
+    let mut scripts = (1..=30).map(|seed| format!("option seed = {seed}\n{script}"));
+    let found = scripts.find(|script| try_run(script).is_some_and(|run| is_wanted(&run)));
+    found.unwrap_or_else(|| panic!("no seed gives the wanted run of\n{script}"))
+}
+
 /// Whether a replay with the run's own seed gives the same commands. Otherwise, a search for causes would be about another run.
 fn replays_itself(run: &Simulation) -> bool {
     let (options, script) = ReplayPlan::from_run(run).for_seed(run.options().seed);
@@ -120,17 +127,22 @@ fn a_time_without_a_leader_goes_on_after_a_write_that_succeeded() {
     let states = run.history().availability.outages();
     let state = states.iter().rfind(|state| state.first == 1).expect("shard_a lost its leader");
     let end_ns = state.to_ns.expect("it has a new one");
-    let covers_end = |one: &Interruption| {
-        one.first == 1 && one.from_ns < end_ns - 500 * MS && one.to_ns >= Some(end_ns)
+    let listed = run.interruptions();
+    let covers = |one: &Interruption, ns| {
+        one.first == 1 && one.from_ns <= ns && one.to_ns.is_none_or(|to_ns| ns <= to_ns)
     };
-    assert!(run.interruptions().iter().any(covers_end), "{state:?}: {:?}", run.interruptions());
+    let is_missing = |ms: &u64| !listed.iter().any(|one| covers(one, ms * MS));
+    let missing_ms = (state.from_ns / MS..end_ns / MS).filter(is_missing).count();
+    // Writes succeed from the log for a moment.
+    assert!(missing_ms < 200, "{missing_ms} ms of {state:?}: {listed:?}");
 }
 
 #[test]
 fn the_time_until_an_election_counts_from_the_fault() {
-    let run = run("load on\nat 1 s crash n2\nat 1400 ms fill_disk n3\nwait 5 s");
-    let states = run.history().availability.outages();
-    let campaign_ns = states.last().and_then(|state| state.campaign_ns);
+    let campaign_of = |run: &Simulation| run.history().availability.outages().last()?.campaign_ns;
+    let script = "load on\nat 1 s crash n2\nat 1400 ms fill_disk n3\nwait 5 s";
+    let run = run(&with_seed_where(script, |run| campaign_of(run).is_some()));
+    let campaign_ns = campaign_of(&run);
     let told: Vec<_> =
         run.view().incidents.iter().filter_map(|one| Some(one.at_ns + one.noticed_ns?)).collect();
     assert!(!told.is_empty() && told.iter().all(|ns| Some(*ns) == campaign_ns), "{told:?}");

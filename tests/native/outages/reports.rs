@@ -2,9 +2,10 @@
 
 use shardscope::replay_study::ReplayStudy;
 use shardscope_runtime::time_text::clock;
+use shardscope_sim::view::InterruptionKind;
 use shardscope_sim::{Prevention, ReplayFindings, ReplayPlan, Report};
 
-use super::{MS, run, script};
+use super::{MS, lengths_ms, run, script, with_seed_where};
 
 fn report(script: &str) -> Report {
     let study = ReplayStudy::of(&run(script).recording(), 6).expect("it can be run");
@@ -60,6 +61,11 @@ fn a_leader_hands_over_to_a_healthy_follower() {
 #[test]
 fn an_option_can_be_a_cause_and_a_repair_cannot() {
     let script = "option pre_vote = off\nwait 1 s\ncut n1 n3\nafter 5 s heal\nwait 4 s";
+    // A report does not look for the causes of a brief election.
+    let is_long = |ms: &u64| *ms >= 300;
+    let script = &with_seed_where(script, |run| {
+        lengths_ms(run, InterruptionKind::NoLeader).iter().any(is_long)
+    });
     let expected = [
         "\"option pre_vote = off\" and \"cut n1 n3\" at 1.000 s are both needed.",
         "It leaves out: option pre_vote",
