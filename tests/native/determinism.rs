@@ -49,14 +49,26 @@ fn a_run_is_the_same_with_and_without_checkers() {
     assert!(unchecked.property_counts().is_empty());
 }
 
+/// What the test of the reference run's digests prints in another process.
+fn reference_test_in_another_process(extra_draws: &str) -> String {
+    let exe = std::env::current_exe().expect("a running test has a file");
+    let mut command = std::process::Command::new(exe);
+    command.args(["--exact", "determinism::the_reference_run_has_its_digests"]);
+    let output = command.env("SHARDSCOPE_EXTRA_DRAWS", extra_draws).output();
+    String::from_utf8_lossy(&output.expect("it can be run").stdout).into_owned()
+}
+
 #[test]
 fn a_run_is_the_same_in_another_process() {
-    // Runs the test that compares the digests of the reference run in another process.
-    let exe = std::env::current_exe().expect("a running test has a file");
-    let filter = ["--exact", "determinism::the_reference_run_has_its_digests"];
-    let output = std::process::Command::new(exe).args(filter).output().expect("it can be run");
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
-    assert!(String::from_utf8_lossy(&output.stdout).contains("1 passed"));
+    let output = reference_test_in_another_process("0");
+    assert!(output.contains("1 passed"), "{output}");
+}
+
+/// Otherwise the suite "shifted seeds" would only repeat the other suites.
+#[test]
+fn an_extra_draw_changes_a_run() {
+    let output = reference_test_in_another_process("1");
+    assert!(output.contains("`left == right` failed"), "{output}");
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! The builds and the suites that run in a browser: `wasm-pack test`, and the page's tests.
 
+use std::env;
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
@@ -10,6 +11,7 @@ use xtask::project::Project;
 use super::Context;
 use super::native::PROFILE;
 use super::tally::{Runner, Tally};
+use super::unit_tests::WRAPPER_VARIABLE;
 use crate::cluster;
 use crate::page::{self, Build};
 use crate::serve;
@@ -88,6 +90,8 @@ pub(super) fn page(&Context { project, selection }: &Context<'_>) -> Result<Tall
     let program = |name| path(&project.program(PROFILE, name));
     let runs = if selection.is_thorough() { NATIVE_RUNS.1 } else { NATIVE_RUNS.0 };
     let mut variables = vec![
+        // Some tests start cargo, which must find the simulator's tests built.
+        (WRAPPER_VARIABLE, path(&env::current_exe()?)),
         ("SHARDSCOPE_LIVE", program(cluster::LIVE)),
         ("SHARDSCOPE_NATIVE_RUNS", program("native-runs")),
         ("SHARDSCOPE_PROGRAM", program("shardscope")),

@@ -3,9 +3,9 @@
 //! Cargo compiles a crate again for each set of features. So all suites of the workspace use one build, with the same
 //! packages and features.
 
-use std::fs;
 use std::path::PathBuf;
 use std::process::ExitCode;
+use std::{env, fs};
 
 use anyhow::{Context as _, Result};
 use duct::{Expression, cmd};
@@ -62,6 +62,11 @@ const LONGEST_TESTS: [&str; 4] = [
 ];
 /// The names of the tests that write a file if `UPDATE_GOLDEN` is set contain this.
 const GOLDEN_TESTS: &str = "_up_to_date";
+/// The names of the tests that compare a run with one of those files contain one of these.
+const PINNED_TESTS: [&str; 3] =
+    [GOLDEN_TESTS, "copied_test::", "the_reference_run_has_its_digests"];
+/// Gives every seed another course: see `crates/runtime/src/runtime/extra_draws.rs`.
+const EXTRA_DRAWS: &str = "SHARDSCOPE_EXTRA_DRAWS";
 
 pub(super) fn build(context: &Context<'_>) -> Result<()> {
     build_tests(context.project, &WORKSPACE)
@@ -121,13 +126,25 @@ pub(super) fn usual(&Context { project, selection }: &Context<'_>) -> Result<Tal
 
 /// The tests that are marked `#[ignore]`, without those of other suites.
 pub(super) fn long(context: &Context<'_>) -> Result<Tally> {
-    let skipped =
-        LONGEST_TESTS.into_iter().chain([UPGRADE_TESTS]).flat_map(|name| ["--skip", name]);
-    cargo_test(
-        context.project,
-        &WORKSPACE,
-        &["--ignored"].into_iter().chain(skipped).collect::<Vec<_>>(),
-    )
+    cargo_test(context.project, &WORKSPACE, &without_nightly_tests("--ignored", &[]))
+}
+
+/// The native tests of CI once more, after one more random draw in each decision, or as many as the variable says. A test
+/// that fails only here has found a bug, or depends on the luck of one seed.
+pub(super) fn shifted_seeds(&Context { project, .. }: &Context<'_>) -> Result<Tally> {
+    let draws = env::var_os(EXTRA_DRAWS).unwrap_or_else(|| "1".into());
+    let run = |packages: &[&str], filter: &[&str]| {
+        let (runner, command) = test_command(project, packages, filter)?;
+        Tally::of(&command.env(EXTRA_DRAWS, &draws), runner).map(Tally::settled)
+    };
+    let filter = without_nightly_tests("--include-ignored", &PINNED_TESTS);
+    Ok(run(&WORKSPACE, &filter)? + run(&SIMULATOR, &[])?)
+}
+
+/// A filter that starts with `flag`, and skips the tests of the nightly suites and those in `more`.
+fn without_nightly_tests<'a>(flag: &'a str, more: &[&'a str]) -> Vec<&'a str> {
+    let skipped = [&LONGEST_TESTS, &[UPGRADE_TESTS][..], more].concat();
+    [flag].into_iter().chain(skipped.into_iter().flat_map(|name| ["--skip", name])).collect()
 }
 
 pub(super) fn longest(context: &Context<'_>) -> Result<Tally> {
@@ -225,6 +242,6 @@ fn cargo(
     rest: &[&str],
 ) -> Result<Expression> {
     let command = cmd("cargo", [start, packages, rest].concat()).dir(&project.root);
-    // The simulator's tests compile OpenRaft for their own types, and spend their time there.
-    if packages == WORKSPACE { without_optimization(&command) } else { Ok(command) }
+    // The example is built as any application would be.
+    if packages == EXAMPLE { Ok(command) } else { without_optimization(&command) }
 }

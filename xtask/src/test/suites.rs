@@ -59,7 +59,7 @@ const fn suite(
 
 /// All suites, in the order in which they run.
 #[rustfmt::skip]
-pub(super) const SUITES: [Suite; 19] = {
+pub(super) const SUITES: [Suite; 20] = {
     use Level::{Ci, Nightly, Usual};
     use Part::{Native, Page, Wasm};
     [
@@ -70,6 +70,7 @@ pub(super) const SUITES: [Suite; 19] = {
         suite("wasm tests in Chrome", (Ci, Wasm), &[WASM], browser::wasm_in_chrome),
         suite("page tests", (Ci, Page), &[NATIVE, SIMULATOR, ENGINE, PAGE], browser::page),
         suite("the longest tests", (Nightly, Native), &[NATIVE], native::longest),
+        suite("shifted seeds", (Nightly, Native), &[NATIVE, SIMULATOR], native::shifted_seeds),
         suite("wasm tests in Firefox", (Nightly, Wasm), &[WASM], browser::wasm_in_firefox),
         suite("faults on real processes", (Nightly, Native), &[NATIVE], native::torture),
         suite("an application with files", (Nightly, Native), &[EXAMPLE], native::example),

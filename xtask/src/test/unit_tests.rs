@@ -12,9 +12,12 @@ use std::process::{Command, ExitCode};
 use anyhow::{Context, Result};
 use duct::Expression;
 
+/// Names the program through which cargo calls the compiler.
+pub(super) const WRAPPER_VARIABLE: &str = "RUSTC_WORKSPACE_WRAPPER";
+
 /// Lets this cargo command call the compiler through xtask.
 pub(super) fn without_optimization(cargo: &Expression) -> Result<Expression> {
-    Ok(cargo.env("RUSTC_WORKSPACE_WRAPPER", env::current_exe()?))
+    Ok(cargo.env(WRAPPER_VARIABLE, env::current_exe()?))
 }
 
 /// Runs the compiler if cargo has started this program in its place; otherwise returns `None`.

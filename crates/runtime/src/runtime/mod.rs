@@ -22,6 +22,8 @@
 mod clock;
 mod context;
 mod executor;
+#[cfg(feature = "extra-draws")]
+mod extra_draws;
 mod nodes;
 mod on_thread;
 #[cfg(feature = "openraft")]
@@ -299,7 +301,10 @@ impl Runtime {
     /// A random stream for one decision, named by `kind` and `which`. The same name always gives
     /// the same numbers, so an additional draw elsewhere changes nothing here.
     pub fn rng(&self, kind: &str, which: &[u64]) -> Rng {
-        Rng::new(self.0.seed.get(), kind, which)
+        let stream = Rng::new(self.0.seed.get(), kind, which);
+        #[cfg(feature = "extra-draws")]
+        let stream = extra_draws::discard(stream);
+        stream
     }
 
     /// Changes the seed of all future random streams. What is already drawn stays, such as the
