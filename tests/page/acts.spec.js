@@ -183,7 +183,7 @@ test('the example script runs on a fresh page', async ({ page }) => {
   await openTab(page, 'Script');
   await button(page, 'Run it now').click();
   const captions = page.locator('#captions');
-  await expect(captions).toContainText('Another node took over');
+  await expect(captions).toContainText('The old leader is back');
   // The leader moves after the last caption, so the headline says who leads now.
   await expect(page.locator('#headline')).toHaveText(/^n\d serves all 200 keys/);
   await expect(button(page, 'Play')).toBeVisible();

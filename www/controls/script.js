@@ -12,9 +12,9 @@ const EXAMPLE = `# A fault script for any run: change it, and run it.
 heal
 say "In a moment, **shard_a** loses its leader"
 after 500 ms crash leader of shard_a for 5 s
-say "Another node **took over**, and the old leader is back"
+say "The old leader is **back**"
 after 1 s transfer_leader shard_a follower of shard_a
-when role_changed say "A new leader, and almost no pause"
+when role_changed say "The leadership moves on"
 wait 1 s
 `;
 
