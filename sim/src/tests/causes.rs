@@ -8,7 +8,11 @@ use super::kept_events;
 use crate::{Budget, Event, EventKind, Options, Script, Simulation};
 
 fn run(seed: u64, text: &str) -> Simulation {
-    let mut run = Simulation::new(&Options::seeded(seed)).expect("the defaults are valid");
+    run_with(&Options::seeded(seed), text)
+}
+
+fn run_with(options: &Options, text: &str) -> Simulation {
+    let mut run = Simulation::new(options).expect("the options are valid");
     let script = Script::parse(&text.replace("; ", "\n")).expect("the script is valid");
     script.run(&mut run, Duration::from_secs(20)).expect("no command is refused");
     run.advance(Duration::from_millis(100), Budget::UNBOUNDED);
@@ -97,6 +101,89 @@ fn a_change_of_the_layout_leads_to_its_command() {
             assert!(start.starts_with("a command was given"), "{seed}, {script}: {event}: {start}");
         }
     }
+}
+
+/// The causes of the last event whose text contains `event`.
+fn causes_of_last(run: &Simulation, event: &str) -> Vec<String> {
+    let kept = kept_events(run);
+    causes(run, kept.iter().rfind(|one| one.kind.to_string().contains(event)).expect(event))
+}
+
+/// Asserts that the chain of each event whose text contains `event` has a cause that contains `cause`.
+fn assert_traced(run: &Simulation, event: &str, cause: &str) {
+    let kept = kept_events(run);
+    let is_it = |one: &&Event| one.kind.is_major() && one.kind.to_string().contains(event);
+    let chains: Vec<_> = kept.iter().filter(is_it).map(|one| causes(run, one)).collect();
+    let has_cause = |chain: &Vec<String>| chain.iter().any(|text| text.contains(cause));
+    assert!(!chains.is_empty() && chains.iter().all(has_cause), "{event}, {cause}: {chains:#?}");
+}
+
+#[test]
+fn commands_that_overlap_keep_their_own_steps() {
+    for seed in [7, 8, 9] {
+        let run = run(
+            seed,
+            "phase 2; move shard_b n1 n2 n4; after 10 ms transfer_leader shard_b n2; wait 600 ms",
+        );
+        assert_traced(&run, "transfers the leadership", "given: transfer leader shard_b n2");
+        assert_traced(&run, "shard_b: remove n3", "given: move");
+        assert_traced(&run, "epoch 2.2 on", "add learner n4");
+    }
+    let transfers = "transfer_leader shard_a n2; transfer_leader shard_b n3; wait 300 ms";
+    let run =
+        run(7, &format!("phase 2; load off; {transfers}; split shard_a 51; split shard_b 151"));
+    assert_traced(&run, "shard_a: split at 51", "given: split shard_a");
+    assert_traced(&run, "shard_b: split at 151", "given: split shard_b");
+}
+
+/// Given a slow disk on which two shards wait for the same flushes.
+#[test]
+fn a_chain_stays_in_its_shard_when_shards_share_a_flush() {
+    for seed in [7, 8, 9] {
+        let transfers = "transfer_leader shard_a n2; transfer_leader shard_b n2";
+        let run = run(seed, &format!("phase 2; slow_disk n2 5 ms; {transfers}; wait 300 ms"));
+        for shard in ["shard_a", "shard_b"] {
+            assert_traced(
+                &run,
+                &format!("{shard} in term 7"),
+                &format!("transfer leader {shard} n2"),
+            );
+        }
+    }
+}
+
+#[test]
+fn the_election_after_a_failed_transfer_leads_to_that_transfer() {
+    let script = "wait 5 s; transfer_leader shard_a n2; when transfer_started crash n2; wait 5 s";
+    let run = run(7, script);
+    let causes = causes_of_last(&run, "campaigns");
+    assert!(!causes.iter().any(|text| text == "the run began"), "{causes:#?}");
+}
+
+/// A replica that wakes applies the memberships of its last move again.
+#[test]
+fn a_moved_shard_is_woken_by_the_write() {
+    let options = Options { sleep_after_ms: 1_500, ..Options::seeded(8) };
+    let run = run_with(&options, "wait 500 ms; move shard_a n1 n2 n4; wait 4 s; write 5 5");
+    let causes = causes_of_last(&run, "n1 wakes");
+    assert!(causes.last().is_some_and(|text| text.ends_with("starts: write 5")), "{causes:#?}");
+}
+
+#[test]
+fn each_learner_leads_to_the_step_that_added_it() {
+    let run = run(7, "phase 1; move shard_a n1 n2 n3 learners n4 n5; wait 300 ms");
+    assert_traced(&run, "n4 is a learner", "add learner n4");
+    assert_traced(&run, "n5 is a learner", "add learner n5");
+    assert_traced(&run, "n5 is a learner", "move shard_a n1 n2 n3 learners n4 n5");
+}
+
+#[test]
+fn an_isolated_leader_of_two_shards_is_traced_in_each() {
+    let run = run(7, "phase 2; load off; wait 200 ms; isolate n1; wait 3 s");
+    assert_traced(&run, "stepped down as leader of shard_b", "the quorum of shard_b");
+    // Its followers never hear that it steps down.
+    let causes = causes_of_last(&run, "campaigns");
+    assert!(!causes.iter().any(|text| text.contains("lost contact")), "{causes:#?}");
 }
 
 #[test]

@@ -9,9 +9,11 @@
 //! Some causes are in no timer. A message can bring news of something that began elsewhere: see [`origins`]. And a
 //! timeout ends because somebody was silent: the chain goes on with the fault that silenced them.
 
+mod orders;
 mod origins;
 
 use std::collections::VecDeque;
+use std::mem::take;
 use std::time::Duration;
 
 use super::{RunLog, TimedCommand};
@@ -91,7 +93,7 @@ impl Cause {
 impl StepStarts {
     pub(super) fn push(&mut self, start: StepStart) {
         let (first, last) = start.created;
-        if !start.has_events && first == last {
+        if !start.has_events && first == last && !matches!(start.trigger, Trigger::Command(_)) {
             return;
         }
         if self.0.len() >= STEPS_MAX {
@@ -138,58 +140,71 @@ impl RunLog {
         let mut origin = None;
         let mut next = self.kept_event(event);
         let is_major = next.as_ref().is_some_and(|event| event.kind.is_major());
+        // A timer leads to the first event of a step, which can be about any shard.
+        let (mut shard, mut is_after_timer) = (None, false);
         while let Some(effect) = next.take()
             && causes.len() < CAUSES_MAX
         {
             let Some(start) = self.starts.with_event(effect.seq) else { break };
             let Some(first) = self.kept_event(start.event) else { break };
-            if let Some(invoked) = self.started_operation(&effect, &first) {
-                let given = if matches!(start.trigger, Trigger::Command(_)) {
-                    "a command was given: "
-                } else {
-                    ""
-                };
-                causes.push(view(&invoked, format!("{given}{}", invoked.kind)));
+            if let Some(last) = self.start_of_chain(start, &first, &effect) {
+                causes.push(last);
                 break;
             }
-            if let Some(node) = self.hands_over_by_itself(&effect, &first) {
-                causes.push(view(&effect, format!("{node} had decided to hand over")));
-                break;
+            if !take(&mut is_after_timer) {
+                shard = effect.kind.shard();
             }
-            let of_step = || is_major.then(|| self.origin_of_step(start)).flatten();
+            let is_message = matches!(first.kind, EventKind::MessageDelivered { .. });
+            let of_step = || self.origin_of_step(start, shard.filter(|_| is_major)?);
             origin = self.origin(&effect, &first).or_else(of_step).or(origin);
-            if let Some(began) = origin.take_if(|at| (first.seq + 1..effect.seq).contains(at)) {
+            let earlier_in_step = first.seq + u64::from(is_message)..effect.seq;
+            if let Some(began) = origin.take_if(|at| earlier_in_step.contains(at)) {
                 next = self.go_to_origin(began, &mut causes);
                 continue;
             }
-            let cause = self.cause(start, &first, &effect);
-            next = cause.before.and_then(|seq| self.kept_event(seq));
-            if !cause.text.is_empty() {
-                causes.push(view(&first, cause.text));
-            }
-            let sender = match effect.kind {
-                EventKind::MessageSent { from: Endpoint::Node(node), .. } => Some(node),
-                _ => None,
-            };
-            if let Some(node) = sender.filter(|_| cause.is_turn) {
+            let Cause { text, mut before, is_turn } = self.cause(start, &first, &effect, shard);
+            causes.extend((!text.is_empty()).then(|| view(&first, text)));
+            if let EventKind::MessageSent { from: Endpoint::Node(node), .. } = effect.kind
+                && is_turn
+            {
                 origin = origin.or_else(|| self.oldest_request(node, first.seq));
             }
-            let is_reply = matches!(
-                effect.kind,
-                EventKind::MessageSent { reply: true, to: Endpoint::Client(_), .. }
-            );
-            let is_message = matches!(first.kind, EventKind::MessageDelivered { .. });
-            // Work can join a flush that began before its origin.
-            let has_joined = matches!(start.trigger, Trigger::Work(_))
-                && next.as_ref().is_some_and(|next| origin > Some(next.seq));
-            if (is_message || has_joined || cause.is_turn || is_reply)
+            // Work can join a flush that began earlier, for something else.
+            let is_flush = matches!(start.trigger, Trigger::Work(_)) && !is_message;
+            if is_flush || is_turn {
+                before = before.and_then(|before| self.work_of_shard(before, &first, shard));
+                is_after_timer = true;
+            }
+            let has_joined = |at| is_flush && before.is_some_and(|before| before < at);
+            let is_news = is_message || is_turn || only_waited(&effect.kind);
+            let news = origin.and_then(|origin| self.news_of_campaign(&effect, origin));
+            next = if let Some(news) = news.filter(|at| has_joined(*at) && *at < first.seq) {
+                self.kept_event(news)
+            } else if (is_news || origin.is_some_and(has_joined))
                 && let Some(began) = origin.take().filter(|at| *at < first.seq)
             {
-                // The message only brought the news.
-                next = self.go_to_origin(began, &mut causes);
-            }
+                is_after_timer = false;
+                self.go_to_origin(began, &mut causes)
+            } else {
+                before.and_then(|seq| self.kept_event(seq))
+            };
         }
         causes
+    }
+
+    /// What started `effect` directly, whatever began its step: a client, a command for placement, or a leader.
+    fn start_of_chain(&self, start: StepStart, first: &Event, effect: &Event) -> Option<CauseView> {
+        if let Some(invoked) = self.started_operation(effect, first) {
+            let is_given = matches!(start.trigger, Trigger::Command(_));
+            let given = if is_given { "a command was given: " } else { "" };
+            return Some(view(&invoked, format!("{given}{}", invoked.kind)));
+        }
+        if let Some((index, given)) = self.command_for(effect) {
+            let (time_ns, text) = (given.time.as_nanos(), self.describe_command(index));
+            return Some(CauseView { seq: given.event, time_ns, node: None, text });
+        }
+        let node = self.hands_over_by_itself(effect, first)?;
+        Some(view(effect, format!("{node} had decided to hand over")))
     }
 
     /// The event with which a chain goes on. A major one is a cause in itself.
@@ -199,8 +214,14 @@ impl RunLog {
         Some(event)
     }
 
-    /// Why a step took place that began with the event `first`, and led to `effect`.
-    fn cause(&self, start: StepStart, first: &Event, effect: &Event) -> Cause {
+    /// Why a step took place that began with the event `first`, and led to `effect`. The chain is about `shard`.
+    fn cause(
+        &self,
+        start: StepStart,
+        first: &Event,
+        effect: &Event,
+        shard: Option<ShardId>,
+    ) -> Cause {
         if let EventKind::MessageDelivered { id, kind, reply, from, to, .. } = first.kind {
             let text = format!("{to} got {}", describe_message(kind, reply, from, to));
             return Cause::after(text, self.sending_event(id, first.seq));
@@ -212,6 +233,12 @@ impl RunLog {
             return Cause::first(text.into());
         }
         let actor = actor(&first.kind);
+        let timeout = |took| match first.kind {
+            EventKind::SteppedDown { node, shard: lost, .. } => {
+                self.lost_quorum(node, shard.unwrap_or(lost), first)
+            }
+            _ => self.timeout(first, effect, took),
+        };
         let (mut step, mut until) = (start, first.time);
         // Steps without events only pass work on.
         loop {
@@ -221,18 +248,18 @@ impl RunLog {
                 Trigger::Sleep(timer) => (timer, true),
                 Trigger::Work(timer) => (timer, false),
                 Trigger::Foreign if is_campaign(&effect.kind) => {
-                    return self.timeout(first, effect, Duration::ZERO);
+                    return timeout(Duration::ZERO);
                 }
                 Trigger::Foreign => return Cause::first(format!("a timer of {actor} fired")),
             };
             let Some(before) = self.starts.with_timer(timer) else {
                 return match self.is_recorded {
-                    true => self.timeout(first, effect, Duration::ZERO),
+                    true => timeout(Duration::ZERO),
                     false => Cause::first(format!("a timer of {actor} fired")),
                 };
             };
             if is_sleep && until.since(before.time) > WORK_MAX {
-                return self.timeout(first, effect, until.since(before.time));
+                return timeout(until.since(before.time));
             }
             (step, until) = (before, before.time);
             if step.has_events {
@@ -240,15 +267,17 @@ impl RunLog {
             }
         }
         let took = first.time.since(step.time);
+        let is_node = !is_of_placement(&first.kind) && !is_of_client(&first.kind);
         let text = match start.trigger {
             _ if took <= YIELD_MAX => String::new(),
-            Trigger::Work(_) => format!("{actor} flushed its disk in {}", format_duration(took)),
-            _ if is_of_placement(&first.kind) => {
-                format!("placement had waited for {}", format_duration(took))
+            Trigger::Work(timer) => {
+                let began = self.starts.with_timer(timer).map_or(step.time, |step| step.time);
+                format!("{actor} flushed its disk in {}", format_duration(first.time.since(began)))
             }
+            _ if !is_node => format!("{actor} had waited for {}", format_duration(took)),
             _ => format!("{actor} finished serving a request after {}", format_duration(took)),
         };
-        let is_turn = matches!(start.trigger, Trigger::Sleep(_)) && !is_of_placement(&first.kind);
+        let is_turn = matches!(start.trigger, Trigger::Sleep(_)) && is_node;
         Cause { text, before: Some(step.event), is_turn }
     }
 
@@ -266,13 +295,20 @@ impl RunLog {
         invoked.filter(|seq| *seq >= first.seq).and_then(|seq| self.kept_event(seq))
     }
 
+    /// Why a node stepped down in the step that begins with `first`. It does so in all its shards at once.
+    fn lost_quorum(&self, node: NodeId, wanted: ShardId, first: &Event) -> Cause {
+        let mut shard = first.kind.shard().unwrap_or(wanted);
+        self.trace.for_each_since(first.seq, |event| {
+            let is_wanted = matches!(event.kind, EventKind::SteppedDown { node: on, shard, .. } if (on, shard) == (node, wanted));
+            shard = if is_wanted && event.time == first.time { wanted } else { shard };
+        });
+        let text = format!("{node} had lost contact with the quorum of {shard}");
+        Cause::after(text, self.silencing_fault(None, node, first))
+    }
+
     /// Why a sleep that took this long ended in `effect`.
     fn timeout(&self, first: &Event, effect: &Event, took: Duration) -> Cause {
         use EventKind as E;
-        if let E::SteppedDown { node, shard, .. } = first.kind {
-            let text = format!("{node} had lost contact with the quorum of {shard}");
-            return Cause::after(text, self.silencing_fault(None, node, first));
-        }
         match effect.kind {
             E::MessageSent {
                 kind: MessageKind::Vote | MessageKind::PreVote,
@@ -290,9 +326,12 @@ impl RunLog {
                 from,
                 ..
             } => Cause::first(format!("the next heartbeat of {from} was due")),
-            E::MessageSent { kind: MessageKind::Placement, reply: false, from, .. } => {
-                Cause::first(format!("the next report of {from} was due"))
-            }
+            E::MessageSent {
+                kind: MessageKind::Placement,
+                reply: false,
+                from: from @ Endpoint::Node(_),
+                ..
+            } => Cause::first(format!("the next report of {from} was due")),
             _ if self.is_recorded => Cause::first(String::new()),
             _ => Cause::first(format!(
                 "{} had waited for {} ms",
@@ -321,7 +360,8 @@ impl RunLog {
             _ => false,
         });
         let changed = self.last_event(first.seq, |kind| {
-            matches!(kind, E::RoleChanged { node: on, shard: of, .. } if (*on, *of) == (node, shard))
+            matches!(kind, E::RoleChanged { .. } | E::TransferStarted { .. })
+                && (kind.node(), kind.shard()) == (Some(node), Some(shard))
         });
         let last = heard.max(changed).and_then(|seq| self.kept_event(seq));
         let Some(last) = last else {
@@ -342,8 +382,8 @@ impl RunLog {
         }
     }
 
-    /// The last fault that kept messages from `to`: those of one node since about the time when the last one
-    /// arrived, or those of any.
+    /// The fault that kept messages from `to`. For those of one node, it is the first since about the time when the last
+    /// one arrived; for those of any node, it is the last.
     fn silencing_fault(
         &self,
         from: Option<(NodeId, Time)>,
@@ -352,7 +392,7 @@ impl RunLog {
     ) -> Option<u64> {
         use EventKind as E;
         let is_from = |node: &NodeId| from.map_or(*node != to, |(from, _)| *node == from);
-        let fault = self.last_event(first.seq, |kind| match kind {
+        let is_fault = |kind: &E| match kind {
             E::NodeCrashed { node, .. }
             | E::ProcessEnded { node, .. }
             | E::NodePaused { node }
@@ -361,13 +401,19 @@ impl RunLog {
             | E::DiskFilled { node } => is_from(node),
             E::SteppedDown { node, .. } => from.is_some() && is_from(node),
             E::LinkCut { traffic } | E::LinkHeld { traffic } => {
-                is_from(&traffic.from) && traffic.to == to
+                is_from(&traffic.from) && traffic.to == to || from.is_none() && traffic.from == to
             }
             _ => false,
+        };
+        let Some((_, heard)) = from else { return self.last_event(first.seq, is_fault) };
+        let mut fault = None;
+        self.trace.for_each_since(0, |event| {
+            if event.seq < first.seq && event.time + LAST_ARRIVALS >= heard && is_fault(&event.kind)
+            {
+                fault.get_or_insert(event.seq);
+            }
         });
-        let is_recent =
-            |fault: &Event| from.is_none_or(|(_, heard)| fault.time + LAST_ARRIVALS >= heard);
-        fault.and_then(|seq| self.kept_event(seq)).filter(is_recent).map(|fault| fault.seq)
+        fault
     }
 
     /// The last kept event before number `before` for which `is_it` holds.
@@ -387,10 +433,22 @@ impl RunLog {
             return "a command was given".into();
         };
         let mut text = format!("a command was given: {}", command.name().replace('_', " "));
-        if let Command::Phase { phase } = command {
-            text += &format!(" {phase}");
+        match command {
+            Command::Phase { phase } => text += &format!(" {phase}"),
+            Command::Merge { shard, with } => text += &format!(" {shard} {with}"),
+            Command::Split { shard, .. }
+            | Command::Move { shard, .. }
+            | Command::TransferLeader { shard, .. } => {
+                text += &format!(" {shard}");
+            }
+            _ => {}
         }
+        let first_learner = match command {
+            Command::Move { learners, .. } => learners.first(),
+            _ => None,
+        };
         for node in command.nodes() {
+            text += if first_learner == Some(&node) { " learners" } else { "" };
             text += &format!(" {node}");
         }
         text
@@ -436,9 +494,13 @@ fn view(event: &Event, text: String) -> CauseView {
 
 /// A message as its receiver sees it, such as `n1's answer to its append`.
 fn describe_message(kind: MessageKind, reply: bool, from: Endpoint, to: Endpoint) -> String {
+    let is_client = |end| matches!(end, Endpoint::Client(_));
     let what = match (kind, to) {
         (MessageKind::Vote, _) => "request for a vote".into(),
         (MessageKind::PreVote, _) => "request for a pre-vote".into(),
+        (MessageKind::Placement, _) if is_client(from) || is_client(to) => {
+            "request for a route".into()
+        }
         (MessageKind::Placement, to) if (to == Endpoint::Placement) != reply => "report".into(),
         (MessageKind::Placement, _) => "order".into(),
         _ => kind.to_string(),
@@ -480,6 +542,20 @@ fn is_campaign(kind: &EventKind) -> bool {
         kind,
         EventKind::MessageSent { kind: Vote | PreVote, reply: false, .. }
             | EventKind::RoleChanged { role: Role::Candidate, .. }
+    )
+}
+
+/// Whether this only had to wait for its step: a reply to a client, or what placement does next.
+fn only_waited(kind: &EventKind) -> bool {
+    matches!(kind, EventKind::MessageSent { reply: true, to: Endpoint::Client(_), .. })
+        || is_of_placement(kind)
+}
+
+fn is_of_client(kind: &EventKind) -> bool {
+    use EventKind as E;
+    matches!(
+        kind,
+        E::MessageSent { from: Endpoint::Client(_), .. } | E::Invoked { .. } | E::Completed { .. }
     )
 }
 

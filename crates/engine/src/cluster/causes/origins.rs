@@ -4,8 +4,7 @@
 //! chain of messages alone would lead from a split to the write of some client. Instead, the chain goes on with the
 //! proposal of the split, the order of placement, the client's request, or the campaign for a higher term.
 
-use super::{RunLog, StepStart, Trigger};
-use crate::command::Command;
+use super::{RunLog, StepStart};
 use crate::event::{Event, EventKind, Role};
 use crate::id::{ClientId, NodeId, ShardId};
 use crate::traffic::{Endpoint, MessageKind};
@@ -19,17 +18,13 @@ impl RunLog {
             // What a node does at once when it gets an order comes from that order.
             return Some(first.seq);
         }
+        if let Some(order) = self.order_for(effect) {
+            return Some(order);
+        }
         match &effect.kind {
-            E::RoleChanged { shard, .. } if self.changes_learner(effect) => {
-                self.last_order(*shard, effect.seq)
+            E::RoleChanged { role: Role::Follower | Role::Learner, .. } => {
+                self.campaign_for(effect)
             }
-            E::RoleChanged { shard, role: Role::Follower | Role::Learner, term, .. } => self
-                .last_event(effect.seq, |kind| match kind {
-                    E::RoleChanged { shard: of, role: Role::Candidate, term: new, .. } => {
-                        (of, new) == (shard, term)
-                    }
-                    _ => false,
-                }),
             E::RoleChanged { node, shard, role: Role::Candidate, .. }
             | E::MessageSent {
                 kind: MessageKind::Vote,
@@ -48,25 +43,16 @@ impl RunLog {
                     matches!(*kind, E::MessageDelivered { kind, reply: false, shard, from, to, .. } if (kind, shard, from, to) == request)
                 })
             }
-            E::StaleRefused { node, shard, .. } => {
+            E::StaleRefused { node, shard, epoch, current, .. } => {
                 let here = (Some(*node), Some(*shard));
-                let is_change =
-                    |kind: &E| changes_shard(kind) && (kind.node(), kind.shard()) == here;
+                let is_change = |kind: &E| {
+                    let keeps_version = matches!(kind, E::MembershipApplied { .. });
+                    changes_shard(kind)
+                        && keeps_version == (epoch.version == current.version)
+                        && (kind.node(), kind.shard()) == here
+                };
                 self.origin_of_entry(&self.kept_event(self.last_event(effect.seq, is_change)?)?)
             }
-            E::SplitProposed { node, shard, .. }
-            | E::SplitDropped { node, shard }
-            | E::TransferStarted { node, shard, .. }
-            | E::MergeProposed { node, shard, .. }
-            | E::MergeDropped { node, shard }
-            | E::MessageSent {
-                reply: true,
-                shard: Some(shard),
-                from: Endpoint::Node(node),
-                to: Endpoint::Placement,
-                ..
-            } => self.open_order(*node, *shard, effect.seq),
-            E::PlacementStep { shard, .. } => self.command_for(*shard, effect.seq),
             E::MessageSent { reply: true, to: Endpoint::Client(client), .. } => {
                 self.last_request(*client, effect.seq)
             }
@@ -98,67 +84,86 @@ impl RunLog {
             | E::MergeApplied { .. }
             | E::ShardFenced { .. }
             | E::ShardThawed { .. } => self.merge_proposal(effect),
-            E::MembershipApplied { descriptor, .. } => {
-                self.last_order(descriptor.shard, effect.seq)
-            }
+            E::MembershipApplied { .. } => self.order_for(effect),
             _ => None,
         }
     }
 
-    /// The origin of the last change to a shard that this step applied. All that follows from a split, such as the
+    /// The origin of the last change to `shard` that this step applied. All that follows from a split, such as the
     /// election in the new shard, begins in such a step.
-    pub(super) fn origin_of_step(&self, start: StepStart) -> Option<u64> {
+    pub(super) fn origin_of_step(&self, start: StepStart, shard: ShardId) -> Option<u64> {
         let events = start.event..self.starts.next_event_after(start).unwrap_or(u64::MAX);
-        let mut change = None;
-        self.trace.for_each_since(start.event.saturating_sub(1), |event| {
-            if events.contains(&event.seq) && changes_shard(&event.kind) {
-                change = Some(event.clone());
-            }
-        });
-        self.origin_of_entry(&change?)
-    }
-
-    /// Whether a replica becomes a learner or stops being one. That comes from a change of members, not from an election.
-    fn changes_learner(&self, effect: &Event) -> bool {
-        let learner = |kind: &EventKind| match *kind {
-            EventKind::RoleChanged { shard, replica, role, .. } => {
-                Some(((shard, replica), role == Role::Learner))
-            }
-            _ => None,
+        let is_change = |kind: &EventKind| changes_shard(kind) && concerns(kind, shard);
+        let change = self.last_event(events.end, is_change).filter(|at| events.contains(at))?;
+        // A replica that is loaded from its disk applies its old entries again.
+        let is_load = |kind: &EventKind| {
+            use EventKind as E;
+            matches!(kind, E::NodeStarted { .. } | E::ReplicaWoke { .. } | E::SteppedDown { .. })
         };
-        let Some((own, is_learner)) = learner(&effect.kind) else { return false };
-        let before =
-            self.last_event(effect.seq, |kind| learner(kind).is_some_and(|(of, _)| of == own));
-        let before = before.and_then(|seq| learner(&self.kept_event(seq)?.kind));
-        is_learner != before.is_some_and(|(_, was_learner)| was_learner)
+        if self.last_event(change, is_load).is_some_and(|at| events.contains(&at)) {
+            return None;
+        }
+        self.origin_of_entry(&self.kept_event(change)?)
     }
 
-    /// The last step that placement has ordered for this shard.
-    fn last_order(&self, shard: ShardId, before: u64) -> Option<u64> {
-        self.last_event(
-            before,
-            |kind| matches!(*kind, EventKind::PlacementStep { shard: of, .. } if of == shard),
-        )
+    /// Where the work began that waited for a timer of its node. The step with the event `created` made that timer, and
+    /// the step with the event `fired` ended it. All shards of a node share its disk: if the timer was made for another
+    /// shard, this is the last major event or message of the cluster that the node had for `shard`.
+    pub(super) fn work_of_shard(
+        &self,
+        created: u64,
+        fired: &Event,
+        shard: Option<ShardId>,
+    ) -> Option<u64> {
+        let (Some(shard), Some(node)) = (shard, fired.kind.node()) else { return Some(created) };
+        let is_own = self.kept_event(created)?.kind.shard().is_none_or(|of| of == shard);
+        let start = self.starts.with_event(created)?;
+        if is_own || self.origin_of_step(start, shard).is_some() {
+            return Some(created);
+        }
+        self.last_event(fired.seq, |kind| {
+            let is_input = kind.is_major()
+                || matches!(
+                    kind,
+                    EventKind::MessageDelivered {
+                        from: Endpoint::Node(_) | Endpoint::Placement,
+                        ..
+                    }
+                );
+            is_input && kind.node() == Some(node) && concerns(kind, shard)
+        })
     }
 
-    /// The leader that starts a transfer with `effect`, if nobody has ordered that. No event shows why it does.
-    pub(super) fn hands_over_by_itself(&self, effect: &Event, first: &Event) -> Option<NodeId> {
-        let EventKind::TransferStarted { node, shard, .. } = effect.kind else { return None };
-        let follows_message = matches!(first.kind, EventKind::MessageDelivered { .. });
-        (follows_message && self.open_order(node, shard, effect.seq).is_none()).then_some(node)
-    }
-
-    /// The arrival of placement's last order about this shard, unless the node has answered it.
-    fn open_order(&self, node: NodeId, shard: ShardId, before: u64) -> Option<u64> {
+    /// The campaign for the term that a replica follows from `effect` on, unless the replica has seen that term before.
+    fn campaign_for(&self, effect: &Event) -> Option<u64> {
         use EventKind as E;
-        let order = (Endpoint::Placement, Endpoint::Node(node), Some(shard));
-        let arrived = self.last_event(before, |kind| {
-            matches!(*kind, E::MessageDelivered { reply: false, from, to, shard, .. } if (from, to, shard) == order)
+        let E::RoleChanged { node, shard, term, .. } = effect.kind else { return None };
+        let last = self.last_event(effect.seq, |kind| match *kind {
+            E::RoleChanged { node: on, shard: of, role, term: new, .. } => {
+                (of, new) == (shard, term) && (role == Role::Candidate || on == node)
+            }
+            _ => false,
         });
-        let answered = self.last_event(before, |kind| {
-            matches!(*kind, E::MessageSent { reply: true, from, to, shard, .. } if (to, from, shard) == order)
+        let is_campaign =
+            |event: &Event| matches!(event.kind, E::RoleChanged { role: Role::Candidate, .. });
+        self.kept_event(last?).filter(is_campaign).map(|event| event.seq)
+    }
+
+    /// The first message that brought a follower the term of this campaign, if it came from the candidate.
+    pub(super) fn news_of_campaign(&self, effect: &Event, campaign: u64) -> Option<u64> {
+        use EventKind as E;
+        let E::RoleChanged { node, shard, .. } = effect.kind else { return None };
+        let E::RoleChanged { node: candidate, .. } = self.kept_event(campaign)?.kind else {
+            return None;
+        };
+        let wanted = (Endpoint::Node(candidate), Endpoint::Node(node), Some(shard));
+        let mut first = None;
+        self.trace.for_each_since(campaign, |event| {
+            if matches!(event.kind, E::MessageDelivered { reply: false, from, to, shard, .. } if (from, to, shard) == wanted) {
+                first.get_or_insert(event.seq);
+            }
         });
-        arrived.filter(|_| arrived > answered)
+        first.filter(|at| *at < effect.seq)
     }
 
     /// The arrival of the transfer that a replica follows when it campaigns. It first waits for the leader's last entries.
@@ -243,33 +248,6 @@ impl RunLog {
         });
         waiting.first().map(|(_, seq)| *seq)
     }
-
-    /// The command that changed the layout of a shard, unless placement has carried it out before.
-    fn command_for(&self, shard: ShardId, before: u64) -> Option<u64> {
-        let is_about = |command: &Command| match command {
-            Command::NextPhase | Command::Phase { .. } => true,
-            Command::Split { shard: of, .. }
-            | Command::Move { shard: of, .. }
-            | Command::TransferLeader { shard: of, .. } => *of == shard,
-            Command::Merge { shard: of, with } => [*of, *with].contains(&shard),
-            _ => false,
-        };
-        let reached = self.last_event(before, |kind| match *kind {
-            EventKind::PlacementReached { shard: of } => of == shard,
-            EventKind::MergeCompleted { left, right }
-            | EventKind::MergeCancelled { left, right, .. } => [left, right].contains(&shard),
-            _ => false,
-        });
-        let command = self.starts.0.iter().rev().find(|start| match start.trigger {
-            Trigger::Command(index) => {
-                let command = self.commands.get(index);
-                start.event < before && command.is_some_and(|timed| is_about(&timed.command))
-            }
-            _ => false,
-        });
-        let event = command.filter(|start| start.has_events)?.event;
-        Some(event).filter(|at| reached.is_none_or(|reached| reached < *at))
-    }
 }
 
 /// Whether a replica applied an entry that changes the range, the members or the version of its shard.
@@ -284,4 +262,13 @@ fn changes_shard(kind: &EventKind) -> bool {
             | E::ShardThawed { .. }
             | E::MembershipApplied { .. }
     )
+}
+
+/// Whether an event is about this shard, also as the child of a split or as a part of a merge.
+fn concerns(kind: &EventKind, shard: ShardId) -> bool {
+    match kind {
+        EventKind::SplitApplied { child, .. } if child.shard == shard => true,
+        EventKind::MergeApplied { absorbed, .. } if absorbed.shard == shard => true,
+        kind => kind.shard() == Some(shard),
+    }
 }
