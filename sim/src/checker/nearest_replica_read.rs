@@ -121,7 +121,10 @@ impl Property for NearestReplicaRead {
                 let voters = shard.members.iter().filter(|member| member.voter);
                 voters.map(|member| member.node).collect()
             };
-            self.voters = state.shards.iter().map(|shard| (shard.shard, voters(shard))).collect();
+            self.voters.clear();
+            for shard in &state.shards {
+                self.voters.insert(shard.shard, voters(shard));
+            }
         }
         Ok(())
     }

@@ -1,7 +1,5 @@
 //! Summarizes sleeping shards as ranges if there are many shards. They would hide the others.
 
-use litemap::LiteMap;
-
 use super::ClusterSnapshot;
 use crate::view::SleepingRangeView;
 use shardscope_core::id::{ReplicaAddress, ShardId};
@@ -15,8 +13,9 @@ pub(super) fn summarize(snapshot: &mut ClusterSnapshot) -> Vec<SleepingRangeView
         return Vec::new();
     }
     let awake = snapshot.replicas.iter().filter(|r| !r.is_asleep).map(|r| r.address.shard);
-    let awake: LiteMap<ShardId, ()> = awake.map(|shard| (shard, ())).collect();
-    let is_awake = |shard: ShardId| awake.contains_key(&shard);
+    let mut awake: Vec<u64> = awake.map(|shard| shard.0).collect();
+    awake.sort_unstable();
+    let is_awake = |shard: ShardId| awake.binary_search(&shard.0).is_ok();
     for replica in snapshot.replicas.iter().filter(|r| !is_awake(r.address.shard)) {
         let ReplicaAddress { node, .. } = replica.address;
         if let Some(node) = snapshot.nodes.iter_mut().find(|n| n.id == node.0) {
