@@ -383,18 +383,27 @@ test('Play during the start of a scenario still stops at its violation', async (
   await expect(page.locator('#violation .soft')).toContainText(`${here} ·`);
 });
 
-test('the run as a script gives the same digest', async ({ page }) => {
+test('the run as a script does the same again, at rounded times', async ({ page }) => {
   await open(page);
   await runPhases(page, 2);
   await select(page, 'node:3');
   await clickAndMove(page, 'Crash');
-  const crashed = await digest(page);
+  const time = page.getByTestId('time');
+  const crashedMs = Math.ceil(Number(await time.getAttribute('data-ns')) / 1e6);
   await openTab(page, 'Script');
   await page.locator('#script-of-run').click();
-  await expect(page.locator('#script-text')).toHaveValue(/crash n3/);
+  await expect(page.locator('#script-text')).toHaveValue(
+    new RegExp(`^phase 1\\nat [\\d.]+ s phase 2\\nat ${crashedMs / 1000} s crash n3\\n$`),
+  );
+  // An edited script is not written again. The reset keeps the old run from passing for the new one.
+  await page.locator('#script-text').press('End');
+  await page.locator('#script-text').press('Enter');
+  await button(page, 'Reset').click();
+  await expect(columnOf(page, 3)).toHaveText('n3');
   await page.locator('#script-restart').click();
-  await expect(page.getByTestId('digest')).toHaveText(crashed);
+  await expect(columnOf(page, 3)).toHaveText('n3 down');
   await expect(button(page, 'Play')).toBeVisible();
+  await expect(time).toHaveAttribute('data-ns', String(crashedMs * 1e6));
 });
 
 test('pressing an event goes to its moment and lists its causes', async ({ page }) => {
@@ -406,6 +415,7 @@ test('pressing an event goes to its moment and lists its causes', async ({ page 
   const causes = line.getByRole('list', { name: 'What it came from' }).getByRole('listitem');
   await expect(causes.last()).toContainText(/a command was given|had waited|a timer/);
   await expect.poll(() => causes.count()).toBeGreaterThan(1);
+  await expect(line).toContainText('Inferred from messages and timers');
   const at = Number((await line.locator('b').first().textContent()) ?? '') * 1e9;
   const now = Number(await page.getByTestId('time').getAttribute('data-ns'));
   expect(Math.abs(now - at)).toBeLessThan(1e5);
