@@ -36,15 +36,20 @@ fn run(folder: &Path, arguments: &[&str]) -> Result<String, String> {
     if output.status.success() { Ok(text(output.stdout)) } else { Err(text(output.stderr)) }
 }
 
-/// The text has these parts in this order, and none of the `absent` ones. The report has the date, and the same parts.
+/// As [`check_on`], for the recordings that were made on 2026-12-26.
 fn check(name: &str, parts: &[&str], absent: &[&str]) {
+    check_on("2026-12-26", name, parts, absent);
+}
+
+/// The text has these parts in this order, and none of the `absent` ones. The report has the date, and the same parts.
+fn check_on(date: &str, name: &str, parts: &[&str], absent: &[&str]) {
     let folder = TempDir::new().expect("the system has a temporary folder");
     unpack(name, folder.path());
     let text = run(folder.path(), &["."]).expect("they are recordings");
     let report = std::fs::read_to_string(folder.path().join("report.md"))
         .expect("it was written")
         .replace('\u{a0}', " ");
-    assert!(report.starts_with("# 2026-12-"), "{report}");
+    assert!(report.starts_with(&format!("# {date}")), "{report}");
     let mut rest = text.as_str();
     for part in parts {
         rest = rest.split_once(part).unwrap_or_else(|| panic!("{part:?} is missing:\n{text}")).1;
@@ -103,7 +108,8 @@ fn an_error_comes_first_and_is_no_crash() {
 /// The shard was frozen for the last 100 ms of its life, which is too short for an outage.
 #[test]
 fn a_wait_does_not_last_beyond_the_end_of_the_recordings() {
-    check("merged_soon", &["n2 led", "it was merged into another one"], &["No write completed"]);
+    let parts = ["n2 led", "it was merged into another one"];
+    check_on("2026-12-29", "merged_soon", &parts, &["No write completed"]);
 }
 
 #[test]

@@ -135,6 +135,7 @@ fn a_time_without_a_leader_goes_on_after_a_write_that_succeeded() {
     let missing_ms = (state.from_ns / MS..end_ns / MS).filter(is_missing).count();
     // Writes succeed from the log for a moment.
     assert!(missing_ms < 200, "{missing_ms} ms of {state:?}: {listed:?}");
+    assert!(!is_missing(&(end_ns / MS)), "the end of {state:?}: {listed:?}");
 }
 
 #[test]
