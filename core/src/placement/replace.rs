@@ -31,7 +31,7 @@ impl Placement {
         for layout in shards.iter().filter_map(|shard| self.0.store.layout(shard.shard)) {
             nodes.extend(layout.nodes());
         }
-        nodes.sort_unstable();
+        crate::insertion_sort::by_key(&mut nodes, |node| *node);
         nodes.dedup();
         nodes.retain(|node| self.silence(*node) >= after);
         for lost in nodes {
