@@ -136,7 +136,7 @@ pub enum EventKind {
     },
     /// A replica was destroyed. Its id is never reused.
     ReplicaDestroyed { node: NodeId, shard: ShardId, replica: ReplicaId, epoch: Epoch },
-    /// A leader lost contact to its quorum and restarted as a follower.
+    /// A leader restarted as a follower, because it had lost contact with its quorum or could not complete a transfer.
     SteppedDown { node: NodeId, shard: ShardId, replica: ReplicaId },
     /// A replica's role or term changed.
     RoleChanged { node: NodeId, shard: ShardId, replica: ReplicaId, role: Role, term: u64 },

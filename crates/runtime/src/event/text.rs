@@ -109,7 +109,7 @@ fn replica(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
         E::ReplicaSlept { node, shard, .. } => write!(f, "{node} lets {shard} sleep"),
         E::ReplicaWoke { node, shard, .. } => write!(f, "{node} wakes {shard}"),
         E::SteppedDown { node, shard, .. } => {
-            write!(f, "{node} stepped down as leader of {shard}: no quorum answers")
+            write!(f, "{node} stepped down as leader of {shard}")
         }
         E::RoleChanged { node, shard, role, .. } if f.alternate() => match role {
             Role::Leader => write!(f, "{node} leads {shard}"),
