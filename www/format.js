@@ -130,3 +130,7 @@ export function roleWord(role) {
 export function hue(shard) {
   return shard === null ? 'hue-none' : `hue-${(shard - 1) % 8}`;
 }
+
+/** Shown below every chain of causes. */
+export const CAUSES_NOTE =
+  'Inferred from messages and timers. Where work overlaps, a step can be wrong.';

@@ -1,7 +1,7 @@
 // The Events panel: the major events, newest first. Pressing one goes to its moment and lists its causes.
 
 import { byId, setAttribute } from '../dom.js';
-import { hue, timeOfDay } from '../format.js';
+import { CAUSES_NOTE, hue, timeOfDay } from '../format.js';
 import { shardOf } from '../selection.js';
 import { guard, html, nothing, render, repeat } from '../vendor/lit-html.js';
 
@@ -61,7 +61,8 @@ export class Events {
 function drawCauses(causes) {
   return html`<ol class="causes" aria-label="What it came from">
     ${causes.map(({ timeNs, text }) => html`<li><b>${seconds(timeNs)}</b> ${text}</li>`)}
-  </ol>`;
+  </ol>
+  <p class="causes soft">${CAUSES_NOTE}</p>`;
 }
 
 /** @param {number} ns */

@@ -2,7 +2,7 @@
 // selected event.
 
 import { fieldOf } from '../dom.js';
-import { span } from '../format.js';
+import { CAUSES_NOTE, span } from '../format.js';
 import { html, nothing } from '../vendor/lit-html.js';
 
 /** @import { Cause, State, Tab } from '../types.d.ts' */
@@ -83,5 +83,6 @@ export function drawCauses(causes) {
   return html`<h2>What led to it?</h2>
     <ol class="cause-list">
       ${causes.map((cause) => html`<li><b>+${since(cause)} ms</b> ${cause.text}</li>`)}
-    </ol>`;
+    </ol>
+    <p class="soft">${CAUSES_NOTE}</p>`;
 }

@@ -157,7 +157,7 @@ impl Node {
                 operations.serving.set(false);
                 return;
             };
-            self.0.context.runtime.sleep(operations.service_time).await;
+            self.0.context.runtime.serve_for(operations.service_time).await;
             self.start_serving(next);
         }
     }

@@ -124,6 +124,19 @@ impl Trace {
         inner.kept.range(inner.first_after(seq)..).for_each(read);
     }
 
+    /// The number of the first kept event after `seq` for which `is_it` holds.
+    pub fn first_match(&self, seq: u64, is_it: &mut dyn FnMut(&Event) -> bool) -> Option<u64> {
+        let inner = self.0.borrow();
+        inner.kept.range(inner.first_after(seq)..).find(|event| is_it(event)).map(|event| event.seq)
+    }
+
+    /// The number of the last kept event before `seq` for which `is_it` holds. The search goes backwards.
+    pub fn last_match(&self, seq: u64, is_it: &mut dyn FnMut(&Event) -> bool) -> Option<u64> {
+        let inner = self.0.borrow();
+        let earlier = inner.kept.range(..inner.first_after(seq.saturating_sub(1)));
+        earlier.rev().find(|event| is_it(event)).map(|event| event.seq)
+    }
+
     /// The sequence number of the last event.
     pub fn seq(&self) -> u64 {
         self.0.borrow().seq

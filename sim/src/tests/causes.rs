@@ -63,6 +63,108 @@ fn an_election_leads_to_the_fault_that_silenced_the_leader() {
     }
 }
 
+/// Given a fault that silences the leader, among others that are over, harmless or elsewhere, then the leader's
+/// step-down and the first campaign lead to that fault.
+#[test]
+fn a_silence_leads_to_its_own_fault() {
+    let faults = [
+        ("isolate n1", "isolate"),
+        ("cut n1 n2; cut n1 n3", "cut n1"),
+        ("hold n1 n2 shard_a; hold n1 n3 shard_a", "hold n1"),
+        ("slow_link n1 n2 by_ns=5s; slow_link n1 n3 by_ns=5s", "slow link n1"),
+        ("lossy_link n1 n2 loss_permille=1000; lossy_link n1 n3 loss_permille=1000", "lossy link"),
+        ("cut n2 n1; cut n3 n1", "cut n"),
+        ("crash n2; crash n3", "crash n"),
+        ("pause n2; pause n3", "pause n"),
+    ];
+    let before = "crash n2; after 100 ms restart n2; after 500 ms cut n1 n3; after 50 ms heal";
+    let after = "crash n5; after 50 ms hold n1 n2 shard_b; slow_link n3 n1 by_ns=1ms; pause n4";
+    for (seed, (fault, name)) in (7..).zip(faults) {
+        let script = format!(
+            "split shard_a 101; after 200 ms move shard_a n1 n2 n3 learners n4; after 500 ms {before}; \
+             at 3 s {fault}; after 250 ms {after}; wait 3 s"
+        );
+        let run = run(seed, &script);
+        let kept = kept_events(&run);
+        let first = |text: &str| {
+            let is_it = |event: &&Event| event.kind.to_string().contains(text);
+            kept.iter().filter(|event| event.time.as_nanos() > 3_000_000_000).find(is_it)
+        };
+        let step_down = first("n1 stepped down as leader of shard_a").expect(fault);
+        for event in [step_down].into_iter().chain(first("campaigns for shard_a")) {
+            let causes = run.causes_of(event.seq);
+            let start = causes.last().expect("it has a cause");
+            let is_fault = start.time_ns == 3_000_000_000 && start.text.contains(name);
+            assert!(is_fault, "{fault}: {}: {causes:#?}", event.kind);
+        }
+    }
+}
+
+#[test]
+fn a_leader_that_cannot_hand_over_has_not_lost_its_quorum() {
+    let run = run(7, "at 3 s hold_disk n1; write 5 5; wait 4 s");
+    assert_traced(&run, "stepped down", "n1 had not completed the transfer of shard_a to n");
+}
+
+/// Given a node with an empty replica of the new shard, which is writing a vote while the node applies the split.
+#[test]
+fn a_replica_that_a_split_creates_late_leads_to_that_split() {
+    let script = "at 100 ms hold_apply n2 shard_a; split shard_a 101; at 500 ms slow_disk n2 40 ms; \
+                  at 600 ms transfer_leader shard_b n3; at 640 ms release_apply n2 shard_a; wait 500 ms";
+    let causes = causes_of_last(&run(7, script), "in the split");
+    let is_release = |text: &String| text.ends_with("given: release apply n2");
+    assert!(causes.last().is_some_and(is_release), "{causes:#?}");
+}
+
+#[test]
+fn a_follower_that_resumes_is_not_taken_for_the_leader() {
+    let run = run(7, "at 500 ms pause n2; crash n3; after 3 s resume n2; wait 4 s");
+    let causes = causes_of_last(&run, "campaigns");
+    assert!(!causes.iter().any(|text| text.contains("n2, the leader")), "{causes:#?}");
+}
+
+#[test]
+fn an_order_that_times_out_leads_to_its_command() {
+    let run = run(7, "at 500 ms crash n3; at 1 s transfer_leader shard_a n3; wait 2 s");
+    assert_traced(&run, "refused to transfer", "given: transfer leader shard_a n3");
+}
+
+/// Given a leader that waits between two offers of a snapshot, while it serves clients.
+#[test]
+fn a_pause_before_a_retry_serves_no_request() {
+    let run =
+        run(7, "load on; at 500 ms hold_disk n1; after 5 s load off; release_disk n1; wait 500 ms");
+    let causes = causes_of_last(&run, "installed the snapshot");
+    assert!(!causes.iter().any(|text| text.contains("serving a request")), "{causes:#?}");
+}
+
+#[test]
+fn of_two_candidates_in_one_term_the_chain_names_the_one_that_asked() {
+    let script =
+        "at 500 ms transfer_leader shard_a n2; after 1 ms transfer_leader shard_a n3; wait 1 s";
+    let causes = causes_of_last(&run(7, script), "n1 is a follower of shard_a in term 7");
+    let asks = |text: &String| Some(text.strip_suffix("'s request for a vote")?.to_owned());
+    let asked = causes.iter().find_map(asks).expect("a request brought the term");
+    let given = asked.replace("n1 got", "a command was given: transfer leader shard_a");
+    assert_eq!(causes.last(), Some(&given), "{causes:#?}");
+}
+
+#[test]
+fn the_snapshot_of_a_new_learner_leads_to_the_move() {
+    let script =
+        "load on; at 600 ms split shard_a 101; after 500 ms move shard_a n1 n2 n4; wait 300 ms";
+    assert_traced(&run(7, script), "installed the snapshot of shard_a", "given: move shard_a");
+}
+
+#[test]
+fn the_writes_of_clients_are_not_commands() {
+    let run = run(7, "at 1 s load on; wait 10 ms");
+    let kept = kept_events(&run);
+    let is_start = |event: &&Event| matches!(event.kind, EventKind::Invoked { .. });
+    let event = kept.iter().find(is_start).expect("a client starts");
+    assert_eq!(causes(&run, event), [event.kind.to_string()]);
+}
+
 /// The last cause of each major event after phase 1, apart from a client's repair of its route.
 fn starts_under_load(seed: u64, script: &str) -> Vec<(String, String)> {
     let mut run = run(seed, "phase 1");

@@ -41,6 +41,7 @@ impl RunLog {
             time: runtime.now(),
             trigger: Trigger::Start,
             created: (0, runtime.registered_timers()),
+            serving_timer: runtime.last_serving_timer(),
         });
         let checkpoints = Checkpoints::default();
         Self {
@@ -86,6 +87,7 @@ impl RunLog {
             time: now,
             trigger: Trigger::Command(self.commands.len() - 1),
             created: (created_before, self.runtime.registered_timers()),
+            serving_timer: self.runtime.last_serving_timer(),
         });
         Ok(())
     }
@@ -120,6 +122,7 @@ impl RunLog {
                 time: fired,
                 trigger: if is_sleep { Trigger::Sleep(timer) } else { Trigger::Work(timer) },
                 created: (created_before, self.runtime.registered_timers()),
+                serving_timer: self.runtime.last_serving_timer(),
             });
         }
         if has_events {

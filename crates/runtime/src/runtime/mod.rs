@@ -84,6 +84,8 @@ struct Inner {
     clock: Option<Box<dyn Clock>>,
     /// All timers due until this time have fired.
     fired_until: Cell<Time>,
+    /// See [`Runtime::last_serving_timer`].
+    last_serving_timer: Cell<u64>,
     /// Set by the shutdown. No task or timer is accepted afterwards.
     closed: Cell<bool>,
     /// Whether tasks are being polled. Polling is not reentrant.
@@ -128,6 +130,7 @@ impl Runtime {
             order,
             clock,
             fired_until: Cell::new(Time::ZERO),
+            last_serving_timer: Cell::new(u64::MAX),
             closed: Cell::new(false),
             running: Cell::new(false),
             polls_now: Cell::new(0),
@@ -248,6 +251,17 @@ impl Runtime {
         let owner = context::owner();
         let nanos = clock::saturating_nanos(duration);
         Sleep::new(self.clone(), owner, self.reading(owner.node).saturating_add_unsigned(nanos))
+    }
+
+    /// As [`Runtime::sleep`], for the time that a node needs to serve a request. Await it at once.
+    pub fn serve_for(&self, duration: Duration) -> Sleep {
+        self.0.last_serving_timer.set(self.registered_timers());
+        self.sleep(duration)
+    }
+
+    /// The serial number of the last timer of [`Runtime::serve_for`]; `u64::MAX` before the first.
+    pub fn last_serving_timer(&self) -> u64 {
+        self.0.last_serving_timer.get()
     }
 
     /// When the next timer fires. Ignores paused nodes.

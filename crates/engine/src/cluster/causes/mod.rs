@@ -6,11 +6,12 @@
 //! that created the timer. So it is enough to remember where each step started and which timers it
 //! created.
 //!
-//! Some causes are in no timer. A message can bring news of something that began elsewhere: see [`origins`]. And a
-//! timeout ends because somebody was silent: the chain goes on with the fault that silenced them.
+//! Timers do not show every cause. A message can carry work that began elsewhere: see [`origins`]. An election timeout
+//! expires because the leader was silent, so its cause is the fault that silenced the leader: see [`silences`].
 
 mod orders;
 mod origins;
+mod silences;
 
 use std::collections::VecDeque;
 use std::mem::take;
@@ -19,7 +20,7 @@ use std::time::Duration;
 use super::{RunLog, TimedCommand};
 use crate::command::Command;
 use crate::event::{Event, EventKind, Role};
-use crate::id::{NodeId, ShardId};
+use crate::id::ShardId;
 use crate::runtime::Time;
 use crate::time_text::{microseconds, milliseconds};
 use crate::trace::EVENTS_KEPT;
@@ -36,8 +37,6 @@ const STEPS_MAX: usize = EVENTS_KEPT;
 const WORK_MAX: Duration = Duration::from_millis(20);
 /// A shorter sleep only lets other tasks run.
 const YIELD_MAX: Duration = Duration::from_micros(10);
-/// Messages that were sent before a fault still arrive for about this long.
-const LAST_ARRIVALS: Duration = Duration::from_millis(100);
 
 /// The start of each step whose events the trace still keeps.
 #[derive(Default)]
@@ -53,6 +52,8 @@ pub(super) struct StepStart {
     pub(super) trigger: Trigger,
     /// The numbers of the timers that the step created: the first one, and the one after the last.
     pub(super) created: (u64, u64),
+    /// The number of the last timer so far with which a node served a request.
+    pub(super) serving_timer: u64,
 }
 
 /// What a step began with.
@@ -75,7 +76,7 @@ struct Cause {
     /// Empty if the step only let other tasks run.
     text: String,
     before: Option<u64>,
-    /// Whether a short sleep ended: nodes serve their clients one after the other, and sleep in between.
+    /// Whether a node finished serving a request. It serves its clients one after the other.
     is_turn: bool,
 }
 
@@ -195,7 +196,9 @@ impl RunLog {
     /// What started `effect` directly, whatever began its step: a client, a command for placement, or a leader.
     fn start_of_chain(&self, start: StepStart, first: &Event, effect: &Event) -> Option<CauseView> {
         if let Some(invoked) = self.started_operation(effect, first) {
-            let is_given = matches!(start.trigger, Trigger::Command(_));
+            // `load on` and the first phase only start the clients, which choose their own operations.
+            let is_given =
+                matches!(start.trigger, Trigger::Command(index) if !self.starts_clients(index));
             let given = if is_given { "a command was given: " } else { "" };
             return Some(view(&invoked, format!("{given}{}", invoked.kind)));
         }
@@ -207,7 +210,12 @@ impl RunLog {
         Some(view(effect, format!("{node} had decided to hand over")))
     }
 
-    /// The event with which a chain goes on. A major one is a cause in itself.
+    fn starts_clients(&self, index: usize) -> bool {
+        let command = self.commands.get(index).map(|timed| &timed.command);
+        matches!(command, Some(Command::Load { .. } | Command::NextPhase | Command::Phase { .. }))
+    }
+
+    /// The event from which the search continues. A major event is also listed as a cause.
     fn go_to_origin(&self, origin: u64, causes: &mut Vec<CauseView>) -> Option<Event> {
         let event = self.kept_event(origin)?;
         causes.extend(event.kind.is_major().then(|| view(&event, event.kind.to_string())));
@@ -233,9 +241,16 @@ impl RunLog {
             return Cause::first(text.into());
         }
         let actor = actor(&first.kind);
+        if matches!(start.trigger, Trigger::Sleep(_))
+            && let Some(order) = self.answered_order(effect)
+        {
+            // The timeout of an order starts again whenever the replica changes, so its timer says nothing.
+            let took = format_duration(first.time.since(order.time));
+            return Cause::after(format!("{actor} had waited for {took}"), Some(order.seq));
+        }
         let timeout = |took| match first.kind {
             EventKind::SteppedDown { node, shard: lost, .. } => {
-                self.lost_quorum(node, shard.unwrap_or(lost), first)
+                self.step_down(node, shard.unwrap_or(lost), first)
             }
             _ => self.timeout(first, effect, took),
         };
@@ -267,17 +282,18 @@ impl RunLog {
             }
         }
         let took = first.time.since(step.time);
-        let is_node = !is_of_placement(&first.kind) && !is_of_client(&first.kind);
+        let serves =
+            |timer| self.starts.with_timer(timer).is_some_and(|step| step.serving_timer == timer);
+        let is_turn = matches!(start.trigger, Trigger::Sleep(timer) if serves(timer));
         let text = match start.trigger {
             _ if took <= YIELD_MAX => String::new(),
             Trigger::Work(timer) => {
                 let began = self.starts.with_timer(timer).map_or(step.time, |step| step.time);
                 format!("{actor} flushed its disk in {}", format_duration(first.time.since(began)))
             }
-            _ if !is_node => format!("{actor} had waited for {}", format_duration(took)),
+            _ if !is_turn => format!("{actor} had waited for {}", format_duration(took)),
             _ => format!("{actor} finished serving a request after {}", format_duration(took)),
         };
-        let is_turn = matches!(start.trigger, Trigger::Sleep(_)) && is_node;
         Cause { text, before: Some(step.event), is_turn }
     }
 
@@ -293,17 +309,6 @@ impl RunLog {
             |kind| matches!(kind, EventKind::Invoked { client: of, .. } if *of == client),
         );
         invoked.filter(|seq| *seq >= first.seq).and_then(|seq| self.kept_event(seq))
-    }
-
-    /// Why a node stepped down in the step that begins with `first`. It does so in all its shards at once.
-    fn lost_quorum(&self, node: NodeId, wanted: ShardId, first: &Event) -> Cause {
-        let mut shard = first.kind.shard().unwrap_or(wanted);
-        self.trace.for_each_since(first.seq, |event| {
-            let is_wanted = matches!(event.kind, EventKind::SteppedDown { node: on, shard, .. } if (on, shard) == (node, wanted));
-            shard = if is_wanted && event.time == first.time { wanted } else { shard };
-        });
-        let text = format!("{node} had lost contact with the quorum of {shard}");
-        Cause::after(text, self.silencing_fault(None, node, first))
     }
 
     /// Why a sleep that took this long ended in `effect`.
@@ -341,90 +346,9 @@ impl RunLog {
         }
     }
 
-    /// Why a replica found that its shard has no leader.
-    fn election_timeout(&self, node: NodeId, shard: ShardId, first: &Event) -> Cause {
-        use EventKind as E;
-        let mut leader = None;
-        let heard = self.last_event(first.seq, |kind| match kind {
-            E::MessageDelivered {
-                kind: MessageKind::Append | MessageKind::Heartbeat | MessageKind::Snapshot,
-                reply: false,
-                shard: Some(of),
-                from: Endpoint::Node(from),
-                to: Endpoint::Node(to),
-                ..
-            } if (*of, *to) == (shard, node) => {
-                leader = Some(*from);
-                true
-            }
-            _ => false,
-        });
-        let changed = self.last_event(first.seq, |kind| {
-            matches!(kind, E::RoleChanged { .. } | E::TransferStarted { .. })
-                && (kind.node(), kind.shard()) == (Some(node), Some(shard))
-        });
-        let last = heard.max(changed).and_then(|seq| self.kept_event(seq));
-        let Some(last) = last else {
-            return Cause::first(format!("{node} had not heard from a leader of {shard}"));
-        };
-        let silent = first.time.since(last.time).as_millis();
-        match leader.filter(|_| heard > changed) {
-            Some(leader) => Cause::after(
-                format!(
-                    "{node} had heard nothing from {leader}, the leader of {shard}, for {silent} ms"
-                ),
-                self.silencing_fault(Some((leader, last.time)), node, first),
-            ),
-            None => Cause::after(
-                format!("{node} had waited {silent} ms for a leader of {shard}"),
-                Some(last.seq),
-            ),
-        }
-    }
-
-    /// The fault that kept messages from `to`. For those of one node, it is the first since about the time when the last
-    /// one arrived; for those of any node, it is the last.
-    fn silencing_fault(
-        &self,
-        from: Option<(NodeId, Time)>,
-        to: NodeId,
-        first: &Event,
-    ) -> Option<u64> {
-        use EventKind as E;
-        let is_from = |node: &NodeId| from.map_or(*node != to, |(from, _)| *node == from);
-        let is_fault = |kind: &E| match kind {
-            E::NodeCrashed { node, .. }
-            | E::ProcessEnded { node, .. }
-            | E::NodePaused { node }
-            | E::DiskHeld { node }
-            | E::StoreStuck { node }
-            | E::DiskFilled { node } => is_from(node),
-            E::SteppedDown { node, .. } => from.is_some() && is_from(node),
-            E::LinkCut { traffic } | E::LinkHeld { traffic } => {
-                is_from(&traffic.from) && traffic.to == to || from.is_none() && traffic.from == to
-            }
-            _ => false,
-        };
-        let Some((_, heard)) = from else { return self.last_event(first.seq, is_fault) };
-        let mut fault = None;
-        self.trace.for_each_since(0, |event| {
-            if event.seq < first.seq && event.time + LAST_ARRIVALS >= heard && is_fault(&event.kind)
-            {
-                fault.get_or_insert(event.seq);
-            }
-        });
-        fault
-    }
-
-    /// The last kept event before number `before` for which `is_it` holds.
+    /// The last kept event before number `before` for which `is_it` holds. The search goes backwards.
     fn last_event(&self, before: u64, mut is_it: impl FnMut(&EventKind) -> bool) -> Option<u64> {
-        let mut last = None;
-        self.trace.for_each_since(0, |event| {
-            if event.seq < before && is_it(&event.kind) {
-                last = Some(event.seq);
-            }
-        });
-        last
+        self.trace.last_match(before, &mut |event| is_it(&event.kind))
     }
 
     /// A command with its nodes, such as `crash n1`.
@@ -460,21 +384,14 @@ impl RunLog {
 
     /// The event with which a message was sent that was delivered by event `delivered`.
     fn sending_event(&self, mut message: u64, delivered: u64) -> Option<u64> {
-        let mut sent = Vec::new();
-        self.trace.for_each_since(0, |event| match event.kind {
-            EventKind::MessageSent { id, .. } => sent.push((event.seq, id, None)),
-            EventKind::MessageDuplicated { id, copy } => sent.push((event.seq, copy, Some(id))),
-            _ => {}
-        });
-        // Latest first, so that a copy leads to its original.
-        for (seq, id, original) in sent.into_iter().rev().filter(|(seq, ..)| *seq < delivered) {
-            match original {
-                _ if id != message => {}
-                None => return Some(seq),
-                Some(original) => message = original,
+        self.last_event(delivered, |kind| match *kind {
+            EventKind::MessageSent { id, .. } => id == message,
+            EventKind::MessageDuplicated { id, copy } if copy == message => {
+                message = id;
+                false
             }
-        }
-        None
+            _ => false,
+        })
     }
 }
 
@@ -492,10 +409,12 @@ fn view(event: &Event, text: String) -> CauseView {
     }
 }
 
-/// A message as its receiver sees it, such as `n1's answer to its append`.
+/// A message as its receiver sees it, such as `n1's answer to its request for a vote`.
 fn describe_message(kind: MessageKind, reply: bool, from: Endpoint, to: Endpoint) -> String {
     let is_client = |end| matches!(end, Endpoint::Client(_));
     let what = match (kind, to) {
+        // It can also answer a heartbeat.
+        (MessageKind::Append, _) if reply => return format!("{from}'s append reply"),
         (MessageKind::Vote, _) => "request for a vote".into(),
         (MessageKind::PreVote, _) => "request for a pre-vote".into(),
         (MessageKind::Placement, _) if is_client(from) || is_client(to) => {
@@ -549,14 +468,6 @@ fn is_campaign(kind: &EventKind) -> bool {
 fn only_waited(kind: &EventKind) -> bool {
     matches!(kind, EventKind::MessageSent { reply: true, to: Endpoint::Client(_), .. })
         || is_of_placement(kind)
-}
-
-fn is_of_client(kind: &EventKind) -> bool {
-    use EventKind as E;
-    matches!(
-        kind,
-        E::MessageSent { from: Endpoint::Client(_), .. } | E::Invoked { .. } | E::Completed { .. }
-    )
 }
 
 fn is_of_placement(kind: &EventKind) -> bool {

@@ -46,6 +46,11 @@ impl RunLog {
                     _ => false,
                 })
             }
+            E::SnapshotInstalled { node, shard, .. } => last(
+                shard,
+                &|step| matches!(*step, S::AddLearner { node: added, .. } if added == node),
+            )
+            .filter(|at| is_open(shard, at)),
             E::MessageSent {
                 reply: false,
                 shard: Some(shard),
@@ -70,6 +75,18 @@ impl RunLog {
             }
             _ => None,
         }
+    }
+
+    /// The arrival of the order that a node answers with `effect`.
+    pub(super) fn answered_order(&self, effect: &Event) -> Option<Event> {
+        use EventKind as E;
+        let E::MessageSent { reply: true, shard, from, to: Endpoint::Placement, .. } = effect.kind
+        else {
+            return None;
+        };
+        self.kept_event(self.last_event(effect.seq, |kind| {
+            matches!(*kind, E::MessageDelivered { reply: false, shard: of, from: Endpoint::Placement, to, .. } if (of, to) == (shard, from))
+        })?)
     }
 
     /// The leader that starts a transfer with `effect`, if nobody has ordered that. No event shows why it does.
@@ -111,13 +128,8 @@ impl RunLog {
 
     /// The order for a membership entry: the last one before any replica applied it.
     fn membership_order(&self, shard: ShardId, index: u64) -> Option<u64> {
-        let mut first = None;
-        self.trace.for_each_since(0, |event| {
-            if let EventKind::MembershipApplied { descriptor, index: at, .. } = &event.kind
-                && (descriptor.shard, *at) == (shard, index)
-            {
-                first.get_or_insert(event.seq);
-            }
+        let first = self.trace.first_match(0, &mut |event| {
+            matches!(&event.kind, EventKind::MembershipApplied { descriptor, index: at, .. } if (descriptor.shard, *at) == (shard, index))
         });
         self.last_step(shard, first?, &changes_members)
     }

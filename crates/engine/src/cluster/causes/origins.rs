@@ -1,16 +1,16 @@
-//! Finds where something began that a message only completes.
+//! Finds where the work began that a message carries.
 //!
 //! Under load, each append follows the answer to the one before, and carries the entries of several senders. So the
-//! chain of messages alone would lead from a split to the write of some client. Instead, the chain goes on with the
+//! chain of messages alone would lead from a split to the write of some client. Instead, the search jumps to the
 //! proposal of the split, the order of placement, the client's request, or the campaign for a higher term.
 
 use super::{RunLog, StepStart};
-use crate::event::{Event, EventKind, Role};
+use crate::event::{Event, EventKind, Origin, Role};
 use crate::id::{ClientId, NodeId, ShardId};
 use crate::traffic::{Endpoint, MessageKind};
 
 impl RunLog {
-    /// The event that began what `effect` only completes. `first` began the step of `effect`.
+    /// The event that started the work to which `effect` belongs. `first` began the step of `effect`.
     pub(super) fn origin(&self, effect: &Event, first: &Event) -> Option<u64> {
         use EventKind as E;
         if matches!(first.kind, E::MessageDelivered { from: Endpoint::Placement, reply: false, .. })
@@ -94,7 +94,19 @@ impl RunLog {
     pub(super) fn origin_of_step(&self, start: StepStart, shard: ShardId) -> Option<u64> {
         let events = start.event..self.starts.next_event_after(start).unwrap_or(u64::MAX);
         let is_change = |kind: &EventKind| changes_shard(kind) && concerns(kind, shard);
-        let change = self.last_event(events.end, is_change).filter(|at| events.contains(at))?;
+        let last_in_step = |is_it: &dyn Fn(&EventKind) -> bool| {
+            self.last_event(events.end, is_it).filter(|at| events.contains(at))
+        };
+        let Some(change) = last_in_step(&is_change) else {
+            // If an empty replica of the new shard is still writing, the split replaces it in a later step.
+            let born = last_in_step(
+                &|kind| matches!(*kind, EventKind::ReplicaStarted { shard: of, origin: Origin::Split, .. } if of == shard),
+            )?;
+            let here = self.kept_event(born)?.kind.node();
+            return self.last_event(born, |kind| {
+                matches!(kind, EventKind::SplitApplied { node, child, .. } if (Some(*node), child.shard) == (here, shard))
+            });
+        };
         // A replica that is loaded from its disk applies its old entries again.
         let is_load = |kind: &EventKind| {
             use EventKind as E;
@@ -146,7 +158,12 @@ impl RunLog {
         });
         let is_campaign =
             |event: &Event| matches!(event.kind, E::RoleChanged { role: Role::Candidate, .. });
-        self.kept_event(last?).filter(is_campaign).map(|event| event.seq)
+        let last = self.kept_event(last?).filter(is_campaign)?.seq;
+        let rival = self.last_event(last, |kind| {
+            matches!(*kind, E::RoleChanged { shard: of, role: Role::Candidate, term: new, .. } if (of, new) == (shard, term))
+        });
+        // With two candidates, only the messages show whom the replica follows.
+        rival.is_none().then_some(last)
     }
 
     /// The first message that brought a follower the term of this campaign, if it came from the candidate.
@@ -157,11 +174,8 @@ impl RunLog {
             return None;
         };
         let wanted = (Endpoint::Node(candidate), Endpoint::Node(node), Some(shard));
-        let mut first = None;
-        self.trace.for_each_since(campaign, |event| {
-            if matches!(event.kind, E::MessageDelivered { reply: false, from, to, shard, .. } if (from, to, shard) == wanted) {
-                first.get_or_insert(event.seq);
-            }
+        let first = self.trace.first_match(campaign, &mut |event| {
+            matches!(event.kind, E::MessageDelivered { reply: false, from, to, shard, .. } if (from, to, shard) == wanted)
         });
         first.filter(|at| *at < effect.seq)
     }
@@ -203,27 +217,20 @@ impl RunLog {
             _ => None,
         };
         let own = entry(&effect.kind)?;
-        let (mut proposed, mut found) = (None, None);
-        self.trace.for_each_since(0, |event| match event.kind {
-            E::MergeProposed { shard, .. } if shard == own.0 => proposed = Some(event.seq),
-            _ if entry(&event.kind) == Some(own) => _ = found.get_or_insert(proposed),
-            _ => {}
-        });
-        found?
+        let applied = self.trace.first_match(0, &mut |event| entry(&event.kind) == Some(own))?;
+        self.last_event(
+            applied,
+            |kind| matches!(*kind, E::MergeProposed { shard, .. } if shard == own.0),
+        )
     }
 
     /// The origin of the entry that a leader sends with event `sent`: of the one that it applies next.
     fn appended(&self, shard: ShardId, node: NodeId, sent: u64) -> Option<u64> {
-        let mut applied = None;
-        self.trace.for_each_since(sent, |event| {
-            let is_entry =
-                matches!(event.kind, EventKind::WriteApplied { .. }) || changes_shard(&event.kind);
-            let is_here = (event.kind.node(), event.kind.shard()) == (Some(node), Some(shard));
-            if applied.is_none() && is_entry && is_here {
-                applied = Some(event.clone());
-            }
+        let applied = self.trace.first_match(sent, &mut |Event { kind, .. }| {
+            let is_entry = matches!(kind, EventKind::WriteApplied { .. }) || changes_shard(kind);
+            is_entry && (kind.node(), kind.shard()) == (Some(node), Some(shard))
         });
-        self.origin_of_entry(&applied?).filter(|began| *began < sent)
+        self.origin_of_entry(&self.kept_event(applied?)?).filter(|began| *began < sent)
     }
 
     /// The client's request that has waited longest for an answer of this node.
