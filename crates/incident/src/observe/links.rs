@@ -212,7 +212,13 @@ impl Link<'_> {
 
     /// Whether the last request on this link was sent so late that the next one would come after the recordings end.
     fn is_still_needed(&self, last: &Flight, failed: u64) -> bool {
+        // A candidate that has heard from a leader since then sends no further request.
+        let has_leader = || {
+            let mut later = self.timeline.sent(last.sent, self.presence.end).iter();
+            later.any(|one| one.to == self.from && one.is_append() && one.answered().is_some())
+        };
         let interval = match last.kind {
+            MessageKind::Vote | MessageKind::PreVote if has_leader() => return false,
             MessageKind::Vote | MessageKind::PreVote => self.timeline.election_ns.unwrap_or(0),
             _ => self.timeline.patience(),
         };
