@@ -4,12 +4,9 @@ use std::io::Cursor;
 use std::ops::RangeBounds;
 use std::sync::Arc;
 
-use openraft::error::{InstallSnapshotError, RPCError, RaftError, Unreachable};
+use openraft::error::{self, RPCError, RaftError, Unreachable};
 use openraft::network::{RPCOption, RaftNetwork, RaftNetworkFactory};
-use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, InstallSnapshotRequest, InstallSnapshotResponse,
-    VoteRequest, VoteResponse,
-};
+use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, VoteRequest, VoteResponse};
 use openraft::storage::{LogState, Snapshot};
 use openraft::{Config, RaftLogReader, RaftSnapshotBuilder, StorageError, StorageIOError};
 use openraft_recorder::Recorder;
@@ -26,7 +23,7 @@ pub type Members = openraft::StoredMembership<u64, ()>;
 pub type Meta = openraft::SnapshotMeta<u64, ()>;
 pub type Vote = openraft::Vote<u64>;
 type Stored<T> = Result<T, StorageError<u64>>;
-type Reply<T, E = openraft::error::Infallible> = Result<T, RPCError<u64, (), RaftError<u64, E>>>;
+type Reply<T, E = error::Infallible> = Result<T, RPCError<u64, (), RaftError<u64, E>>>;
 type Bytes = Box<Cursor<Vec<u8>>>;
 
 pub async fn start(
@@ -216,11 +213,27 @@ impl RaftNetwork<Types> for Link {
         Ok(self.raft().map_err(unreachable)?.vote(rpc).await.map_err(unreachable)?)
     }
 
+    #[cfg(not(feature = "whole-snapshots"))]
     async fn install_snapshot(
         &mut self,
-        rpc: InstallSnapshotRequest<Types>,
+        rpc: openraft::raft::InstallSnapshotRequest<Types>,
         _: RPCOption,
-    ) -> Reply<InstallSnapshotResponse<u64>, InstallSnapshotError> {
+    ) -> Reply<openraft::raft::InstallSnapshotResponse<u64>, error::InstallSnapshotError> {
         Ok(self.raft().map_err(unreachable)?.install_snapshot(rpc).await.map_err(unreachable)?)
+    }
+
+    #[cfg(feature = "whole-snapshots")]
+    async fn full_snapshot(
+        &mut self,
+        vote: Vote,
+        snapshot: Snapshot<Types>,
+        _: impl Future<Output = error::ReplicationClosed> + Send + 'static,
+        _: RPCOption,
+    ) -> Result<
+        openraft::raft::SnapshotResponse<u64>,
+        error::StreamingError<Types, error::Fatal<u64>>,
+    > {
+        let raft = self.raft().map_err(unreachable)?;
+        Ok(raft.install_full_snapshot(vote, snapshot).await.map_err(unreachable)?)
     }
 }

@@ -82,6 +82,7 @@ impl Version {
             ("v0-9", self.api == Api::V0_9),
             ("openraft-0.10", self.api == Api::V0_10),
             ("storage-v2", self.of_openraft.contains(&"storage-v2")),
+            ("whole-snapshots", self.of_openraft.contains(&"generic-snapshot-data")),
         ];
         let unused = ["serde", "portable", "single-threaded"].map(|name| (name, false));
         let all: Vec<_> = names
