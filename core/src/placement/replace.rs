@@ -25,14 +25,19 @@ impl Placement {
         }
         self.0.next_replacement_at.set(now + INTERVAL);
         let shards = self.0.store.shards();
-        let members = shards.iter().flat_map(|d| &d.members).map(|m| m.node);
-        let mut nodes: Vec<NodeId> = members.collect();
-        // A node that is to get a replica can be down too.
-        for layout in shards.iter().filter_map(|shard| self.0.store.layout(shard.shard)) {
-            nodes.extend(layout.nodes());
+        let mut nodes: Vec<NodeId> = Vec::new();
+        let mut note = |node| {
+            if let Err(at) = nodes.binary_search(&node) {
+                nodes.insert(at, node);
+            }
+        };
+        for shard in &shards {
+            shard.members.iter().for_each(|member| note(member.node));
+            // A node that is to get a replica can be down too.
+            if let Some(layout) = self.0.store.layout(shard.shard) {
+                layout.nodes().for_each(&mut note);
+            }
         }
-        crate::insertion_sort::by_key(&mut nodes, |node| *node);
-        nodes.dedup();
         nodes.retain(|node| self.silence(*node) >= after);
         for lost in nodes {
             for shard in &shards {
