@@ -137,6 +137,12 @@ impl Trace {
         earlier.rev().find(|event| is_it(event)).map(|event| event.seq)
     }
 
+    /// The last major event before `seq` for which `is_it` holds.
+    pub fn last_major(&self, seq: u64, is_it: &dyn Fn(&EventKind) -> bool) -> Option<Event> {
+        let inner = self.0.borrow();
+        inner.major.iter().rfind(|event| event.seq < seq && is_it(&event.kind)).cloned()
+    }
+
     /// The sequence number of the last event.
     pub fn seq(&self) -> u64 {
         self.0.borrow().seq

@@ -121,6 +121,9 @@ fn a_follower_that_resumes_is_not_taken_for_the_leader() {
     let run = run(7, "at 500 ms pause n2; crash n3; after 3 s resume n2; wait 4 s");
     let causes = causes_of_last(&run, "campaigns");
     assert!(!causes.iter().any(|text| text.contains("n2, the leader")), "{causes:#?}");
+    let faults = ["given: pause n2", "given: crash n3"];
+    let is_fault = |text: &String| faults.iter().any(|fault| text.ends_with(fault));
+    assert!(causes.last().is_some_and(is_fault), "{causes:#?}");
 }
 
 #[test]
@@ -136,6 +139,7 @@ fn a_pause_before_a_retry_serves_no_request() {
         run(7, "load on; at 500 ms hold_disk n1; after 5 s load off; release_disk n1; wait 500 ms");
     let causes = causes_of_last(&run, "installed the snapshot");
     assert!(!causes.iter().any(|text| text.contains("serving a request")), "{causes:#?}");
+    assert!(causes.iter().any(|text| text.contains("had waited for")), "{causes:#?}");
 }
 
 #[test]

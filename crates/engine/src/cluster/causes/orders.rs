@@ -79,14 +79,10 @@ impl RunLog {
 
     /// The arrival of the order that a node answers with `effect`.
     pub(super) fn answered_order(&self, effect: &Event) -> Option<Event> {
-        use EventKind as E;
-        let E::MessageSent { reply: true, shard, from, to: Endpoint::Placement, .. } = effect.kind
-        else {
+        let EventKind::MessageSent { to: Endpoint::Placement, .. } = effect.kind else {
             return None;
         };
-        self.kept_event(self.last_event(effect.seq, |kind| {
-            matches!(*kind, E::MessageDelivered { reply: false, shard: of, from: Endpoint::Placement, to, .. } if (of, to) == (shard, from))
-        })?)
+        self.kept_event(self.answered_request(effect)?)
     }
 
     /// The leader that starts a transfer with `effect`, if nobody has ordered that. No event shows why it does.

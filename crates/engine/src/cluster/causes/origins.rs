@@ -37,11 +37,8 @@ impl RunLog {
                 .last_event(effect.seq, |kind| {
                     matches!(kind, E::TransferStarted { .. }) && kind.shard() == *shard
                 }),
-            E::MessageSent { kind: MessageKind::Vote, reply: true, shard, from, to, .. } => {
-                let request = (MessageKind::Vote, *shard, *to, *from);
-                self.last_event(effect.seq, |kind| {
-                    matches!(*kind, E::MessageDelivered { kind, reply: false, shard, from, to, .. } if (kind, shard, from, to) == request)
-                })
+            E::MessageSent { kind: MessageKind::Vote, reply: true, .. } => {
+                self.answered_request(effect)
             }
             E::StaleRefused { node, shard, epoch, current, .. } => {
                 let here = (Some(*node), Some(*shard));
@@ -198,7 +195,19 @@ impl RunLog {
         offered.filter(|_| offered > ended)
     }
 
-    /// The arrival of a client's last request.
+    /// The arrival of the request that `reply` answers: the last one of its kind and shard from that sender.
+    pub(super) fn answered_request(&self, reply: &Event) -> Option<u64> {
+        use EventKind as E;
+        let E::MessageSent { kind, reply: true, shard, from, to, .. } = reply.kind else {
+            return None;
+        };
+        let request = (kind, shard, to, from);
+        self.last_event(reply.seq, |kind| {
+            matches!(*kind, E::MessageDelivered { kind, reply: false, shard, from, to, .. } if (kind, shard, from, to) == request)
+        })
+    }
+
+    /// The arrival of a client's last request, at any node.
     fn last_request(&self, client: ClientId, before: u64) -> Option<u64> {
         self.last_event(before, |kind| {
             matches!(*kind, EventKind::MessageDelivered { from, reply: false, .. } if from == Endpoint::Client(client))

@@ -94,8 +94,8 @@ impl RunLog {
             (of, to) == (Some(shard), Endpoint::Node(node)) && !is_from_follower()
         });
         let changed = self.last_change_of_role(node, shard, first.seq);
-        // A candidate follows no leader, whatever still arrives from the old one.
-        let is_candidate = self.role_at(node, shard, first.seq) == Some(Role::Candidate);
+        // A candidate ignores late messages from the old leader.
+        let is_candidate = changed.as_ref().map(role_after) == Some(Role::Candidate);
         let last = heard.filter(|_| !is_candidate).max(changed.map(|event| event.seq));
         let Some(last) = last.and_then(|seq| self.kept_event(seq)) else {
             return Cause::first(format!("{node} had not heard from a leader of {shard}"));
@@ -114,19 +114,15 @@ impl RunLog {
 
     /// The role of a replica before an event, if the trace still shows it.
     fn role_at(&self, node: NodeId, shard: ShardId, before: u64) -> Option<Role> {
-        match self.last_change_of_role(node, shard, before)?.kind {
-            EventKind::RoleChanged { role, .. } => Some(role),
-            _ => Some(Role::Leader),
-        }
+        self.last_change_of_role(node, shard, before).as_ref().map(role_after)
     }
 
     /// The event with which a replica last got a role, or began to transfer its leadership.
     fn last_change_of_role(&self, node: NodeId, shard: ShardId, before: u64) -> Option<Event> {
         // The trace keeps major events for longer than the others.
-        self.trace.major_since(0, usize::MAX).into_iter().rfind(|Event { seq, kind, .. }| {
+        self.trace.last_major(before, &|kind| {
             matches!(kind, EventKind::RoleChanged { .. } | EventKind::TransferStarted { .. })
                 && (kind.node(), kind.shard()) == (Some(node), Some(shard))
-                && *seq < before
         })
     }
 
@@ -170,15 +166,17 @@ impl RunLog {
     /// A node whose disk is stuck or full still sends messages until it has to write.
     fn lasting_disk_fault(&self, node: NodeId, before: u64) -> Option<u64> {
         use EventKind as E;
-        let mut is_over = false;
-        let last = self.last_event(before, |kind| {
-            is_over = matches!(
-                kind,
-                E::DiskReleased { .. } | E::StoreReleased { .. } | E::DiskFreed { .. }
-            );
-            (is_over || stops_disk(kind)) && kind.node() == Some(node)
-        });
-        last.filter(|_| !is_over)
+        // The search goes backwards, so it meets the end of a fault first.
+        let (mut is_released, mut is_freed) = (false, false);
+        self.last_event(before, |kind| {
+            if kind.node() != Some(node) {
+                return false;
+            }
+            is_released |= matches!(kind, E::DiskReleased { .. } | E::StoreReleased { .. });
+            is_freed |= matches!(kind, E::DiskFreed { .. });
+            let is_over = if matches!(kind, E::DiskFilled { .. }) { is_freed } else { is_released };
+            stops_disk(kind) && !is_over
+        })
     }
 
     /// The fault that kept a message from arriving during a silence.
@@ -218,6 +216,14 @@ impl RunLog {
                 _ => false,
             }
         })
+    }
+}
+
+/// The role of a replica after it got one, or began to transfer its leadership.
+fn role_after(change: &Event) -> Role {
+    match change.kind {
+        EventKind::RoleChanged { role, .. } => role,
+        _ => Role::Leader,
     }
 }
 
