@@ -156,6 +156,22 @@ fn a_sleeping_shard_replaces_a_lost_leader_in_time() {
     }
 }
 
+/// The node is back before the others miss it, but it no longer leads. No request wakes the shard.
+#[test]
+fn a_short_restart_of_a_sleeping_leader_does_not_delay_the_election() {
+    for (seed, down_ms) in (1..=8).flat_map(|seed| [(seed, 0), (seed, 500), (seed, 850)]) {
+        let mut simulation = sleeping(&options(seed));
+        submit(&mut simulation, Command::Crash { node: N1 });
+        wait(&mut simulation, down_ms);
+        submit(&mut simulation, Command::Restart { node: N1 });
+        wait(&mut simulation, 50);
+        assert_eq!(asleep(&simulation), 0, "seed {seed}, down for {down_ms} ms");
+        wait(&mut simulation, 3_650 - down_ms);
+        assert!(simulation.view().shards[0].leader.is_some(), "seed {seed}, down for {down_ms} ms");
+        assert_safe(&simulation);
+    }
+}
+
 /// The leader's messages still reach the others. They elect a new leader as soon as if the old one had
 /// crashed.
 #[test]

@@ -41,7 +41,11 @@ impl Node {
         let replica = replica.clone();
         let context = &self.0.context;
         context.runtime.spawn(context.owner(replica.address().replica), async move {
+            let has_led = node.forgets_leadership(&replica, start);
             let waiting = replica.start(start).await;
+            if has_led {
+                node.wake_followers(&replica);
+            }
             waiting.into_iter().for_each(|envelope| node.receive(envelope));
             let held = replica.finish_waking(start.campaigns).await;
             held.into_iter().for_each(|envelope| node.receive(envelope));

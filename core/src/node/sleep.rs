@@ -20,6 +20,7 @@ use crate::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
 use crate::key::{Descriptor, Member};
 use crate::message::{Message, PlacementOrder, SleepRequest};
 use crate::network::{Envelope, ReplyTo};
+use crate::raft::log_store::LogStore;
 use crate::raft::rows;
 use crate::raft::state::has_quorum;
 use crate::replica::{FaultError, Replica, SleepState, Start, WakeReason};
@@ -213,6 +214,23 @@ impl Node {
             let leader = slept.leader_node();
             let leader = leader.filter(|node| !self.is_missing(*node));
             self.wake_members(&slept.descriptor, |node| Some(node) == leader);
+        }
+    }
+
+    /// Whether a replica that has led is about to start as a follower, while its followers may sleep.
+    pub(super) fn forgets_leadership(&self, replica: &Replica, start: Start) -> bool {
+        let id = replica.address().replica;
+        let vote = LogStore::new(self.disk().clone(), id).vote();
+        self.0.sleep_after.is_some()
+            && !start.campaigns
+            && replica.slept().is_none()
+            && vote.is_some_and(|vote| vote.committed && vote.leader_id.voted_for == id)
+    }
+
+    /// Wakes the followers of a former leader. Otherwise, they would take the `NodeUp` messages of its node for heartbeats.
+    pub(super) fn wake_followers(&self, replica: &Replica) {
+        if let Some(descriptor) = replica.descriptor() {
+            self.wake_members(&descriptor, |_| true);
         }
     }
 
