@@ -3,10 +3,12 @@
 
 use std::time::Duration;
 
-use shardscope_sim::{Options, Run, SCENARIOS, Script, SeekTarget, Simulation, StopConditions};
+use shardscope_sim::{
+    Options, Run, SCENARIOS, Scenario, Script, SeekTarget, Simulation, StopConditions,
+};
 
 const LIMIT: Duration = Duration::from_secs(30);
-/// Time after the last command, for its effects.
+/// Time after the end of a script, in which late violations still count.
 const REST: Duration = Duration::from_secs(4);
 /// Number of steps after which the violation has been found.
 const STEPS: u64 = 4_000;
@@ -14,36 +16,37 @@ const STEPS: u64 = 4_000;
 /// The properties that a scenario names are checked.
 #[test]
 fn every_scenario_shows_all_captions_and_only_the_expected_violation() {
-    assert_outcomes(7);
+    SCENARIOS.iter().for_each(|scenario| assert_outcome(scenario, 7));
 }
 
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn scenarios_have_the_same_outcome_with_other_seeds() {
-    assert_outcomes(8);
-    assert_outcomes(9);
+    for scenario in SCENARIOS {
+        // Those that the page speeds up have many times more events.
+        let last = if scenario.speeds_up { 9 } else { 20 };
+        (8..=last).for_each(|seed| assert_outcome(scenario, seed));
+    }
 }
 
-fn assert_outcomes(seed: u64) {
-    for scenario in SCENARIOS {
-        let script = Script::parse(scenario.script).expect(scenario.name);
-        let name = format!("{} under seed {seed}", scenario.name);
-        let mut run = Simulation::new(&scenario.options(seed)).expect(&name);
-        script.run(&mut run, LIMIT).unwrap_or_else(|error| panic!("{name}: {error}"));
-        run.advance(REST, shardscope_sim::Budget::UNBOUNDED);
-        let view = run.view();
-        for caption in &view.captions {
-            assert!(caption.told_ns.is_some(), "{name}: \"{}\" did not come true", caption.id);
-        }
-        let found: Vec<&str> = run.violations().iter().map(|v| v.id).collect();
-        assert_eq!(found.first().copied(), scenario.finds, "{name}: {:?}", run.violations());
-        let counts = run.property_counts();
-        for property in scenario.property.split(" · ") {
-            let (id, what) = property.split_once(' ').expect("an id and a name");
-            let compared = counts.iter().find(|(i, n, _)| (*i, *n) == (id, what));
-            let compared = compared.unwrap_or_else(|| panic!("{name}: no property {property}"));
-            assert!(compared.2 > 0, "{name}: {property} was compared with nothing");
-        }
+fn assert_outcome(scenario: &Scenario, seed: u64) {
+    let script = Script::parse(scenario.script).expect(scenario.name);
+    let name = format!("{} under seed {seed}", scenario.name);
+    let mut run = Simulation::new(&scenario.options(seed)).expect(&name);
+    script.run(&mut run, LIMIT).unwrap_or_else(|error| panic!("{name}: {error}"));
+    // The page stops at the end of the script.
+    for caption in &run.view().captions {
+        assert!(caption.told_ns.is_some(), "{name}: \"{}\" did not come true", caption.id);
+    }
+    run.advance(REST, shardscope_sim::Budget::UNBOUNDED);
+    let found: Vec<&str> = run.violations().iter().map(|v| v.id).collect();
+    assert_eq!(found.first().copied(), scenario.finds, "{name}: {:?}", run.violations());
+    let counts = run.property_counts();
+    for property in scenario.property.split(" · ") {
+        let (id, what) = property.split_once(' ').expect("an id and a name");
+        let compared = counts.iter().find(|(i, n, _)| (*i, *n) == (id, what));
+        let compared = compared.unwrap_or_else(|| panic!("{name}: no property {property}"));
+        assert!(compared.2 > 0, "{name}: {property} was compared with nothing");
     }
 }
 

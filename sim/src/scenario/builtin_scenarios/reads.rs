@@ -20,7 +20,8 @@ pub(super) const READ_AFTER_RESTART: Scenario = Scenario {
              after 50 ms crash n1\n\
              after 5 ms restart n1\n\
              read 42 # asks n1, as the client believes that it leads\n\
-             wait 2 s",
+             when completed\n\
+             wait 300 ms",
     options: Options::default,
     captions: &[
         caption(
