@@ -7,12 +7,14 @@ use crate::plan::{Kind, Plan};
 use crate::record;
 use crate::world::MS;
 
-/// The page's first two lines, about every 50 ms.
+/// The page's first two lines, about every 50 ms and after each major event, such as the crash that silences the last node.
 fn headlines(recordings: Vec<openraft_recorder::Recording>) -> Vec<(u64, String)> {
     let mut all: Vec<(u64, String)> = Vec::new();
+    let mut seen = 0;
     Incident::with_observer(recordings, |run| {
-        let ms = run.log().time().as_nanos() / MS;
-        if all.last().is_none_or(|(last, _)| ms >= last + 50) {
+        let (ms, trace) = (run.log().time().as_nanos() / MS, run.log().trace());
+        let is_major = !trace.major_since(std::mem::replace(&mut seen, trace.seq()), 1).is_empty();
+        if is_major || all.last().is_none_or(|(last, _)| ms >= last + 50) {
             let caption = run.view().captions.remove(0);
             all.push((ms, format!("{} {}", caption.say, caption.more)));
         }
