@@ -109,10 +109,10 @@ struct ReplicaState {
     lease: Cell<Option<GrantedLease>>,
     /// While the replica wakes: the messages other than raft's that wait for it, at most [`WAITING_MAX`].
     held: RefCell<Option<Vec<Envelope<Message>>>>,
-    /// Requests for votes that an uninitialized replica has not answered, by message id. If a split
-    /// initializes the replica, its raft restarts and must answer them, because a candidate does not ask
-    /// twice (TiKV: `pending_msgs` in `fsm/store.rs`).
-    vote_requests: RefCell<LiteMap<u64, Envelope<Message>>>,
+    /// Requests for votes and appends that an uninitialized replica has not answered, by message id. If a split
+    /// initializes the replica, its raft restarts and must answer them: a candidate does not ask twice, and a leader
+    /// only after a timeout (TiKV: `pending_msgs` in `fsm/store.rs`).
+    early_requests: RefCell<LiteMap<u64, Envelope<Message>>>,
     /// The ranges of the snapshots that the replica is installing, by message id.
     installing: RefCell<LiteMap<u64, KeyRange>>,
     /// Detects that the replica no longer applies committed entries.
@@ -169,7 +169,7 @@ impl Replica {
             parent: Cell::default(),
             lease: Cell::default(),
             held: RefCell::default(),
-            vote_requests: RefCell::default(),
+            early_requests: RefCell::default(),
             installing: RefCell::default(),
             apply_stall: StallDetector::default(),
             freeze: StallDetector::default(),
@@ -267,7 +267,7 @@ impl Replica {
 
     /// Takes the messages that the replica has not answered.
     pub(crate) fn take_unanswered(&self) -> Vec<Envelope<Message>> {
-        let requests = self.0.vote_requests.take().into_iter().map(|(_, envelope)| envelope);
+        let requests = self.0.early_requests.take().into_iter().map(|(_, envelope)| envelope);
         let waiting = match &mut *self.0.stage.borrow_mut() {
             Stage::Starting { waiting, .. } => std::mem::take(waiting),
             Stage::Running(_) | Stage::Asleep(_) => Vec::new(),

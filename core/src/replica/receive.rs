@@ -60,9 +60,9 @@ impl Replica {
             Rpc::Snapshot { state, .. } => Some(Installation::new(self, id, state.range)),
             _ => None,
         };
-        let asks_for_vote = matches!(rpc, Rpc::Vote(_) | Rpc::PreVote(_));
-        if asks_for_vote && !raft.machine().is_initialized() {
-            self.0.vote_requests.borrow_mut().insert(id, envelope.clone());
+        let must_outlast_split = matches!(rpc, Rpc::Vote(_) | Rpc::PreVote(_) | Rpc::Append(_));
+        if must_outlast_split && !raft.machine().is_initialized() {
+            self.0.early_requests.borrow_mut().insert(id, envelope.clone());
         }
         let replica = self.clone();
         context.runtime.spawn(context.owner(to), async move {
@@ -75,7 +75,7 @@ impl Replica {
             if let Some(promise) = asked.filter(|asked| reply.promises(asked)) {
                 probe.record(|| Fact::ReplySent { address, promise });
             }
-            replica.0.vote_requests.borrow_mut().remove(&id);
+            replica.0.early_requests.borrow_mut().remove(&id);
             network.reply(&reply_to, Message::RaftReply(reply));
         });
     }

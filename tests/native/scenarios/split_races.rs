@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use crate::world::{A, B, N1, N2, N3, N4, N5, World, leads, request, split_applied};
 use shardscope_sim::{
-    Command, EventKind, MessageKind, Operation, OperationOutcome, Options, ReadPolicy, Traffic,
+    Command, Endpoint, EventKind, MessageKind, Operation, OperationOutcome, Options, ReadPolicy,
+    Traffic,
 };
 
 /// If `n3` applies the split: whether that creates a replica of the child there.
@@ -114,6 +115,32 @@ fn a_vote_request_that_arrives_before_the_split_is_answered_after_it() {
         "{:?}",
         elected.time.since(requested.time)
     );
+    world.assert_recovers();
+}
+
+/// Given a follower that applies the split while its empty replica of the child answers the first append: the leader does
+/// not have to wait for a timeout.
+#[test]
+fn an_append_that_arrives_before_the_split_is_answered_after_it() {
+    let mut world = World::idle();
+    world.submit(Command::HoldApply { node: N2, shard: A });
+    world.submit(Command::SlowDisk { node: N2, flush_latency_ns: 5_000_000 });
+    world.split(A, 101);
+    world.wait_for("n2 gets the first append of the child", |k| {
+        matches!(
+            k,
+            EventKind::MessageDelivered {
+                kind: MessageKind::Append,
+                shard: Some(B),
+                to: Endpoint::Node(N2),
+                ..
+            }
+        )
+    });
+    world.submit(Command::ReleaseApply { node: N2, shard: A });
+    world.advance_ms(150);
+    let applied = |node| world.replica(node, B).expect("the split has created it").applied;
+    assert_eq!(applied(N2), applied(N1));
     world.assert_recovers();
 }
 
