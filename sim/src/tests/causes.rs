@@ -242,6 +242,14 @@ fn commands_that_overlap_keep_their_own_steps() {
     assert_traced(&run, "shard_b: split at 151", "given: split shard_b");
 }
 
+/// Given a transfer that has to wait for its target until a move of the same shard is complete.
+#[test]
+fn a_transfer_that_outlasts_a_move_leads_to_its_command() {
+    let script = "phase 2; hold n1 n2 shard_b; move shard_b n1 n2 n4; after 10 ms transfer_leader shard_b n2; \
+                  after 300 ms release n1 n2 shard_b; wait 600 ms";
+    assert_traced(&run(7, script), "transfers the leadership", "given: transfer leader shard_b n2");
+}
+
 /// Given a slow disk on which two shards wait for the same flushes.
 #[test]
 fn a_chain_stays_in_its_shard_when_shards_share_a_flush() {

@@ -30,8 +30,10 @@ impl RunLog {
                     self.last_event(effect.seq, |kind| *kind == E::MergeStarted { left, right }),
                 )
             }
+            // The leader waits until the target has caught up, which can take longer than a move of the same shard.
             E::TransferStarted { shard, to, .. } => {
-                last(shard, &|step| *step == S::Transfer { to }).filter(|at| is_open(shard, at))
+                last(shard, &|step| *step == S::Transfer { to })
+                    .filter(|at| self.last_transfer_end(shard, None, effect.seq) < Some(*at))
             }
             E::MembershipApplied { ref descriptor, index, .. } => {
                 self.membership_order(descriptor.shard, index)
@@ -166,10 +168,15 @@ impl RunLog {
             && (!is_transfer || self.last_transfer_end(shard, None, before) < Some(at))
     }
 
-    /// When this node, or any, last became the leader, or placement gave up a transfer to it.
+    /// When this node, or any, last became the leader, or a transfer to it was last refused or given up.
     fn last_transfer_end(&self, shard: ShardId, to: Option<NodeId>, before: u64) -> Option<u64> {
         self.last_event(before, |kind| match *kind {
             EventKind::RoleChanged { shard: of, node, role: Role::Leader, .. }
+            | EventKind::StepRefused {
+                shard: of,
+                step: PlacementStep::Transfer { to: node },
+                ..
+            }
             | EventKind::TransferDropped { shard: of, to: node } => {
                 of == shard && to.is_none_or(|to| to == node)
             }
