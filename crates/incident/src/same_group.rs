@@ -11,7 +11,8 @@ use crate::timeline::{Flight, MS, Membership, Timeline};
 
 /// By this much, an entry may seem to be stored before its request or after the answer.
 const CLOCK_ERROR_NS: u64 = 3 * MS;
-/// Two recordings disagree if their answers do not fit in at least so many ticks, and in most.
+/// Two recordings disagree if answers do not fit in at least so many ticks, and if more than a third of all answers do not.
+/// Between similar clusters, up to half of them fit by chance.
 const TICKS_MIN: usize = 5;
 
 /// The name that the application has given to the group of a recording.
@@ -65,22 +66,34 @@ fn different_members(sources: &Sources) -> Option<(NodeId, NodeId, &'static str)
     })
 }
 
+/// How well the answers that one node got fit the records of the other.
+#[derive(Default)]
+struct Answers {
+    all: usize,
+    wrong: usize,
+    /// The ticks in which the requests of the wrong ones were sent.
+    wrong_ticks: BTreeSet<u64>,
+}
+
 fn different_answers(timeline: &Timeline<'_>) -> Option<(NodeId, NodeId, &'static str)> {
-    // For each pair of nodes and each kind of evidence: in which ticks answers do not fit, and in which they do.
-    let mut ticks: BTreeMap<(NodeId, NodeId, bool), [BTreeSet<u64>; 2]> = BTreeMap::new();
+    // For each pair of nodes and each kind of evidence.
+    let mut tallies: BTreeMap<(NodeId, NodeId, bool), Answers> = BTreeMap::new();
     for flight in timeline.flights.iter().filter(|one| one.is_append() && one.is_granted()) {
         for (kind, fits) in
             [(false, fits_state(timeline, flight)), (true, fits_entries(timeline, flight))]
         {
-            if let Some(fits) = fits {
-                let ticks = ticks.entry((flight.from, flight.to, kind)).or_default();
-                ticks[usize::from(fits)].insert(flight.sent / nanos(TICK));
+            let Some(fits) = fits else { continue };
+            let answers = tallies.entry((flight.from, flight.to, kind)).or_default();
+            answers.all += 1;
+            if !fits {
+                answers.wrong += 1;
+                answers.wrong_ticks.insert(flight.sent / nanos(TICK));
             }
         }
     }
-    let (&(a, b, _), _) = ticks
-        .iter()
-        .find(|(_, [wrong, right])| wrong.len() >= TICKS_MIN && wrong.len() > right.len())?;
+    let (&(a, b, _), _) = tallies.iter().find(|(_, answers)| {
+        answers.wrong_ticks.len() >= TICKS_MIN && 3 * answers.wrong > answers.all
+    })?;
     Some((a, b, "one got answers from the other that do not fit the other's records"))
 }
 
