@@ -11,7 +11,7 @@ const LIMIT: Duration = Duration::from_secs(10);
 #[test]
 fn each_message_has_a_start_and_an_end() {
     let mut run = Simulation::new(&Options::seeded(7)).expect("the defaults are valid");
-    let script = Script::parse("phase 1\nafter 100 ms cut n1 n2\nwait 30 ms");
+    let script = Script::parse("phase 1\nload off\nafter 100 ms cut n1 n2\nwrite 1 1\nwait 30 ms");
     let script = script.expect("the script is valid");
     script.run(&mut run, LIMIT).expect("no command is refused");
     let view = run.message_history(30_000_000);

@@ -204,6 +204,12 @@ fn a_write_without_a_working_leader_proves_nothing_about_the_next_shard() {
 #[test]
 fn an_outage_of_other_keys_does_not_stand_in_for_the_longest_one() {
     let script = "phase 2\ntransfer_leader shard_b n2\nafter 300 ms merge shard_a shard_b\nwhen shard_frozen crash n1\nwait 4 s";
+    let script = &with_seed_where(script, |run| {
+        let now = run.time().as_nanos();
+        let outages =
+            run.interruptions().into_iter().filter(|one| one.kind == InterruptionKind::Outage);
+        outages.max_by_key(|one| one.lasted_ns(now)).is_some_and(|longest| longest.first == 101)
+    });
     let recording = run(script).recording();
     let [merge, crash] = recording.commands.last_chunk().expect("it ends with these commands");
     let [merge, crash] = [merge, crash].map(|timed| clock(timed.time_ns).replace('\u{a0}', " "));
