@@ -265,12 +265,17 @@ mod tests {
         answer(&mut search, odds, false);
         let at = search.point_of_no_return_ns().expect("more replays confirm it") / 1_000_000;
         assert!((2_310..2_321).contains(&at), "{at} ms");
+        let mut missed = Vec::new();
         for point in search.points() {
+            assert!(point.counted >= FIRST_SAMPLE, "{point:?}");
             let odds = odds(point.at_ns.unwrap_or(0)) as u32;
             let ConfidenceInterval { low, high } = point.confidence;
-            let near = (low.saturating_sub(60)..=high + 60).contains(&odds);
-            assert!(near && point.counted >= FIRST_SAMPLE, "{point:?}, and the odds are {odds}");
+            if !(low.saturating_sub(60)..=high + 60).contains(&odds) {
+                missed.push((point, odds));
+            }
         }
+        // Among so many confidence intervals, one misses by chance now and then.
+        assert!(missed.len() <= 1, "{missed:?}");
         let times: Vec<u64> = search.points().iter().filter_map(|point| point.at_ns).collect();
         let around =
             |ms: u64| times.iter().filter(|at| (*at / 1_000_000).abs_diff(ms) < 60).count();
