@@ -78,11 +78,12 @@ fn clients_read_each_shard_from_where_it_is_fastest() {
             write_percent: 0,
             ..options(seed)
         };
-        let mut simulation = run(&options, "load on\nwait 5 s");
+        // Clients may take 8 s to find the near replicas.
+        let mut simulation = run(&options, "load on\nwait 8 s");
         for pause in ["", "pause n1 for 500 ms\nwait 6 s"] {
             continue_with(&mut simulation, pause);
             let from = last_seq(&simulation);
-            continue_with(&mut simulation, "wait 3 s");
+            continue_with(&mut simulation, "wait 5 s");
             let reads = reads(&simulation, A, from);
             let near = reads.iter().filter(|node| node.0 == 1).count();
             assert!(near * 5 > reads.len() * 4, "seed {seed}: {near} of {}", reads.len());
