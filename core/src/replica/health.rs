@@ -127,7 +127,13 @@ impl Replica {
     pub(super) async fn check_working_quorum(&self, raft: &RaftHandle) -> Result<(), WriteError> {
         plant!(SplitWithoutQuorum => return Ok(()));
         let timeout = Duration::from_millis(self.0.context.raft.election_timeout_max);
-        self.check_quorum(raft, Rpc::HealthCheck, timeout).await.map_err(WriteError::Harmful)
+        self.check_quorum(raft, Rpc::HealthCheck, timeout).await.map_err(WriteError::Harmful)?;
+        // That was a quorum of the applied membership. A leader that lags can have a newer one in its log.
+        if raft.newest_membership() == *raft.machine().membership().membership() {
+            Ok(())
+        } else {
+            Err(WriteError::Harmful(Refusal::ChangePending))
+        }
     }
 
     /// How long the target of a transfer may take to flush its disk.
