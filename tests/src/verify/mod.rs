@@ -147,7 +147,12 @@ fn search_all(plants: &[Plant], cli: &Cli, before: &[KnownDetection]) -> Vec<Pla
                     let search = PlantSearch::of(*plant, &limits, before);
                     println!("{search}");
                     search.keep_recording(&cli.out);
-                    done.lock().expect("no thread panics while it holds the lock").push(search);
+                    let mut done = done.lock().expect("no thread panics while it holds the lock");
+                    done.push(search);
+                    if !cli.dry_run {
+                        // A search that is interrupted keeps its seeds. An error is reported with the last write.
+                        drop(write(DETECTIONS, &detections::text(&done, before)));
+                    }
                 }
             });
         }
