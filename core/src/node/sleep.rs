@@ -220,11 +220,11 @@ impl Node {
     /// Whether a replica that has led is about to start as a follower, while its followers may sleep.
     pub(super) fn forgets_leadership(&self, replica: &Replica, start: Start) -> bool {
         let id = replica.address().replica;
-        let vote = LogStore::new(self.disk().clone(), id).vote();
+        let vote = || LogStore::new(self.disk().clone(), id).vote();
         self.0.sleep_after.is_some()
             && !start.campaigns
             && replica.slept().is_none()
-            && vote.is_some_and(|vote| vote.committed && vote.leader_id.voted_for == id)
+            && vote().is_some_and(|vote| vote.committed && vote.leader_id.voted_for == id)
     }
 
     /// Wakes the followers of a former leader. Otherwise, they would take the `NodeUp` messages of its node for heartbeats.
