@@ -100,6 +100,15 @@ fn a_silence_leads_to_its_own_fault() {
     }
 }
 
+/// Given disks that became full long before anything is written. They were also stuck for a moment.
+#[test]
+fn a_full_disk_stays_the_cause_after_it_was_held_and_released() {
+    let faults =
+        ["n2", "n3"].map(|node| format!("fill_disk {node}; hold_disk {node}; release_disk {node}"));
+    let run = run(7, &format!("at 500 ms {}; at 2 s write 5 5; wait 4 s", faults.join("; ")));
+    assert_traced(&run, "n1 stepped down", "given: fill disk n");
+}
+
 #[test]
 fn a_leader_that_cannot_hand_over_has_not_lost_its_quorum() {
     let run = run(7, "at 3 s hold_disk n1; write 5 5; wait 4 s");
