@@ -23,7 +23,7 @@ fn every_scenario_shows_all_captions_and_only_the_expected_violation() {
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn scenarios_have_the_same_outcome_with_other_seeds() {
     for scenario in SCENARIOS {
-        // Those that the page speeds up have many times more events.
+        // Scenarios that the page speeds up take much longer to run, so they get fewer seeds.
         let last = if scenario.speeds_up { 9 } else { 20 };
         (8..=last).for_each(|seed| assert_outcome(scenario, seed));
     }
