@@ -195,7 +195,8 @@ impl RunPlan {
             self.faults.retain(|fault| !LEASE_BREAKING_FAULTS.contains(fault));
             self.options.read_from = ReadFrom::Nearest;
             (self.options.clients, self.options.think_ns) = (8, 5_000_000);
-            self.options.write_percent = 30;
+            // A client that waits for a write to an isolated leader no longer reads from it.
+            self.options.write_percent = 10;
             self.options.far_nodes = (1..=self.options.nodes).map(NodeId).collect();
             self.options.far_latency_ns = self.furthest_ms() * 1_000_000;
         } else {

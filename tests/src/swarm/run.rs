@@ -351,6 +351,8 @@ impl Runner {
             let kind = targets.rng.choose(&self.plan.faults);
             let fault = kind.draw(&mut targets, &self.plan.options)?;
             if kind == FaultKind::PauseClients {
+                // A leader is still awake when its followers fall asleep, so that is the best moment to hit it.
+                targets.focus = targets.leader();
                 let other = targets.rng.choose(&self.plan.faults);
                 let second_fault = other.draw(&mut targets, &self.plan.options);
                 self.pause_clients(fault, second_fault.filter(|_| other != FaultKind::LoseDisk));
@@ -389,15 +391,21 @@ impl Runner {
         None
     }
 
-    /// Pauses all clients, and starts a fault at the moment when a shard falls asleep.
+    /// Pauses all clients, and starts a fault at the moment when a shard falls asleep. Half of the time, the clients
+    /// return at that same moment.
     fn pause_clients(&mut self, pause: Action, fault: Option<Action>) {
-        self.carry_out(pause, true);
-        if let Some(Action { begin: commands, end: undo }) = fault {
+        let when_asleep = |commands, undo, left| {
             let trigger = Some(Trigger { event: "replica_slept", shard: None });
-            self.schedule_after(
-                FAULT_DURATION_NS.1,
-                ScheduledCommands { commands, undo, left: 1, trigger },
-            );
+            ScheduledCommands { commands, undo, left, trigger }
+        };
+        if let Some(Action { begin, end }) = fault {
+            self.schedule_after(FAULT_DURATION_NS.1, when_asleep(begin, end, 1));
+        }
+        if self.rng.chance(1, 2) {
+            self.schedule_after(FAULT_DURATION_NS.1, when_asleep(pause.end.clone(), Vec::new(), 0));
+            self.carry_out(pause, false);
+        } else {
+            self.carry_out(pause, true);
         }
     }
 

@@ -59,6 +59,13 @@ impl Targets<'_> {
         Some(self.target_in_focus().filter(|focus| all.contains(focus)).unwrap_or(any))
     }
 
+    /// A shard that has a leader, and the node of that leader.
+    pub(super) fn leader(&mut self) -> Focus {
+        let led = self.view.shards.iter().filter_map(|s| Some((NodeId(s.leader?), ShardId(s.id))));
+        let led: Vec<_> = led.collect();
+        (!led.is_empty()).then(|| self.rng.choose(&led))
+    }
+
     /// The two ends of a link, in either direction.
     pub(super) fn link(&mut self) -> (NodeId, NodeId) {
         let ends = self.nodes();
