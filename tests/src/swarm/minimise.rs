@@ -3,6 +3,8 @@
 //! It removes commands, where the start and the end of a fault stay together, then time between them, then options. A
 //! number of runs is the limit, not a time, so the result is deterministic.
 
+use std::collections::BTreeSet;
+
 use shardscope_engine::shrink::remove_parts;
 use shardscope_sim::{Command, Recording, WakeOrder};
 
@@ -92,12 +94,19 @@ impl Search<'_> {
 
     /// Removes commands, in smaller and smaller groups.
     fn cut_commands(&mut self) {
-        remove_parts(groups(&self.best.commands).len(), |part| {
-            let removed = groups(&self.best.commands)[part].concat();
+        let mut grouped = groups(&self.best.commands);
+        remove_parts(grouped.len(), |part| {
+            if self.runs == 0 {
+                return None;
+            }
+            let removed: BTreeSet<usize> = grouped[part].iter().flatten().copied().collect();
             let kept = self.best.commands.iter().enumerate();
             let kept = kept.filter(|(i, _)| !removed.contains(i)).map(|(_, c)| c.clone());
             let fewer = RunScript { commands: kept.collect(), ..self.best.clone() };
-            self.fails(fewer).then(|| groups(&self.best.commands).len())
+            self.fails(fewer).then(|| {
+                grouped = groups(&self.best.commands);
+                grouped.len()
+            })
         });
     }
 
@@ -108,7 +117,7 @@ impl Search<'_> {
                 let time = |script: &RunScript, i: usize| {
                     script.commands.get(i).map_or(script.end_ns, |(time_ns, _)| *time_ns)
                 };
-                if at > self.best.commands.len() {
+                if self.runs == 0 || at > self.best.commands.len() {
                     break;
                 }
                 let before = if at == 0 { 0 } else { time(&self.best, at - 1) };
