@@ -43,13 +43,13 @@ impl Replica {
         let id = envelope.id;
         let to = *to;
         let from = *from;
-        if from.is_some_and(|sender| raft.machine().has_removed(sender)) {
-            return network.reply(&reply_to, Message::RaftReply(RaftReply::Expelled { kind }));
-        }
         probe.record(|| {
             let from = from.map(|sender| sender.replica);
             Fact::MessageRouted { address, shard, to, from }
         });
+        if from.is_some_and(|sender| raft.machine().has_removed(sender)) {
+            return network.reply(&reply_to, Message::RaftReply(RaftReply::Expelled { kind }));
+        }
         if matches!(rpc, Rpc::RequestTransfer) {
             if let Some(follower) = from {
                 self.spawn(self.clone().grant_leadership(raft, follower.replica));
