@@ -16,15 +16,13 @@ pub(super) struct KnownDetection {
     pub(super) found: String,
     /// The seed of the run.
     pub(super) seed: u64,
-    /// How long faults happen in the run.
-    pub(super) length: Duration,
     /// The mode of the run.
     pub(super) mode: RunMode,
 }
 
 const HEADER: &str = "\
-# The run that detects each planted bug: the bug, the violated property, the seed, the virtual seconds with faults, and
-# further options of `cargo xtask swarm`. Written by `cargo xtask verify`.
+# The run that detects each planted bug: the bug, the violated property, the seed, and further options of
+# `cargo xtask swarm`. Written by `cargo xtask verify`.
 ";
 
 /// Formats the detections of `searches`. Keeps the line of `before` for every bug that was not searched for.
@@ -36,8 +34,8 @@ pub(super) fn text(searches: &[PlantSearch], before: &[KnownDetection]) -> Strin
         searches.iter().filter_map(KnownDetection::of).chain(others).collect();
     all.sort_by_key(|known| known.plant);
     let line = |known: KnownDetection| {
-        let KnownDetection { plant, found, seed, length, mode } = known;
-        let line = format!("{} {found} {seed} {} {mode}", plant.name(), length.as_secs());
+        let KnownDetection { plant, found, seed, mode } = known;
+        let line = format!("{} {found} {seed} {mode}", plant.name());
         format!("{}\n", line.trim_end())
     };
     let lines: String = all.into_iter().map(line).collect();
@@ -51,15 +49,14 @@ impl KnownDetection {
             plant: search.plant,
             found: detection.verdict.name(),
             seed: detection.seed,
-            length: detection.length,
             mode: search.mode,
         })
     }
 
-    /// The settings that repeat the run.
+    /// The settings that repeat the run, with faults for `length`.
     #[must_use]
-    pub(super) fn settings(&self) -> RunSettings {
-        RunSettings { plant: Some(self.plant), mode: self.mode, ..RunSettings::of(self.length) }
+    pub(super) fn settings(&self, length: Duration) -> RunSettings {
+        RunSettings { plant: Some(self.plant), mode: self.mode, ..RunSettings::of(length) }
     }
 
     /// Parses the file.
@@ -74,14 +71,13 @@ impl KnownDetection {
     }
 
     fn parse_line(line: &str) -> Option<Self> {
-        let mut words = line.splitn(5, ' ');
+        let mut words = line.splitn(4, ' ');
         let plant = words.next()?.parse().ok()?;
         let found = words.next()?.to_owned();
         let seed = words.next()?.parse().ok()?;
-        let length = Duration::from_secs(words.next()?.parse().ok()?);
         let options = words.next().unwrap_or_default();
         let mode = RunMode::ALL.into_iter().find(|mode| mode.to_string() == options)?;
-        Some(Self { plant, found, seed, length, mode })
+        Some(Self { plant, found, seed, mode })
     }
 }
 
@@ -91,16 +87,18 @@ mod tests {
 
     #[test]
     fn detections_can_be_read_back() {
-        let detection = |plant, found: &str, seed, mode| {
-            let length = Duration::from_secs(seed + 1);
-            KnownDetection { plant, found: found.into(), seed, length, mode }
+        let detection = |plant, found: &str, seed, mode| KnownDetection {
+            plant,
+            found: found.into(),
+            seed,
+            mode,
         };
         let known = [
             detection(Plant::VoteNotFlushed, "R10", 1, RunMode::default()),
             detection(Plant::RemovedReplicaStays, "liveness", 9, RunMode::ALL[2]),
         ];
         assert_eq!(KnownDetection::parse_all(&text(&[], &known)), Ok(known.to_vec()));
-        assert!(KnownDetection::parse_all("no-such-plant R1 1 1").is_err());
-        assert!(KnownDetection::parse_all("vote-not-flushed R10 1 2 --no-such-mode").is_err());
+        assert!(KnownDetection::parse_all("no-such-plant R1 1").is_err());
+        assert!(KnownDetection::parse_all("vote-not-flushed R10 1 --no-such-mode").is_err());
     }
 }

@@ -46,8 +46,6 @@ pub(super) struct Detection {
     pub(super) violated: Vec<&'static str>,
     /// The virtual time of the failure.
     pub(super) at: Duration,
-    /// How long faults must happen to repeat the failure, in whole virtual seconds.
-    pub(super) length: Duration,
     /// The reduced script and its recording.
     pub(super) minimised: Option<(RunScript, Recording)>,
 }
@@ -58,8 +56,9 @@ impl PlantSearch {
     pub(super) fn of(plant: Plant, limits: &SearchLimits, before: &[KnownDetection]) -> Self {
         let known = before.iter().find(|known| known.plant == plant);
         if let Some(known) = known {
-            let run = run(known.seed, &known.settings());
-            if run.verdict.name() == known.found && !fails_without_plant(&run, &known.settings()) {
+            let settings = known.settings(limits.length);
+            let run = run(known.seed, &settings);
+            if run.verdict.name() == known.found && !fails_without_plant(&run, &settings) {
                 let detection = Some(Detection::of(run, limits));
                 return Self { plant, mode: known.mode, tried: known.seed, detection };
             }
@@ -141,12 +140,7 @@ impl Detection {
         let minimised = minimise(&run.script, &run.verdict, limits.minimise);
         let SwarmRun { seed, verdict, violated, recording, .. } = run;
         let at = Duration::from_nanos(recording.end.time_ns);
-        // A violation during the faults does not depend on how long they would have continued.
-        let length = match verdict {
-            Verdict::Safety { .. } if at < limits.length => Duration::from_secs(at.as_secs() + 1),
-            _ => limits.length,
-        };
-        Self { seed, verdict, violated, at, length, minimised }
+        Self { seed, verdict, violated, at, minimised }
     }
 
     /// The number of commands in the reduced script.
