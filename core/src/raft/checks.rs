@@ -81,7 +81,11 @@ impl RaftHandle {
         }
         let obstacle = |progress: &Progress<'_>| match progress.missing_entries(to) {
             0 => None,
-            entries if progress.has_answered(to) => Some(Refusal::Behind { entries }),
+            missing if progress.has_answered(to) => {
+                let newer =
+                    progress.metrics.last_log_index.unwrap_or(0).saturating_sub(progress.index);
+                Some(Refusal::Behind { entries: missing + newer })
+            }
             _ => Some(Refusal::Silent),
         };
         self.replicate_empty_entry(obstacle).await

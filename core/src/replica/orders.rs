@@ -54,13 +54,21 @@ impl Replica {
             PlacementOrder::Promote { epoch, replicas } => raft.promote(epoch, set(replicas)).await,
             PlacementOrder::Transfer { to } => {
                 plant!(LeaderDropsLastEntry => self.drop_last_entry(&raft));
-                if let Err(why) = self.check_transfer_target(&raft, to).await {
-                    return OrderReply::Refused(why);
+                match self.check_transfer_target(&raft, to).await {
+                    Ok(()) => self.start_transfer(&raft, to).await,
+                    Err(why) => Err(WriteError::Harmful(why)),
                 }
-                self.start_transfer(&raft, to).await
             }
             PlacementOrder::Remove { epoch, replicas } => raft.remove(epoch, set(replicas)).await,
             PlacementOrder::LeaveJoint { epoch } => raft.leave_joint(epoch).await,
+        };
+        // A replica that gave up its leadership during a check got no more answers, so its result says nothing about others.
+        let has_left = raft.status().term != before.term || raft.is_transferring();
+        let done = match done {
+            Err(WriteError::Harmful(_)) if has_left => {
+                Err(WriteError::NotLeader(raft.status().leader))
+            }
+            done => done,
         };
         let now = report(&raft).unwrap_or(before);
         match done {

@@ -15,7 +15,7 @@ fn move_of(voters: &[NodeId]) -> Command {
     Command::Move { shard: A, voters: voters.to_vec(), learners: vec![] }
 }
 
-/// Matches the event that a step of `shard_a` is refused because too few voters would be live.
+/// Matches the event that a step of `shard_a` is refused because too few voters would be healthy.
 fn refused(is: impl Fn(&PlacementStep) -> bool, wanted: (u16, u16)) -> impl Fn(&EventKind) -> bool {
     move |kind| {
         matches!(kind, EventKind::StepRefused { shard: A, step, why: Refusal::NoQuorum { live, voters } }

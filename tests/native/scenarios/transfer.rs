@@ -171,6 +171,31 @@ fn a_transfer_to_a_node_that_lags_is_refused_until_it_has_caught_up() {
     world.assert_recovers();
 }
 
+#[test]
+fn a_refusal_counts_the_entries_that_were_written_during_the_check() {
+    let mut world = World::idle();
+    world.submit(Command::Cut(Traffic::between(N1, N3).of_shard(A).of_kind(MessageKind::Append)));
+    world.submit(transfer_to(N3));
+    (0..10).for_each(|value| world.write(50, value));
+    let counts_all = |why: &Refusal| matches!(why, Refusal::Behind { entries } if *entries > 10);
+    world.wait_for("the leader refuses", refused(N3, counts_all));
+}
+
+/// The second order arrives at different moments of the first transfer.
+#[test]
+fn a_leader_that_hands_over_during_its_check_blames_no_healthy_target() {
+    for delay_ms in 0..20 {
+        let mut world = World::idle();
+        world.submit(transfer_to(N3));
+        world.advance_ms(delay_ms);
+        world.submit(transfer_to(N2));
+        world.advance_ms(2_000);
+        let events = world.sim.major_events_since(0);
+        let refusal = events.iter().find(|e| matches!(e.kind, EventKind::StepRefused { .. }));
+        assert!(refusal.is_none(), "after {delay_ms} ms: {refusal:?}");
+    }
+}
+
 /// The replica is removed while the order is on its way to the leader. (etcd-io/raft:
 /// `TestLeaderTransferRemoveNode`)
 #[test]

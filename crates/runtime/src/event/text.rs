@@ -386,7 +386,7 @@ impl Display for Refusal {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         match self {
             Self::NoQuorum { live, voters } => {
-                write!(f, "only {live} of {voters} voters would be live: no quorum")
+                write!(f, "only {live} of {voters} voters would be healthy: no quorum")
             }
             Self::Silent => write!(f, "the target does not answer"),
             Self::Stalled => write!(f, "the target does not store and apply entries in time"),
