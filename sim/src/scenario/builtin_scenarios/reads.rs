@@ -14,9 +14,8 @@ pub(super) const READ_AFTER_RESTART: Scenario = Scenario {
     finds: None,
     speeds_up: false,
     script: "# n1 is down for less time than a lease lasts\n\
-             phase 1\n\
-             load off\n\
-             after 100 ms write 42 1\n\
+             after 500 ms write 42 1\n\
+             when completed\n\
              after 50 ms crash n1\n\
              after 5 ms restart n1\n\
              read 42 # asks n1, as the client believes that it leads\n\
