@@ -11,6 +11,9 @@ pub(crate) const EDGE_MS: u64 = 150;
 /// A fault can be noticed this long after it began, and its effects can outlast it by as much.
 pub(crate) const SLACK_MS: u64 = 700;
 
+/// Without a fault, a message arrives within this time.
+const ARRIVAL_MS: u64 = 10;
+
 /// What was compared, and what was wrong.
 #[derive(Debug, Default)]
 pub(crate) struct Verdict {
@@ -147,7 +150,15 @@ impl Judge<'_> {
         let stops =
             |kind| matches!(kind, Kind::Crash | Kind::Wipe | Kind::Shutdown | Kind::FullDisk);
         match seen {
-            Seen::Leads { .. } | Seen::Campaigned { .. } => true,
+            // A delayed message can be the first sign of an election.
+            Seen::Leads { .. } => {
+                let at = period.from / MS;
+                let is_delay = |fault: &Fault| matches!(fault.kind, Kind::Delay(_) | Kind::Pause);
+                !self.plan.has(node.0, Kind::Crash, at.saturating_sub(ARRIVAL_MS))
+                    || !self.plan.has(node.0, Kind::Crash, at + ARRIVAL_MS)
+                    || self.plan.during(at.saturating_sub(SLACK_MS), at).any(is_delay)
+            }
+            Seen::Campaigned { .. } => true,
             Seen::Lossy { peers, .. } => self.covers(*period, |fault| {
                 let is_sick = [*node, peers[0]].iter().any(|node| node.0 == fault.node)
                     && hinders(fault.kind);

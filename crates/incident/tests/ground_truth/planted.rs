@@ -60,6 +60,16 @@ fn the_judge_notices_a_wrong_cause() {
 }
 
 #[test]
+fn the_judge_notices_a_dead_leader() {
+    let errors = errors_after(1, true, |analysis| {
+        let last =
+            analysis.observations.iter_mut().rfind(|one| matches!(one.seen, Seen::Leads { .. }));
+        last.expect("another node takes over").node = NodeId(1);
+    });
+    assert!(errors.contains("no fault fits"), "{errors}");
+}
+
+#[test]
 fn the_judge_notices_a_wrong_observation() {
     let errors = errors_after(2, true, |analysis| {
         let crash = analysis.observations.iter_mut().find(|one| one.seen.is_absence());
