@@ -7,7 +7,7 @@ use shardscope_runtime::id::NodeId;
 
 use crate::clocks::{Clocks, Effects};
 use crate::explain::Explainer;
-use crate::observe::{Observation, Observed, SafetyChecks};
+use crate::observe::{Observation, Observed, SafetyChecks, Seen};
 use crate::outages::{self, WriteOutage};
 use crate::sources::{RecordedNode, Sources, printable, with_names};
 use crate::text::{list, time_of_day};
@@ -104,6 +104,12 @@ impl Analysis {
                  without a recording",
                 analysis.time_of_day(end)
             ));
+        }
+        if analysis.observations.iter().any(|one| matches!(one.seen, Seen::DifferentEntry { .. })) {
+            analysis.notes.push(
+                "different entries are a violation only if all files are from the same cluster, which the files cannot prove"
+                    .into(),
+            );
         }
         analysis.note_gaps(sources, timeline);
         analysis.note_refused_writes(timeline);

@@ -69,12 +69,25 @@ impl Explainer<'_> {
             Some(leader) => {
                 let within =
                     if outage.was_busy { NOTABLE_NS } else { self.timeline.patience() + NEAR_NS };
-                self.onset(leader, from, to.min(from + within))
+                match self.onset(leader, from, to.min(from + within)) {
+                    // A change of leaders is no outage. It becomes one if the new leader fails at once.
+                    cause @ (Cause::Unknown | Cause::Transfer { .. } | Cause::Election { .. }) => {
+                        match self.failed_leader(from.saturating_sub(NEAR_NS), from + NEAR_NS, to) {
+                            Some(stop) => {
+                                outage.leader_before = Some(self.observations[stop].node);
+                                Cause::Leader(stop)
+                            }
+                            None => cause,
+                        }
+                    }
+                    cause => cause,
+                }
             }
             None => self
                 .moments(from, to)
-                .find_map(|at| self.without_any_majority(at))
-                .map_or(Cause::Unknown, Cause::NoMajority),
+                .find_map(|at| self.without_any_majority(at).map(Cause::NoMajority))
+                .or_else(|| self.failed_leader(from, to, to).map(Cause::Leader))
+                .unwrap_or_default(),
         };
         let began = cause.observations().iter().map(|i| self.observations[*i].period.from).max();
         if let Some(began) =
@@ -163,6 +176,22 @@ impl Explainer<'_> {
             .or_else(lossy)
             .or_else(slow)
             .unwrap_or_default()
+    }
+
+    /// What stopped a leader before `end`, right after it was elected between `from` and `to`.
+    fn failed_leader(&self, from: u64, to: u64, end: u64) -> Option<usize> {
+        let is_election = |one: &&Observation| {
+            matches!(one.seen, Seen::Leads { .. }) && (from..to).contains(&one.period.from)
+        };
+        self.observations.iter().filter(is_election).find_map(|election| {
+            let soon = election.period.from..end.min(election.period.from + NEAR_NS);
+            let is_stop = |one: &Observation| {
+                one.node == election.node
+                    && one.seen.is_absence()
+                    && soon.contains(&one.period.from)
+            };
+            self.observations.iter().position(is_stop).map(|i| self.error_before(i))
+        })
     }
 
     /// The error with which raft stopped or the process ended; otherwise the observation itself.

@@ -320,12 +320,18 @@ impl Progress {
                     );
                 }
                 Content::State(raft) => {
+                    // What it committed while it led is not late, if it had kept up with applying.
+                    for (at, index) in commits.drain(..).filter(|_| keeps_up) {
+                        if index <= raft.applied && fact.at - at <= AFTER_STATE_NS {
+                            written.push(at);
+                            own.0 = own.0.max(index);
+                        }
+                    }
                     let at = if fact.at - reported > NOTABLE_NS { reported } else { fact.at };
                     let late = (own.0 < own.1 && raft.applied > own.0).then_some(at);
                     written.extend(late);
                     self.waits.extend(late.map(|at| (leader, at)));
                     (own.0, leads) = (own.0.max(raft.applied), false);
-                    commits.clear();
                 }
                 Content::Append { last, .. } if leads => own.1 = last,
                 Content::Truncated { last_kept } => own.1 = own.1.min(last_kept),

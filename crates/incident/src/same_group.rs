@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use openraft_recorder::{Content, Recording, State, TICK};
+use openraft_recorder::{Content, RaftState, Recording, State, TICK};
 use shardscope_runtime::id::NodeId;
 use shardscope_runtime::runtime::nanos;
 
 use crate::sources::Sources;
-use crate::timeline::{Flight, MS, Membership, Timeline};
+use crate::timeline::{Fact, Flight, MS, Membership, Timeline};
 
 /// By this much, an entry may seem to be stored before its request or after the answer.
 const CLOCK_ERROR_NS: u64 = 3 * MS;
@@ -27,7 +27,9 @@ pub fn group_of(recording: &Recording) -> Option<&str> {
 /// # Errors
 /// With a sentence that names two nodes whose recordings do not belong together.
 pub(crate) fn check(sources: &Sources, timeline: &Timeline<'_>) -> Result<(), String> {
-    let found = different_members(sources).or_else(|| different_answers(timeline));
+    let found = different_members(sources)
+        .or_else(|| different_elections(timeline))
+        .or_else(|| different_answers(timeline));
     found.map_or(Ok(()), |(a, b, why)| {
         Err(format!("the recordings of {a} and {b} seem to be of different groups or clusters: {why} (--force merges them anyway)"))
     })
@@ -63,6 +65,37 @@ fn different_members(sources: &Sources) -> Option<(NodeId, NodeId, &'static str)
                 _ => are_strangers.then_some((*a, *b, "they have no member in common")),
             }
         })
+    })
+}
+
+/// A candidate stores its own vote before it asks for others, and before it leads.
+fn different_elections(timeline: &Timeline<'_>) -> Option<(NodeId, NodeId, &'static str)> {
+    let votes = |node| {
+        timeline.of(node).filter_map(|fact| match fact.content {
+            Content::Vote { term, .. } => Some((fact.start, term, fact.peer?)),
+            _ => None,
+        })
+    };
+    // A killed process loses its last records. So only a process that went through the term counts.
+    let has_skipped = |candidate, term| {
+        let states: Vec<_> = timeline.states(candidate).collect();
+        let is_step = |two: &[(&Fact<'_>, RaftState)]| {
+            two[0].0.start == two[1].0.start
+                && (two[0].1.term + 1..=two[1].1.term).contains(&term)
+                && votes(candidate)
+                    .any(|(start, later, _)| start == two[0].0.start && later >= term)
+        };
+        votes(candidate).all(|(_, of, voted)| (of, voted) != (term, candidate))
+            && states.windows(2).any(is_step)
+    };
+    timeline.nodes().find_map(|voter| {
+        let (_, _, candidate) =
+            votes(voter).find(|(_, term, candidate)| has_skipped(*candidate, *term))?;
+        Some((
+            voter,
+            candidate,
+            "one voted for the other in an election that the other never called",
+        ))
     })
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use openraft_recorder::{Content, Members, Outcome, RaftState, Record, Request};
+use openraft_recorder::{Content, Members, Outcome, RaftState, Record, Request, State};
 use shardscope_runtime::id::NodeId;
 use shardscope_runtime::traffic::MessageKind;
 
@@ -65,6 +65,17 @@ pub(crate) struct Fact<'a> {
 impl Fact<'_> {
     pub(crate) fn raft_state(&self) -> Option<RaftState> {
         if let Content::State(state) = self.content { Some(state) } else { None }
+    }
+
+    /// The leader that it names, and the term. States are sampled, so a stored vote shows an election earlier, and may be the only sign of it.
+    pub(crate) fn leader(&self) -> Option<(NodeId, u64)> {
+        match self.content {
+            Content::State(raft) if raft.state == State::Leader => Some((self.node, raft.term)),
+            Content::State(RaftState { term, .. }) | Content::Vote { term, is_elected: true } => {
+                Some((self.peer?, term))
+            }
+            _ => None,
+        }
     }
 }
 

@@ -81,7 +81,7 @@ impl Analysis {
                 format!("{node} was down {lasted}, and came back as a new process")
             }
             Seen::Restarted { .. } => {
-                format!("{node} was down {lasted}; a new process started, but its raft did not")
+                format!("{node} was down {lasted}; its next process had not started raft by then")
             }
             Seen::Ended => format!("{node} recorded nothing and answered no request {lasted}"),
             Seen::Paused { during: None } => {
@@ -140,7 +140,7 @@ impl Analysis {
                 )
             }
             Seen::Campaigned { term } => {
-                format!("{node} called an election in term {term}, and did not win it")
+                format!("{node} called an election in term {term}, and was not seen to win it")
             }
             Seen::Leads { term } => format!("{node} led in term {term}"),
         }
@@ -191,7 +191,8 @@ impl Analysis {
         match &outage.explanation.cause {
             Cause::Unknown => "unknown".into(),
             Cause::Leader(at) => {
-                format!("{}, and {leader} was the leader", meaning(&self.observations[*at]))
+                let one = &self.observations[*at];
+                format!("{}, and {} was the leader", meaning(one), one.node)
             }
             Cause::NoMajority(all) if outage.leader_before.is_some() => {
                 format!("the leader, {leader}, lacked a majority, because {}", self.meanings(all))

@@ -7,6 +7,10 @@ use std::process::Command;
 use flate2::read::GzDecoder;
 use tempfile::TempDir;
 
+/// Recordings of leaders that were killed 5 ms and 40 ms after they had taken over by a transfer.
+const AFTER_TRANSFER: &str = "killed_after_a_transfer";
+const AFTER_STATE: &str = "killed_after_its_first_state";
+
 /// Unpacks the files of a recording into a folder.
 fn unpack(name: &str, folder: &Path) {
     let golden = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/golden/flights");
@@ -158,11 +162,13 @@ fn a_slow_link_is_no_cut_link() {
 #[test]
 fn files_that_do_not_belong_together_are_refused() {
     let folder = TempDir::new().expect("the system has a temporary folder");
-    for name in ["shard_a", "shard_b", "disk_full", "slow_link"] {
+    for name in ["shard_a", "shard_b", "disk_full", "slow_link", AFTER_TRANSFER, AFTER_STATE] {
         unpack(name, &folder.path().join(name));
     }
     std::fs::create_dir(folder.path().join("empty")).expect("the folder can be made");
-    let cases: [(&[&str], &str); 5] = [
+    let short = [format!("{AFTER_TRANSFER}/n1.flight"), format!("{AFTER_STATE}/n2.flight")];
+    let cases: [(&[&str], &str); 6] = [
+        (&[&short[0], &short[1]], "an election that the other never called"),
         (
             &["shard_a/n1.flight", "shard_a/n2.flight", "shard_b/n3.flight"],
             "different groups or clusters",
@@ -206,4 +212,26 @@ fn a_replaced_leader_that_wakes_up_causes_no_outage() {
 fn a_replaced_leader_that_catches_up_ends_no_outage() {
     let parts = ["No new write completed for 4.7", "n0 applied writes that dated from"];
     check("former_leader_catches_up", &parts, &[]);
+}
+
+/// A killed process loses its last records, so only the votes of the others may show that it has led.
+#[test]
+fn a_leader_that_is_killed_right_after_its_election_is_the_cause() {
+    for (name, node) in [(AFTER_TRANSFER, "n3"), (AFTER_STATE, "n1"), ("first_leader_killed", "n3")]
+    {
+        let parts = [
+            format!("the process of {node} ended or froze, and {node} was the leader"),
+            format!("{node} led in term"),
+            format!("{node} recorded nothing"),
+        ];
+        let absent = ["unknown", "transferred", "Meanwhile", "to win"];
+        check_on("2026-12-30", name, &parts.each_ref().map(String::as_str), &absent);
+    }
+}
+
+/// n3 has recorded two states during one short flush.
+#[test]
+fn a_busy_disk_does_not_hide_a_cut_link() {
+    let parts = ["the network connections from n1 to n2 and n3 failed"];
+    check_on("2026-12-30", "cut_off_under_load", &parts, &[]);
 }

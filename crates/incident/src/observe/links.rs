@@ -7,7 +7,7 @@ use shardscope_runtime::id::NodeId;
 use shardscope_runtime::traffic::MessageKind;
 
 use super::{Hindrances, Observation, Presence, Seen, Traffic, any_meets, overlap};
-use crate::timeline::{Fact, Flight, MS, NOTABLE_NS, Period, Timeline};
+use crate::timeline::{Flight, MS, NOTABLE_NS, Period, Timeline};
 
 /// An answer is late after this time, or after [`LATE_FACTOR`] times the usual time of its link.
 const LATE_NS: u64 = 100 * MS;
@@ -25,6 +25,8 @@ const BURSTS_MIN: usize = 4;
 const BURST_NS: u64 = 1_000 * MS;
 /// Requests to several nodes that begin to fail within this time have one cause.
 const TOGETHER_NS: u64 = 300 * MS;
+/// A node waits for its disk if a flush takes this long.
+const FLUSH_NS: u64 = 50 * MS;
 /// A leader that sends nothing for this long, and for five heartbeats, is stuck.
 const SILENT_NS: u64 = 1_000 * MS;
 
@@ -286,11 +288,12 @@ impl Link<'_> {
         let mut earlier = timeline.sent(hindered, period.from).iter().rev();
         let has_recovered =
             earlier.any(|one| one.to == self.to && one.answered().is_some() || one.from == self.to);
+        let states = timeline.between(self.to, period.from, to);
         let states: Vec<_> =
-            timeline.between(self.to, period.from, to).filter_map(Fact::raft_state).collect();
+            states.filter_map(|fact| Some((fact.at, fact.raft_state()?))).collect();
         let waits = states
-            .windows(2)
-            .any(|two| two[0].on_disk < two[0].last && two[0].on_disk == two[1].on_disk);
+            .chunk_by(|(_, a), (_, b)| a.on_disk < a.last && a.on_disk == b.on_disk)
+            .any(|same| same[same.len() - 1].0 - same[0].0 >= FLUSH_NS);
         let is_unblocked = timeline.records_calls(self.to, to)
             || parts.all(|from| timeline.sent(from, from + step).iter().any(is_sign));
         is_known && !is_sick && has_recovered && !waits && is_unblocked

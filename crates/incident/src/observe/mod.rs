@@ -5,7 +5,7 @@ mod presence;
 mod safety;
 mod stores;
 
-use openraft_recorder::{Call, Content, State};
+use openraft_recorder::{Call, Content};
 use shardscope_runtime::id::NodeId;
 
 use crate::timeline::{Period, Timeline};
@@ -61,7 +61,7 @@ pub enum Seen {
     Delayed { peers: Vec<NodeId>, delay_ns: u64, were_peers_well: bool },
     /// Of its `sent` requests to `peers`, some failed again and again, and others were answered.
     Lossy { peers: Vec<NodeId>, failed: usize, sent: usize },
-    /// It called an election, and did not win it.
+    /// It called an election, and no record shows that it won.
     Campaigned { term: u64 },
     /// It became the leader.
     Leads { term: u64 },
@@ -189,10 +189,8 @@ impl Observed {
 fn elections(timeline: &Timeline<'_>) -> Vec<Observation> {
     let mut all: Vec<Observation> = Vec::new();
     for fact in &timeline.facts {
-        let Some(raft) = fact.raft_state() else { continue };
-        let leader = if raft.state == State::Leader { Some(fact.node) } else { fact.peer };
-        let Some(leader) = leader else { continue };
-        let seen = Seen::Leads { term: raft.term };
+        let Some((leader, term)) = fact.leader() else { continue };
+        let seen = Seen::Leads { term };
         if !all.iter().rev().any(|known| (known.node, &known.seen) == (leader, &seen)) {
             all.push(Observation::event(leader, fact.at, seen));
         }

@@ -185,21 +185,29 @@ impl Scan<'_> {
         }
     }
 
-    /// Until when the node still ran after its record at `from`, by its answers before `limit`. A killed process loses its last records.
-    fn answered_until(&self, from: u64, limit: u64) -> u64 {
+    /// Until when the node still ran after its record at `from`, by its answers and its election before `limit`. A killed process loses its
+    /// last records.
+    fn ran_until(&self, from: u64, limit: u64) -> u64 {
         let requests =
             self.timeline.sent(from, limit).iter().rev().filter(|one| one.to == self.node);
         let is_answered = |at: u64| at.saturating_add(TICK_NS) < limit;
-        { requests }
-            .find(|one| one.answered().is_some_and(is_answered))
-            .map_or(from, |one| one.sent)
+        let answered = { requests }.find(|one| one.answered().is_some_and(is_answered));
+        let until = limit.saturating_sub(1).min(from + TICK_NS);
+        let election = |other| {
+            self.timeline.between(other, from, until).find(|fact| {
+                matches!(fact.content, Content::Vote { is_elected: true, .. })
+                    && fact.peer == Some(self.node)
+            })
+        };
+        let elected = self.timeline.nodes().filter_map(election).map(|fact| fact.at).min();
+        answered.map(|one| one.sent).max(elected).unwrap_or(from)
     }
 
     fn note_restart(&mut self, last: u64, started: u64) {
         if self.is_explained(started.saturating_sub(1)) {
             return;
         }
-        let from = self.answered_until(last, started);
+        let from = self.ran_until(last, started);
         if from > last + COPYING_NS {
             self.presence.unknown.push((self.node, Period::new(last, from)));
         }
@@ -213,7 +221,7 @@ impl Scan<'_> {
     }
 
     fn note_gap(&mut self, last: u64, to: u64, start: u16) {
-        let from = self.answered_until(last, to);
+        let from = self.ran_until(last, to);
         if from > last + COPYING_NS {
             return self.presence.unknown.push((self.node, Period::new(last, to)));
         }
@@ -267,7 +275,7 @@ impl Scan<'_> {
             self.presence.end = self.presence.end.min(last);
             return;
         }
-        let from = self.answered_until(last, u64::MAX);
+        let from = self.ran_until(last, u64::MAX);
         let is_down =
             self.found.iter().any(|one| one.period.to.is_none() && one.seen != Seen::Blocked);
         if is_down && from <= last + COPYING_NS {
@@ -303,8 +311,11 @@ impl Scan<'_> {
         // The last requests between the two nodes were answered, so their link worked until then.
         let was_connected = |other: NodeId| {
             let before = timeline.sent(at.saturating_sub(MISSED_WITHIN_NS), at).iter().rev();
-            let ended =
-                before.filter(|one| one.ended.is_some_and(|(ended, _)| ended + TICK_NS / 4 < at));
+            // The very last ones may have failed because the node had ended.
+            let ended = before.filter(|one| {
+                one.answered().is_some()
+                    || one.ended.is_some_and(|(ended, _)| ended + TICK_NS / 4 < at)
+            });
             let mut between = ended
                 .filter(|one| [(one.from, one.to), (one.to, one.from)].contains(&(other, node)))
                 .take(3);
