@@ -18,6 +18,9 @@ const PERIOD_NS: u64 = 10_000_000_000;
 /// A smaller difference of two clocks is not worth a word.
 const NOTABLE_NS: u64 = 10_000_000;
 
+/// Limits that are further apart say little about the difference of two clocks.
+const WIDE_NS: u64 = 100_000_000;
+
 /// A clock that differs by more from one process to the next was set.
 const SET_NS: u128 = 250_000_000;
 
@@ -102,6 +105,18 @@ struct Limits {
 }
 
 impl Limits {
+    /// The likeliest difference. If a slow answer leaves wide limits, clocks that agree are likelier than the middle.
+    fn guess(&self) -> i64 {
+        let is_wide = self.high.abs_diff(self.low) > WIDE_NS;
+        let may_agree = (self.low..=self.high).contains(&0);
+        if is_wide && may_agree { 0 } else { self.low.midpoint(self.high) }
+    }
+
+    /// By how much the guess can be wrong.
+    fn error(&self) -> u64 {
+        self.guess().abs_diff(self.low).max(self.guess().abs_diff(self.high))
+    }
+
     /// Whether both can be right, if the clocks drift.
     fn agrees_with(&self, other: &Self) -> bool {
         let drift = (self.at.0.abs_diff(other.at.0) / DRIFT_DIVISOR).saturating_add(NOTABLE_NS);
@@ -184,26 +199,22 @@ impl Clocks {
     /// Aligns all processes that messages connect with `root`, the most certain difference first.
     fn connect(&mut self, root: Process, limits: &AllLimits, errors: &mut BTreeMap<Process, u64>) {
         self.of.insert(root, Clock::default());
-        let width = |periods: &BTreeMap<u64, Limits>| {
-            periods
-                .values()
-                .map(|limits| limits.high.abs_diff(limits.low))
-                .min()
-                .unwrap_or(u64::MAX)
+        let error = |periods: &BTreeMap<u64, Limits>| {
+            periods.values().map(Limits::error).min().unwrap_or(u64::MAX)
         };
         loop {
             let is_known = |process: &Process| self.of.contains_key(process);
             let next = limits.iter().filter(|((a, b), _)| is_known(a) != is_known(b));
-            let Some((&(a, b), periods)) = next.min_by_key(|(_, periods)| width(periods)) else {
+            let Some((&(a, b), periods)) = next.min_by_key(|(_, periods)| error(periods)) else {
                 return;
             };
             let is_first_known = is_known(&a);
-            let offsets = periods.values().map(|Limits { low, high, at }| {
-                let middle = low.midpoint(*high);
-                if is_first_known { (at.1, middle) } else { (at.0, -middle) }
+            let offsets = periods.values().map(|limits| {
+                let (at, guess) = (limits.at, limits.guess());
+                if is_first_known { (at.1, guess) } else { (at.0, -guess) }
             });
             let (new, to) = if is_first_known { (b, a) } else { (a, b) };
-            errors.insert(new, width(periods) / 2 + errors.get(&to).unwrap_or(&0));
+            errors.insert(new, error(periods) + errors.get(&to).unwrap_or(&0));
             self.of.insert(new, Clock { to: Some(to), offsets: offsets.collect() });
         }
     }
@@ -295,7 +306,12 @@ impl Clocks {
             let began = spans[&(node, start)].0;
             let offset = self.time((node, start), began).wrapping_sub(began).cast_signed();
             let before = noted.insert(node, offset);
-            if offset.abs_diff(before.unwrap_or(0)).max(error) > NOTABLE_NS {
+            if error > WIDE_NS && offset.unsigned_abs() <= NOTABLE_NS {
+                let error = span(error);
+                self.notes.push(format!(
+                    "{node}'s clock can have differed from {first}'s by up to {error}"
+                ));
+            } else if offset.abs_diff(before.unwrap_or(0)).max(error) > NOTABLE_NS {
                 let way = if offset < 0 { "ahead of" } else { "behind" };
                 let when = if before.is_some() || node == first {
                     " in another of its processes"

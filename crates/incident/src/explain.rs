@@ -178,20 +178,17 @@ impl Explainer<'_> {
             .unwrap_or_default()
     }
 
-    /// What stopped a leader before `end`, right after it was elected between `from` and `to`.
+    /// What stopped a leader before `end`, right after it was the first to be elected between `from` and `to`.
     fn failed_leader(&self, from: u64, to: u64, end: u64) -> Option<usize> {
         let is_election = |one: &&Observation| {
             matches!(one.seen, Seen::Leads { .. }) && (from..to).contains(&one.period.from)
         };
-        self.observations.iter().filter(is_election).find_map(|election| {
-            let soon = election.period.from..end.min(election.period.from + NEAR_NS);
-            let is_stop = |one: &Observation| {
-                one.node == election.node
-                    && one.seen.is_absence()
-                    && soon.contains(&one.period.from)
-            };
-            self.observations.iter().position(is_stop).map(|i| self.error_before(i))
-        })
+        let election = self.observations.iter().find(is_election)?;
+        let soon = election.period.from..end.min(election.period.from + NEAR_NS);
+        let is_stop = |one: &Observation| {
+            one.node == election.node && one.seen.is_absence() && soon.contains(&one.period.from)
+        };
+        self.observations.iter().position(is_stop).map(|i| self.error_before(i))
     }
 
     /// The error with which raft stopped or the process ended; otherwise the observation itself.

@@ -30,8 +30,8 @@ pub struct WriteOutage {
     pub leader_after: Option<NodeId>,
     /// The former leaders that applied old writes of their own during it. That does not end it.
     pub former_leaders: Vec<NodeId>,
-    /// Whether the records would show any write in it. They may not if the leader's file or most files are missing, or if the leader's raft was blocked and
-    /// its state machine is not recorded.
+    /// Whether the records would show any write in it. They may not if a leader's file or most files are missing, if a leader was killed
+    /// right after its election, or if the leader's raft was blocked and its state machine is not recorded.
     pub is_certain: bool,
     /// Why it happened, as far as that is known.
     pub explanation: Explanation,
@@ -185,12 +185,29 @@ fn is_certain(
     };
     let shows_writes =
         |leader| timeline.of(leader).any(|fact| matches!(fact.content, Content::Applied { .. }));
+    // Another leader can have written unseen: without a file, or in the last records, which a killed process loses.
+    let has_hidden_leader = || {
+        let mut first_signs = BTreeMap::new();
+        for fact in timeline.facts.iter().take_while(|fact| fact.at + NOTABLE_NS < to) {
+            first_signs.extend(
+                fact.leader()
+                    .filter(|led| !first_signs.contains_key(led))
+                    .map(|led| (led, fact.at)),
+            );
+        }
+        first_signs.into_iter().filter(|(_, at)| *at >= from).any(|((leader, _), at)| {
+            let process = timeline.between(leader, 0, at).next_back();
+            let end = process.and_then(|fact| presence.end_of(leader, fact.start));
+            !presence.is_known(timeline, leader, at) || end.is_some_and(|end| end < at + NOTABLE_NS)
+        })
+    };
     (timeline.memberships.is_empty()
         || timeline.is_majority(from, |node| presence.is_known(timeline, node, to)))
         && outage.leader_before.is_none_or(|leader| {
             presence.is_known(timeline, leader, to)
                 && (shows_writes(leader) || !was_blocked(leader))
         })
+        && !has_hidden_leader()
 }
 
 /// For each leader, the times at which it got an answer, and a majority had answered it lately.

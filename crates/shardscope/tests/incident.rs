@@ -235,3 +235,22 @@ fn a_busy_disk_does_not_hide_a_cut_link() {
     let parts = ["the network connections from n1 to n2 and n3 failed"];
     check_on("2026-12-30", "cut_off_under_load", &parts, &[]);
 }
+
+/// In both clusters, the first leader had acknowledged a write before it failed.
+#[test]
+fn a_write_that_the_records_could_have_missed_is_not_denied() {
+    for name in ["first_leader_missing", "only_write_lost"] {
+        check_on("2026-12-30", name, &["No write was seen to complete in the first"], &[]);
+    }
+}
+
+/// All nodes had the same clock. n3 was frozen for 2.5 s while it waited for the answer of n1, and the file of n2 is missing.
+#[test]
+fn a_late_answer_does_not_shift_a_clock() {
+    check_on(
+        "2026-12-30",
+        "frozen_candidate",
+        &["can have differed from"],
+        &["ahead of", "behind"],
+    );
+}

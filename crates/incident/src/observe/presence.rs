@@ -77,7 +77,7 @@ impl Presence {
     }
 
     /// The end of what a process began and never finished; `None` if it lived until the recordings end.
-    pub(super) fn end_of(&self, node: NodeId, start: u16) -> Option<u64> {
+    pub(crate) fn end_of(&self, node: NodeId, start: u16) -> Option<u64> {
         self.lives.get(&(node, start)).copied().filter(|last| *last < self.end)
     }
 }

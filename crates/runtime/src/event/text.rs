@@ -72,7 +72,7 @@ fn world(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
         E::TransferDropped { shard, to } => {
             write!(
                 f,
-                "placement, {shard}: gave up the transfer to {to}, because it reached no leader"
+                "placement, {shard}: gave up the transfer to {to}, because it found no leader to carry it out"
             )
         }
         E::PlacementCrashed { unflushed: 0 } => write!(f, "placement crashed"),
@@ -388,7 +388,7 @@ impl Display for Refusal {
             Self::NoQuorum { live, voters } => {
                 write!(f, "only {live} of {voters} voters would be healthy: no quorum")
             }
-            Self::Silent => write!(f, "the target does not answer"),
+            Self::Silent => write!(f, "the leader gets no answer from the target"),
             Self::Stalled => write!(f, "the target does not store and apply entries in time"),
             Self::Behind { entries } => write!(f, "the target is {entries} entries behind"),
             Self::Learner => write!(f, "the target is a learner, and only a voter can lead"),
