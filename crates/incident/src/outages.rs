@@ -241,6 +241,8 @@ impl Progress {
         };
         // The first entry of its term, and since when it has had nothing to do or has waited.
         let (mut own_first, mut idle_since, mut waiting_since) = (0, 0, None);
+        // The last entry that it has passed to its log store in this term.
+        let mut appended = 0;
         for (i, &(fact, now)) in
             states.iter().enumerate().filter(|(_, (_, raft))| raft.state == State::Leader)
         {
@@ -253,12 +255,19 @@ impl Progress {
                 let last = before
                     .filter(|(_, raft)| raft.term > 0)
                     .map_or(now.last, |(_, raft)| raft.last);
-                (own_first, waiting_since) = (last.saturating_add(1), None);
+                (own_first, waiting_since, appended) = (last.saturating_add(1), None, 0);
             }
             let from = before.map_or(fact.at, |(fact, _)| fact.at);
             let has_applied = before.is_some_and(|(_, raft)| now.applied > raft.applied)
                 && now.applied >= own_first;
-            let is_idle = now.last <= now.applied;
+            // While raft waits for its log store, its state does not show the new entries.
+            let appends =
+                timeline.between(leader, from, fact.at).filter_map(|one| match one.content {
+                    Content::Append { term, last, .. } if term == now.term => Some(last),
+                    _ => None,
+                });
+            appended = appends.fold(appended, u64::max);
+            let is_idle = now.last.max(appended) <= now.applied;
             let continues = states
                 .get(i + 1)
                 .is_some_and(|next| same_lead(next) && next.0.at - fact.at <= NOTABLE_NS);
