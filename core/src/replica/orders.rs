@@ -62,7 +62,7 @@ impl Replica {
             PlacementOrder::Remove { epoch, replicas } => raft.remove(epoch, set(replicas)).await,
             PlacementOrder::LeaveJoint { epoch } => raft.leave_joint(epoch).await,
         };
-        // A replica that gave up its leadership during a check got no more answers, so its result says nothing about others.
+        // If the replica gave up its leadership during a check, the check failed for that reason and not because of other nodes.
         let has_left = raft.status().term != before.term || raft.is_transferring();
         let done = match done {
             Err(WriteError::Harmful(_)) if has_left => {

@@ -309,7 +309,7 @@ impl Clocks {
             if error > WIDE_NS && offset.unsigned_abs() <= NOTABLE_NS {
                 let error = span(error);
                 self.notes.push(format!(
-                    "{node}'s clock can have differed from {first}'s by up to {error}"
+                    "{node}'s clock may have differed from {first}'s by up to {error}"
                 ));
             } else if offset.abs_diff(before.unwrap_or(0)).max(error) > NOTABLE_NS {
                 let way = if offset < 0 { "ahead of" } else { "behind" };

@@ -250,7 +250,7 @@ fn a_late_answer_does_not_shift_a_clock() {
     check_on(
         "2026-12-30",
         "frozen_candidate",
-        &["can have differed from"],
+        &["may have differed from"],
         &["ahead of", "behind"],
     );
 }

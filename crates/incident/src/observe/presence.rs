@@ -328,7 +328,9 @@ impl Scan<'_> {
                 .between(other, at + COPYING_NS, until)
                 .filter(|fact| fact.peer == Some(node));
             let mut states = states.filter_map(|fact| Some((fact.at, fact.raft_state()?.last)));
-            let is_awake = last.quorum_ack != QuorumAck::Asleep && !self.has_voted(other, at);
+            let is_awake = last.quorum_ack != QuorumAck::Asleep
+                && !self.has_voted(other, at)
+                && !self.is_stuck(other, at + wait_ns);
             states.next().is_some_and(|(_, first)| {
                 states.any(|(then, last)| last > first || is_awake && then > at + wait_ns)
             })
@@ -336,6 +338,16 @@ impl Scan<'_> {
         let mut requests = timeline.sent(at + 1, until).iter().filter(|one| one.to == node);
         requests.any(|one| has_failed(one) && was_connected(one.from))
             && !(leads && timeline.nodes().any(is_followed))
+    }
+
+    /// Whether a call of a node's log store hangs. Then it cannot campaign, and keeps naming its old leader.
+    fn is_stuck(&self, node: NodeId, at: u64) -> bool {
+        let facts = self.timeline.between(node, 0, at);
+        let start = facts.clone().next_back().map(|fact| fact.start);
+        facts.filter(|fact| Some(fact.start) == start).any(|fact| {
+            matches!(fact.content, Content::SlowCall(call) if call.is_of_log())
+                && fact.ended.is_none_or(|(ended, _)| ended > at)
+        })
     }
 
     /// Whether a node took part in an election. It may still name its old leader: its pre-votes were in vain, or its store hangs.
