@@ -62,14 +62,7 @@ impl Replica {
             PlacementOrder::Remove { epoch, replicas } => raft.remove(epoch, set(replicas)).await,
             PlacementOrder::LeaveJoint { epoch } => raft.leave_joint(epoch).await,
         };
-        // If the replica gave up its leadership during a check, the check failed for that reason and not because of other nodes.
-        let has_left = raft.status().term != before.term || raft.is_transferring();
-        let done = match done {
-            Err(WriteError::Harmful(_)) if has_left => {
-                Err(WriteError::NotLeader(raft.status().leader))
-            }
-            done => done,
-        };
+        let term = before.term;
         let now = report(&raft).unwrap_or(before);
         match done {
             Ok(()) => OrderReply::Done(now),
@@ -81,6 +74,10 @@ impl Replica {
                 OrderReply::Unknown("no quorum has stored the change yet".into())
             }
             Err(WriteError::Unknown(why) | WriteError::Refused(why)) => OrderReply::Unknown(why),
+            // The replica gave up its leadership during a check, so the check failed for that reason and not because of other nodes.
+            Err(WriteError::Harmful(_)) if now.term != term || raft.is_transferring() => {
+                OrderReply::NotLeader(None)
+            }
             Err(WriteError::Harmful(why)) => OrderReply::Refused(why),
         }
     }
