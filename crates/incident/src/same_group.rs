@@ -81,7 +81,8 @@ fn different_elections(timeline: &Timeline<'_>) -> Option<(NodeId, NodeId, &'sta
         let states: Vec<_> = timeline.states(candidate).collect();
         let is_step = |two: &[(&Fact<'_>, RaftState)]| {
             two[0].0.start == two[1].0.start
-                && (two[0].1.term + 1..=two[1].1.term).contains(&term)
+                && two[0].1.term < term
+                && term <= two[1].1.term
                 && votes(candidate)
                     .any(|(start, later, _)| start == two[0].0.start && later >= term)
         };
