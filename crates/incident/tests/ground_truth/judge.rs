@@ -174,10 +174,17 @@ impl Judge<'_> {
             Seen::Error { text } => {
                 text.contains("No space left on device") && own(|kind| kind == Kind::FullDisk)
             }
+            // A new process can hang while it starts, here and in the next case.
             Seen::RaftStopped { .. } => {
-                own(|kind| matches!(kind, Kind::Shutdown | Kind::FullDisk | Kind::StuckApply))
+                let start = Period { from: period.from, to: Some(period.from) };
+                let ends_raft = |kind| matches!(kind, Kind::Shutdown | Kind::FullDisk);
+                self.covers(start, |fault| fault.node == node.0 && ends_raft(fault.kind))
+                    && self.covers(*period, |fault| {
+                        fault.node == node.0
+                            && (ends_raft(fault.kind)
+                                || matches!(fault.kind, Kind::StuckAppend | Kind::StuckApply))
+                    })
             }
-            // A new process can hang while it starts.
             Seen::Restarted { .. } => {
                 own(|kind| hinders(kind) || kind == Kind::StuckApply)
                     && self
