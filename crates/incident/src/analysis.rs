@@ -80,8 +80,9 @@ impl Analysis {
     }
 
     fn of(sources: &Sources, timeline: &Timeline<'_>, notes: Vec<String>) -> Self {
-        let Observed { all: observations, presence, hindrances, checks } = Observed::new(timeline);
-        let mut outages = outages::find(timeline, &presence, &hindrances);
+        let observed = Observed::new(timeline);
+        let mut outages = outages::find(timeline, &observed);
+        let Observed { all: observations, presence, checks, .. } = observed;
         let explainer = Explainer { timeline, observations: &observations, end: presence.end };
         outages.iter_mut().for_each(|outage| explainer.explain(outage));
         let group = sources.all.iter().find_map(|source| same_group::group_of(&source.recording));

@@ -10,7 +10,7 @@ use shardscope_runtime::id::NodeId;
 use shardscope_runtime::runtime::nanos;
 
 use crate::cause::Explanation;
-use crate::observe::{Hindrances, Presence, any_meets};
+use crate::observe::{Observation, Observed, Presence, Seen, any_meets};
 use crate::timeline::{Fact, MS, NOTABLE_NS, Period, Timeline};
 
 /// Outages with less time between them are one, unless a write completed in it: a leader that is deposed at once has served nobody.
@@ -30,7 +30,7 @@ pub struct WriteOutage {
     pub leader_after: Option<NodeId>,
     /// The former leaders that applied old writes of their own during it. That does not end it.
     pub former_leaders: Vec<NodeId>,
-    /// Whether the records would show any write in it. They may not if a leader's file or most files are missing, if a leader was killed
+    /// Whether the records would show any write in it. They may not if a leader's file or most files are missing, if a leader failed
     /// right after its election, or if the leader's raft was blocked and its state machine is not recorded.
     pub is_certain: bool,
     /// Why it happened, as far as that is known.
@@ -59,11 +59,8 @@ struct Progress {
 }
 
 /// The outages, without explanations. The first one is the time until a write first could complete, however short it is.
-pub(crate) fn find(
-    timeline: &Timeline<'_>,
-    presence: &Presence,
-    hindrances: &Hindrances,
-) -> Vec<WriteOutage> {
+pub(crate) fn find(timeline: &Timeline<'_>, observed: &Observed) -> Vec<WriteOutage> {
+    let Observed { presence, hindrances, .. } = observed;
     let (mut progress, acks) = (Progress::default(), majority_acks(timeline));
     for node in timeline.nodes() {
         progress.add_leader(timeline, node, acks.get(&node).map(Vec::as_slice).unwrap_or_default());
@@ -128,7 +125,7 @@ pub(crate) fn find(
         }
     }
     for outage in &mut all {
-        outage.is_certain = is_certain(timeline, presence, hindrances, outage);
+        outage.is_certain = is_certain(timeline, observed, outage);
         let during = late.iter().filter(|write| outage.period.has(write.at));
         outage.former_leaders =
             Vec::from_iter(BTreeSet::from_iter(during.map(|write| write.leader)));
@@ -157,12 +154,8 @@ fn take_late_writes(timeline: &Timeline<'_>, proofs: &mut Vec<Proof>) -> Vec<Pro
 }
 
 /// See [`WriteOutage::is_certain`].
-fn is_certain(
-    timeline: &Timeline<'_>,
-    presence: &Presence,
-    hindrances: &Hindrances,
-    outage: &WriteOutage,
-) -> bool {
+fn is_certain(timeline: &Timeline<'_>, observed: &Observed, outage: &WriteOutage) -> bool {
+    let Observed { presence, hindrances, .. } = observed;
     let (from, to) = (outage.period.from, outage.period.to.unwrap_or(presence.end));
     let was_blocked = |leader: NodeId| {
         let is_long = |fact: &Fact<'_>| {
@@ -185,29 +178,36 @@ fn is_certain(
     };
     let shows_writes =
         |leader| timeline.of(leader).any(|fact| matches!(fact.content, Content::Applied { .. }));
-    // Another leader can have written unseen: without a file, or in the last records, which a killed process loses.
-    let has_hidden_leader = || {
-        let mut first_signs = BTreeMap::new();
-        for fact in timeline.facts.iter().take_while(|fact| fact.at + NOTABLE_NS < to) {
-            first_signs.extend(
-                fact.leader()
-                    .filter(|led| !first_signs.contains_key(led))
-                    .map(|led| (led, fact.at)),
-            );
-        }
-        first_signs.into_iter().filter(|(_, at)| *at >= from).any(|((leader, _), at)| {
-            let process = timeline.between(leader, 0, at).next_back();
-            let end = process.and_then(|fact| presence.end_of(leader, fact.start));
-            !presence.is_known(timeline, leader, at) || end.is_some_and(|end| end < at + NOTABLE_NS)
-        })
+    let can_write_unseen = |one: &Observation| {
+        let Seen::Leads { term } = one.seen else { return false };
+        let (leader, elected) = (one.node, one.period.from);
+        !presence.is_known(timeline, leader, elected.max(from))
+            || elected >= from && !is_lead_recorded(timeline, presence, leader, term, elected)
     };
+    let mut so_far = observed.all.iter().take_while(|one| one.period.from + NOTABLE_NS < to);
     (timeline.memberships.is_empty()
         || timeline.is_majority(from, |node| presence.is_known(timeline, node, to)))
         && outage.leader_before.is_none_or(|leader| {
             presence.is_known(timeline, leader, to)
                 && (shows_writes(leader) || !was_blocked(leader))
         })
-        && !has_hidden_leader()
+        && !so_far.any(can_write_unseen)
+}
+
+/// Whether a leader's records show its first writes. It may have stopped leading before its next state, and a killed process loses
+/// its last records.
+fn is_lead_recorded(
+    timeline: &Timeline<'_>,
+    presence: &Presence,
+    leader: NodeId,
+    term: u64,
+    elected: u64,
+) -> bool {
+    let mut states = timeline.states(leader);
+    let first = states.find(|(_, raft)| (raft.state, raft.term) == (State::Leader, term));
+    first.is_some_and(|(fact, _)| {
+        presence.end_of(leader, fact.start).is_none_or(|end| end >= elected + NOTABLE_NS)
+    })
 }
 
 /// For each leader, the times at which it got an answer, and a majority had answered it lately.
@@ -347,8 +347,10 @@ impl Progress {
                 }
                 Content::State(raft) => {
                     // What it committed while it led is not late, if it had kept up with applying.
+                    // A raft that has stopped may show no indexes.
+                    let is_blank = (raft.state, raft.last) == (State::Stopped, 0);
                     for (at, index) in commits.drain(..).filter(|_| keeps_up) {
-                        if index <= raft.applied && fact.at - at <= AFTER_STATE_NS {
+                        if (is_blank || index <= raft.applied) && fact.at - at <= AFTER_STATE_NS {
                             written.push(at);
                             own.0 = own.0.max(index);
                         }

@@ -78,7 +78,6 @@ fn different_elections(timeline: &Timeline<'_>) -> Option<(NodeId, NodeId, &'sta
     };
     // A killed process loses its last records. So only a process that went through the term counts.
     let has_skipped = |candidate, term| {
-        let states: Vec<_> = timeline.states(candidate).collect();
         let is_step = |two: &[(&Fact<'_>, RaftState)]| {
             two[0].0.start == two[1].0.start
                 && two[0].1.term < term
@@ -87,7 +86,7 @@ fn different_elections(timeline: &Timeline<'_>) -> Option<(NodeId, NodeId, &'sta
                     .any(|(start, later, _)| start == two[0].0.start && later >= term)
         };
         votes(candidate).all(|(_, of, voted)| (of, voted) != (term, candidate))
-            && states.windows(2).any(is_step)
+            && Vec::from_iter(timeline.states(candidate)).windows(2).any(is_step)
     };
     timeline.nodes().find_map(|voter| {
         let (_, _, candidate) =

@@ -310,17 +310,17 @@ impl Scan<'_> {
         };
         // The last requests between the two nodes were answered, so their link worked until then.
         let was_connected = |other: NodeId| {
-            let before = timeline.sent(at.saturating_sub(MISSED_WITHIN_NS), at).iter().rev();
-            // The very last ones may have failed because the node had ended.
-            let ended = before.filter(|one| {
-                one.answered().is_some()
-                    || one.ended.is_some_and(|(ended, _)| ended + TICK_NS / 4 < at)
+            let mut between = timeline.sent(0, at).iter().rev().filter(|one| {
+                // The very last ones may have failed because the node had ended.
+                let has_ended = one.answered().is_some()
+                    || one.ended.is_some_and(|(ended, _)| ended + TICK_NS / 4 < at);
+                has_ended && [(one.from, one.to), (one.to, one.from)].contains(&(other, node))
             });
-            let mut between = ended
-                .filter(|one| [(one.from, one.to), (one.to, one.from)].contains(&(other, node)))
-                .take(3);
-            (!leads || last.quorum_ack == QuorumAck::Asleep || between.clone().next().is_some())
-                && between.all(|one| one.answered().is_some())
+            let is_recent = |one: &&Flight| one.sent + MISSED_WITHIN_NS >= at;
+            let latest = between.next();
+            let earlier = between.take(2).take_while(is_recent);
+            (!leads || last.quorum_ack == QuorumAck::Asleep || latest.iter().any(is_recent))
+                && latest.into_iter().chain(earlier).all(|one| one.answered().is_some())
         };
         // A leader runs on if others get more entries, or follow it for longer than they would wait.
         let is_followed = |other: NodeId| {

@@ -21,11 +21,22 @@ pub(crate) struct Verdict {
     /// Gaps between acknowledged writes that had to be found.
     pub(crate) gaps: usize,
     pub(crate) outages: usize,
+    /// Outages in which no write "was seen to complete". A write does not refute them.
+    pub(crate) uncertain_outages: usize,
     pub(crate) unknown_causes: usize,
     pub(crate) violations: usize,
     /// Runs that were not judged, because a clock was set and the analysis warns that it cannot tell by how much.
     pub(crate) warned: usize,
     pub(crate) errors: Vec<String>,
+}
+
+impl Verdict {
+    /// Also prints the counts.
+    pub(crate) fn assert_no_errors(&mut self) {
+        let errors = std::mem::take(&mut self.errors);
+        println!("{self:?}");
+        assert!(errors.is_empty(), "{} errors:\n{}", errors.len(), errors.join("\n"));
+    }
 }
 
 pub(crate) struct Judge<'a> {
@@ -112,6 +123,7 @@ impl Judge<'_> {
             .count();
         verdict.gaps += gaps.len();
         verdict.outages += outages().count();
+        verdict.uncertain_outages += outages().filter(|outage| !outage.is_certain).count();
         verdict.unknown_causes +=
             outages().filter(|outage| outage.explanation.cause == Cause::Unknown).count();
         verdict.violations += violations;

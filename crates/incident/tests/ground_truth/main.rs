@@ -5,6 +5,7 @@
 
 #![allow(clippy::print_stdout)]
 
+mod hard_cases;
 mod headlines;
 mod judge;
 mod plan;
@@ -12,6 +13,7 @@ mod planted;
 mod stores;
 mod world;
 
+use std::ops::Range;
 use std::rc::Rc;
 
 use openraft_recorder::{Content, Kind, Recording};
@@ -40,8 +42,15 @@ fn remove_machine(recording: &mut Recording) {
     });
 }
 
-fn record(seed: u64) -> (Rc<Plan>, Vec<Recording>, Vec<(u64, u16)>) {
-    let plan = Rc::new(Plan::new(seed));
+/// The plan, the recordings, and the writes that clients saw acknowledged.
+type Run = (Rc<Plan>, Vec<Recording>, Vec<(u64, u16)>);
+
+fn record(seed: u64) -> Run {
+    record_plan(Plan::new(seed))
+}
+
+fn record_plan(plan: Plan) -> Run {
+    let plan = Rc::new(plan);
     let outcome = world::run(&plan);
     let read = |bytes: &Vec<u8>| Recording::from_bytes(bytes).expect("it is a recording");
     let mut recordings: Vec<Recording> = outcome.files.iter().map(read).collect();
@@ -50,32 +59,38 @@ fn record(seed: u64) -> (Rc<Plan>, Vec<Recording>, Vec<(u64, u16)>) {
     (plan, recordings, outcome.writes)
 }
 
-fn check(default_seeds: u64) {
+fn seeds(default_count: u64) -> Range<u64> {
     let number =
         |name, default| std::env::var(name).map_or(default, |text| text.parse().expect("a number"));
-    let (first, seeds) = (number("FIRST_SEED", 1), number("SEEDS", default_seeds));
-    let mut verdict = Verdict::default();
-    for seed in first..first + seeds {
-        let (plan, recordings, writes) = record(seed);
-        match Analysis::new(recordings) {
-            Ok(analysis) => {
-                if seeds == 1 {
-                    println!("{plan:?}\n{}", analysis.to_text());
-                }
-                Judge { plan: &plan, writes: &writes, analysis: &analysis }.judge(&mut verdict);
+    let first = number("FIRST_SEED", 1);
+    first..first + number("SEEDS", default_count)
+}
+
+fn judge_run(plan: Plan, is_printed: bool, verdict: &mut Verdict) {
+    let (plan, recordings, writes) = record_plan(plan);
+    match Analysis::new(recordings) {
+        Ok(analysis) => {
+            if is_printed {
+                println!("{plan:?}\n{}", analysis.to_text());
             }
-            Err(error) => verdict.errors.push(format!("seed {seed}: {error}")),
+            Judge { plan: &plan, writes: &writes, analysis: &analysis }.judge(verdict);
         }
+        Err(error) => verdict.errors.push(format!("seed {}: {error}", plan.seed)),
     }
-    let errors = std::mem::take(&mut verdict.errors);
-    println!("{verdict:?}");
-    assert!(errors.is_empty(), "{} errors:\n{}", errors.len(), errors.join("\n"));
+}
+
+fn check(default_seeds: u64) {
+    let (mut verdict, seeds) = (Verdict::default(), seeds(default_seeds));
+    let runs = seeds.end - seeds.start;
+    seeds.for_each(|seed| judge_run(Plan::new(seed), runs == 1, &mut verdict));
+    verdict.assert_no_errors();
     let Verdict { observations, gaps, outages, unknown_causes, violations, warned, .. } = verdict;
-    let has_compared = observations as u64 > seeds
-        && gaps as u64 > seeds / 4
+    let has_compared = observations as u64 > runs
+        && gaps as u64 > runs / 4
+        && 4 * verdict.uncertain_outages < outages
         && violations > 0
-        && 20 * (warned as u64) < seeds;
-    assert!(seeds < 100 || has_compared && unknown_causes * 5 < outages, "too little is known");
+        && 20 * (warned as u64) < runs;
+    assert!(runs < 100 || has_compared && unknown_causes * 5 < outages, "too little is known");
 }
 
 #[test]
