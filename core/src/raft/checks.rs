@@ -88,7 +88,10 @@ impl RaftHandle {
             }
             _ => Some(Refusal::Silent),
         };
-        self.replicate_empty_entry(obstacle).await
+        // A replica that is removed meanwhile no longer answers, but its node may.
+        self.replicate_empty_entry(obstacle).await.map_err(|why| {
+            self.check_voter(to).err().filter(|now| *now == Refusal::NotAMember).unwrap_or(why)
+        })
     }
 
     /// Whether `to`, which has just proved to be healthy, can take over. Once the lease of a slow leader has expired,

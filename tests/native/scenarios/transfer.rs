@@ -212,6 +212,17 @@ fn a_transfer_to_a_replica_that_was_removed_is_refused() {
     world.assert_recovers();
 }
 
+/// The leader waits in vain for the lost replica, while its successor on the same node answers.
+#[test]
+fn a_transfer_to_a_replica_that_is_replaced_meanwhile_does_not_blame_the_node() {
+    let mut world = World::idle();
+    world.submit(Command::LoseDisk { node: N2 });
+    world.restart(N2);
+    world.submit(transfer_to(N2));
+    world.wait_for("the leader refuses", refused(N2, |why| *why == Refusal::NotAMember));
+    world.assert_recovers();
+}
+
 /// Given a committed change that the leader cannot apply, then it still hands over, and the next leader completes it.
 #[test]
 fn a_leader_that_cannot_apply_a_membership_change_hands_over() {

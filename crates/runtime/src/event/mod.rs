@@ -345,7 +345,7 @@ pub enum EventKind {
     MergeCompleted { left: ShardId, right: ShardId },
     /// Placement gave up a merge. Both shards remain, and neither is frozen.
     MergeCancelled { left: ShardId, right: ShardId, why: MergeFailure },
-    /// Placement gave up a transfer of leadership, because it found no leader to carry it out.
+    /// Placement gave up a transfer of leadership, because no leader answered, or the leader changed meanwhile.
     TransferDropped { shard: ShardId, to: NodeId },
 }
 

@@ -72,7 +72,7 @@ fn world(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
         E::TransferDropped { shard, to } => {
             write!(
                 f,
-                "placement, {shard}: gave up the transfer to {to}, because it found no leader to carry it out"
+                "placement, {shard}: gave up the transfer to {to}, because no leader answered, or the leader changed meanwhile"
             )
         }
         E::PlacementCrashed { unflushed: 0 } => write!(f, "placement crashed"),
@@ -392,7 +392,9 @@ impl Display for Refusal {
             Self::Stalled => write!(f, "the target does not store and apply entries in time"),
             Self::Behind { entries } => write!(f, "the target is {entries} entries behind"),
             Self::Learner => write!(f, "the target is a learner, and only a voter can lead"),
-            Self::NotAMember => write!(f, "the target is not a member"),
+            Self::NotAMember => {
+                write!(f, "the target is not a member, or its replica has been replaced")
+            }
             Self::ChangePending => write!(f, "a membership change is in progress"),
         }
     }
