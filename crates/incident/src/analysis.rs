@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use openraft_recorder::{Content, Recording};
+use openraft_recorder::{Content, Recording, State};
 use shardscope_runtime::id::NodeId;
 
 use crate::clocks::{Clocks, Effects};
@@ -145,7 +145,12 @@ impl Analysis {
                         Some(_) => "and it answered no later request: it may have ended, or been cut off and its file copied earlier",
                         None => "and nothing is known of it afterwards: it may have ended, or its file may have been copied earlier",
                     };
-                    let rest = if at == self.length_ns { ". Too few files are left after that" } else { "" };
+                    let leads = timeline.states(node).next_back().is_some_and(|(_, raft)| raft.state == State::Leader);
+                    let rest = match at < self.length_ns {
+                        true if leads => ". It was the leader, so a later outage can be missed",
+                        false if at == self.length_ns => ". Too few files are left after that",
+                        _ => "",
+                    };
                     format!("the recording of {node} ends at {time}, {why}{rest}")
                 }
             });

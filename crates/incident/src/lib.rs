@@ -9,6 +9,7 @@ mod cause;
 mod clocks;
 mod explain;
 mod faults;
+mod last_heard;
 mod observe;
 mod outages;
 mod page;

@@ -10,6 +10,7 @@ use shardscope_runtime::id::NodeId;
 use shardscope_runtime::runtime::nanos;
 
 use crate::cause::Explanation;
+use crate::last_heard::{heard_until, shows_write};
 use crate::observe::{Observation, Observed, Presence, Seen, any_meets};
 use crate::timeline::{Fact, MS, NOTABLE_NS, Period, Timeline};
 
@@ -251,22 +252,26 @@ impl Progress {
                 same_process(other) && (other.1.state, other.1.term) == (now.state, now.term)
             };
             let before = states[..i].last().copied().filter(same_process);
+            let from = before.map_or(fact.at, |(fact, _)| fact.at);
+            // While raft waits for its log store, its state does not show the new entries.
+            let appends =
+                timeline.between(leader, from, fact.at).filter_map(|one| match one.content {
+                    Content::Append { term, first, last, .. } if term == now.term => {
+                        Some((first, last))
+                    }
+                    _ => None,
+                });
             if !before.as_ref().is_some_and(same_lead) {
                 let last = before
                     .filter(|(_, raft)| raft.term > 0)
                     .map_or(now.last, |(_, raft)| raft.last);
-                (own_first, waiting_since, appended) = (last.saturating_add(1), None, 0);
+                // It may have stored more entries of its predecessor after that state.
+                let first = appends.clone().next().map_or(0, |(first, _)| first);
+                (own_first, waiting_since, appended) = (first.max(last.saturating_add(1)), None, 0);
             }
-            let from = before.map_or(fact.at, |(fact, _)| fact.at);
             let has_applied = before.is_some_and(|(_, raft)| now.applied > raft.applied)
                 && now.applied >= own_first;
-            // While raft waits for its log store, its state does not show the new entries.
-            let appends =
-                timeline.between(leader, from, fact.at).filter_map(|one| match one.content {
-                    Content::Append { term, last, .. } if term == now.term => Some(last),
-                    _ => None,
-                });
-            appended = appends.fold(appended, u64::max);
+            appended = appends.map(|(_, last)| last).fold(appended, u64::max);
             let is_idle = now.last.max(appended) <= now.applied;
             let continues = states
                 .get(i + 1)
@@ -409,28 +414,11 @@ impl Progress {
             .chunk_by(|a, b| (a.0.start, a.0.peer, a.1.term) == (b.0.start, b.0.peer, b.1.term));
         for stint in stints {
             let Some(leader) = stint[0].0.peer.filter(|leader| *leader != node) else { continue };
-            let last = stint[stint.len() - 1].0.at;
-            // It may have heard nothing for so long before it gave up on its leader.
-            let commits: Vec<u64> = stint
-                .windows(2)
-                .filter(|two| two[1].1.committed > two[0].1.committed)
-                .map(|two| two[1].0.at)
-                .collect();
-            let heard_until = match commits[..] {
-                _ if last + NOTABLE_NS >= presence.end => last,
-                // Under load, the last commit was its last message.
-                [.., early, _, late]
-                    if late - early < 2 * NOTABLE_NS && late + timeline.longest_wait() > last =>
-                {
-                    late
-                }
-                _ => last.saturating_sub(timeline.election_ns.unwrap_or(0)),
-            };
+            let heard_until = heard_until(timeline, presence, leader, stint);
             for pair in
                 stint.windows(2).filter(|pair| !presence.is_known(timeline, leader, pair[1].0.at))
             {
-                let [(_, before), (fact, now)] = [pair[0], pair[1]];
-                let has_written = now.committed > before.committed;
+                let ((fact, now), has_written) = (pair[1], shows_write(timeline, leader, pair));
                 let is_idle = now.last <= now.committed && !any_meets(hindered, fact.at, fact.at);
                 if has_written || is_idle && fact.at <= heard_until {
                     self.proofs.push(Proof { at: fact.at, leader, term: now.term, has_written });

@@ -153,11 +153,11 @@ impl Analysis {
         let what = format!("no {write} {what}");
         let then = match (outage.leader_before, outage.leader_after) {
             (before, Some(after)) if before == Some(after) => {
-                format!("; then {after} completed a write again")
+                format!("; then {after} could complete writes again")
             }
             (_, Some(after)) => match self.early_lead(after, outage.period) {
                 Some(at) => format!(
-                    "; then {after} completed one. It had led since {}",
+                    "; then {after} could complete writes. It had led since {}",
                     self.time_of_day(at)
                 ),
                 None => format!("; then {after} led"),
@@ -248,8 +248,8 @@ pub(crate) fn meaning(Observation { node, seen, .. }: &Observation) -> String {
         Seen::Restarted { was_slow: true } => {
             format!("the process of {node} ended and was slow to restart")
         }
-        Seen::Restarted { .. } => format!("the process of {node} ended"),
-        Seen::Ended => format!("the process of {node} ended or froze"),
+        // A process that froze and was killed later leaves the same records.
+        Seen::Restarted { .. } | Seen::Ended => format!("the process of {node} ended or froze"),
         Seen::Paused { .. } => format!("the process of {node} was paused or blocked"),
         Seen::Blocked => format!("the async runtime of {node} was blocked"),
         Seen::SlowCalls { call, count, longest_ns } => {

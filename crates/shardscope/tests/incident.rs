@@ -128,7 +128,7 @@ fn node_zero_keeps_its_id() {
 #[test]
 fn many_small_faults_do_not_hide_a_crash() {
     let parts = [
-        "the process of n1 ended, and n1 was the leader",
+        "the process of n1 ended or froze, and n1 was the leader",
         "from n3 to n1",
         "13 such events in all",
     ];
@@ -227,6 +227,32 @@ fn a_leader_that_is_killed_right_after_its_election_is_the_cause() {
         let absent = ["unknown", "transferred", "Meanwhile", "to win"];
         check_on("2026-12-30", name, &parts.each_ref().map(String::as_str), &absent);
     }
+}
+
+/// The leader was killed, and its file just ends. No request to it had failed when the other files ended.
+#[test]
+fn an_outage_is_found_although_the_followers_still_name_their_dead_leader() {
+    let parts = ["No write was seen to complete for the last 1.6", "It was the leader"];
+    check_on("2026-12-30", "copied_before_an_election", &parts, &[]);
+    let parts = [
+        "No write completed for 2.1",
+        "the process of n3 ended or froze",
+        "No write was seen to complete for the last 2.5",
+    ];
+    check_on("2026-12-30", "two_leaders_killed", &parts, &[]);
+}
+
+/// n1 took over from n3, and froze before it had reported a state.
+#[test]
+fn a_new_leader_is_not_credited_with_the_writes_of_its_predecessor() {
+    let parts = ["No write was seen to complete for 4.0", "the process of n1 was paused"];
+    check_on("2026-12-30", "frozen_after_a_transfer", &parts, &["Meanwhile"]);
+}
+
+/// n3 was killed 2 ms after its election, and its records end 113 ms before it.
+#[test]
+fn a_node_is_not_down_before_it_wins() {
+    check_on("2026-12-30", "killed_as_it_won", &["n3 led in term 7", "n3 was down for 34"], &[]);
 }
 
 /// n3 has recorded two states during one short flush.

@@ -7,7 +7,7 @@ use shardscope_runtime::id::NodeId;
 use shardscope_runtime::traffic::MessageKind;
 
 use super::{Hindrances, Observation, Seen};
-use crate::timeline::{Fact, Flight, MS, Period, Timeline};
+use crate::timeline::{Fact, Flight, MS, NOTABLE_NS, Period, Timeline};
 
 const TICK_NS: u64 = TICK.as_nanos() as u64;
 /// A process that records nothing for so long may miss requests.
@@ -192,7 +192,7 @@ impl Scan<'_> {
             self.timeline.sent(from, limit).iter().rev().filter(|one| one.to == self.node);
         let is_answered = |at: u64| at.saturating_add(TICK_NS) < limit;
         let answered = { requests }.find(|one| one.answered().is_some_and(is_answered));
-        let until = limit.saturating_sub(1).min(from + TICK_NS);
+        let until = limit.saturating_sub(1).min(from + HICCUP_NS);
         let election = |other| {
             self.timeline.between(other, from, until).find(|fact| {
                 matches!(fact.content, Content::Vote { is_elected: true, .. })
@@ -304,8 +304,17 @@ impl Scan<'_> {
             QuorumAck::Asleep => timeline.last,
             _ => at + wait_ns.max(MISSED_WITHIN_NS) + MISSED_WITHIN_NS,
         };
+        // Once a majority has given up on a leader, its answer is overdue.
+        let is_replaced = leads
+            && timeline
+                .nodes()
+                .flat_map(|other| timeline.between(other, at + NOTABLE_NS, until))
+                .any(|fact| {
+                    fact.leader().is_some_and(|(other, term)| other != node && term > last.term)
+                });
         let has_failed = |one: &Flight| {
-            one.ended.is_some()
+            is_replaced
+                || one.ended.is_some()
                 || timeline.between(one.from, one.sent + COPYING_NS, u64::MAX).next().is_some()
         };
         // The last requests between the two nodes were answered, so their link worked until then.

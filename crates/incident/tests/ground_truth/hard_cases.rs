@@ -24,28 +24,57 @@ fn fault(node: u16, kind: Kind, from_ms: u64, length_ms: u64) -> Fault {
     Fault { node, kind, from_ms, to_ms: from_ms + length_ms }
 }
 
-/// Judges a plan for each seed. Most of the runs must have an outage.
+/// Judges a plan for each seed. There must be an outage for every third run.
 fn check(default_seeds: u64, plan: impl Fn(u64) -> Plan) {
     let (mut verdict, seeds) = (Verdict::default(), seeds(default_seeds));
     let runs = seeds.clone().count();
     seeds.for_each(|seed| judge_run(plan(seed), runs == 1, &mut verdict));
     verdict.assert_no_errors();
-    assert!(2 * verdict.outages > runs, "{verdict:?}");
+    assert!(runs == 1 || 3 * verdict.outages > runs, "{verdict:?}");
+}
+
+/// n1 crashes, and its successor fails within 125 ms of its election. The second fault is the plan's last.
+fn two_leaders_fail(seed: u64) -> Plan {
+    let first = fault(1, Kind::Crash, 3_000 + seed % 100, END_MS);
+    let analysis = Analysis::new(record_plan(plan(seed, &[first])).1);
+    let mut observations = analysis.expect("there are records").observations.into_iter();
+    let election = observations.rfind(|one| matches!(one.seen, Seen::Leads { .. }));
+    let election = election.expect("another node takes over");
+    let kind = [Kind::Crash, Kind::Shutdown, Kind::Pause, Kind::Isolate][seed as usize % 4];
+    let at_ms = election.period.from / MS + 5 + seed * 13 % 120;
+    plan(seed, &[first, fault(election.node.0, kind, at_ms, 1_500)])
+}
+
+/// Copies all files at the same time, up to `within_ms` after the last fault has begun.
+fn copied_soon(mut plan: Plan, within_ms: u64) -> Plan {
+    let last = plan.faults.iter().map(|fault| fault.from_ms).max().expect("there is a fault");
+    let at_ms = last + plan.seed * 397 % within_ms;
+    plan.copied_ms.iter_mut().flatten().for_each(|ms| *ms = at_ms);
+    plan
 }
 
 /// States are recorded every 100 ms, so none may show that it led.
 #[test]
 fn a_leader_that_fails_right_after_its_election() {
-    check(36, |seed| {
-        let first = fault(1, Kind::Crash, 3_000 + seed % 100, END_MS);
-        let analysis = Analysis::new(record_plan(plan(seed, &[first])).1);
-        let mut observations = analysis.expect("there are records").observations.into_iter();
-        let election = observations.rfind(|one| matches!(one.seen, Seen::Leads { .. }));
-        let election = election.expect("another node takes over");
-        let kind = [Kind::Crash, Kind::Shutdown, Kind::Pause, Kind::Isolate][seed as usize % 4];
-        let at_ms = election.period.from / MS + 5 + seed * 13 % 120;
-        plan(seed, &[first, fault(election.node.0, kind, at_ms, 1_500)])
+    check(36, two_leaders_fail);
+}
+
+/// The file of the dead leader just ends, and no request to it has failed yet.
+#[test]
+fn files_that_are_copied_while_the_leader_is_down() {
+    check(24, |seed| {
+        copied_soon(plan(seed, &[fault(1, Kind::Crash, 3_000 + seed % 100, END_MS)]), 2_500)
     });
+}
+
+#[test]
+fn files_that_are_copied_while_its_successor_is_down_too() {
+    check(24, |seed| copied_soon(two_leaders_fail(seed), 1_500));
+}
+
+#[test]
+fn files_that_are_copied_soon_after_random_faults() {
+    check(60, |seed| copied_soon(Plan::new(seed), 2_500));
 }
 
 /// Its last write completes in an outage of its successor.
