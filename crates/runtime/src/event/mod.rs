@@ -387,7 +387,7 @@ pub enum Refusal {
     },
     /// The transfer's target has not answered for too long.
     Silent,
-    /// The transfer's target does not store and apply entries in time.
+    /// The transfer's target did not confirm in time that it can store and apply entries.
     Stalled,
     /// The transfer's target is too far behind.
     Behind {

@@ -389,7 +389,10 @@ impl Display for Refusal {
                 write!(f, "only {live} of {voters} voters would be healthy: no quorum")
             }
             Self::Silent => write!(f, "the leader gets no answer from the target"),
-            Self::Stalled => write!(f, "the target does not store and apply entries in time"),
+            Self::Stalled => {
+                write!(f, "the target did not confirm in time that it can store and apply entries")
+            }
+            Self::Behind { entries: 1 } => write!(f, "the target is 1 entry behind"),
             Self::Behind { entries } => write!(f, "the target is {entries} entries behind"),
             Self::Learner => write!(f, "the target is a learner, and only a voter can lead"),
             Self::NotAMember => {
