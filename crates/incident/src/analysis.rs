@@ -141,9 +141,9 @@ impl Analysis {
                 _ => {
                     let later = || timeline.sent(at + NOTABLE_NS, u64::MAX).iter().filter(|one| one.to == node);
                     let why = match later().next() {
-                        _ if later().any(|one| one.answered().is_some()) => "although it still answered: its file was copied earlier, or not written",
-                        Some(_) => "and it answered no later request: it may have ended, or been cut off and its file copied earlier",
-                        None => "and nothing is known of it afterwards: it may have ended, or its file may have been copied earlier",
+                        _ if later().any(|one| one.answered().is_some()) => "although it still answered: its file was copied earlier, or not written".into(),
+                        Some(next) => format!("and it did not answer the next request, at {}: its file may have been copied earlier, and it may have ended or been cut off by then", self.time_of_day(next.sent)),
+                        None => "and nothing is known of it afterwards: it may have ended, or its file may have been copied earlier".into(),
                     };
                     let leads = timeline.states(node).next_back().is_some_and(|(_, raft)| raft.state == State::Leader);
                     let rest = match at < self.length_ns {

@@ -72,11 +72,17 @@ impl Explainer<'_> {
                 match self.onset(leader, from, to.min(from + within)) {
                     // A change of leaders is no outage. It becomes one if the new leader fails at once.
                     cause @ (Cause::Unknown | Cause::Transfer { .. } | Cause::Election { .. }) => {
-                        match self.failed_leader(from.saturating_sub(NEAR_NS), from + NEAR_NS, to) {
+                        let election = self.election(from.saturating_sub(NEAR_NS), from + NEAR_NS);
+                        let is_unknown = |one: &Observation| {
+                            let later = one.period.from + NEAR_NS;
+                            self.timeline.between(one.node, later, u64::MAX).next().is_none()
+                        };
+                        match election.and_then(|one| self.failed_leader(one, to)) {
                             Some(stop) => {
                                 outage.leader_before = Some(self.observations[stop].node);
                                 Cause::Leader(stop)
                             }
+                            None if election.is_some_and(is_unknown) => Cause::Unknown,
                             None => cause,
                         }
                     }
@@ -86,7 +92,7 @@ impl Explainer<'_> {
             None => self
                 .moments(from, to)
                 .find_map(|at| self.without_any_majority(at).map(Cause::NoMajority))
-                .or_else(|| self.failed_leader(from, to, to).map(Cause::Leader))
+                .or_else(|| self.failed_leader(self.election(from, to)?, to).map(Cause::Leader))
                 .unwrap_or_default(),
         };
         let began = cause.observations().iter().map(|i| self.observations[*i].period.from).max();
@@ -178,12 +184,15 @@ impl Explainer<'_> {
             .unwrap_or_default()
     }
 
-    /// What stopped a leader before `end`, right after it was the first to be elected between `from` and `to`.
-    fn failed_leader(&self, from: u64, to: u64, end: u64) -> Option<usize> {
-        let is_election = |one: &&Observation| {
+    /// The first election that was won between `from` and `to`.
+    fn election(&self, from: u64, to: u64) -> Option<&Observation> {
+        self.observations.iter().find(|one| {
             matches!(one.seen, Seen::Leads { .. }) && (from..to).contains(&one.period.from)
-        };
-        let election = self.observations.iter().find(is_election)?;
+        })
+    }
+
+    /// What stopped a leader before `end`, right after its election.
+    fn failed_leader(&self, election: &Observation, end: u64) -> Option<usize> {
         let soon = election.period.from..end.min(election.period.from + NEAR_NS);
         let is_stop = |one: &Observation| {
             one.node == election.node && one.seen.is_absence() && soon.contains(&one.period.from)

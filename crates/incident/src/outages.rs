@@ -10,8 +10,8 @@ use shardscope_runtime::id::NodeId;
 use shardscope_runtime::runtime::nanos;
 
 use crate::cause::Explanation;
-use crate::last_heard::{heard_until, shows_write};
 use crate::observe::{Observation, Observed, Presence, Seen, any_meets};
+use crate::stint::Stint;
 use crate::timeline::{Fact, MS, NOTABLE_NS, Period, Timeline};
 
 /// Outages with less time between them are one, unless a write completed in it: a leader that is deposed at once has served nobody.
@@ -410,15 +410,11 @@ impl Progress {
         hindered: &[Period],
     ) {
         let states: Vec<(&Fact<'_>, RaftState)> = timeline.states(node).collect();
-        let stints = states
-            .chunk_by(|a, b| (a.0.start, a.0.peer, a.1.term) == (b.0.start, b.0.peer, b.1.term));
-        for stint in stints {
-            let Some(leader) = stint[0].0.peer.filter(|leader| *leader != node) else { continue };
-            let heard_until = heard_until(timeline, presence, leader, stint);
-            for pair in
-                stint.windows(2).filter(|pair| !presence.is_known(timeline, leader, pair[1].0.at))
-            {
-                let ((fact, now), has_written) = (pair[1], shows_write(timeline, leader, pair));
+        for stint in Stint::all(timeline, &states) {
+            let (leader, heard_until) = (stint.leader, stint.heard_until(presence));
+            let pairs = stint.states.windows(2);
+            for pair in pairs.filter(|pair| !presence.is_known(timeline, leader, pair[1].0.at)) {
+                let ((fact, now), has_written) = (pair[1], stint.shows_write(pair));
                 let is_idle = now.last <= now.committed && !any_meets(hindered, fact.at, fact.at);
                 if has_written || is_idle && fact.at <= heard_until {
                     self.proofs.push(Proof { at: fact.at, leader, term: now.term, has_written });

@@ -1,83 +1,107 @@
-//! Until when a follower heard from a leader whose own records are missing or have ended.
+//! What the states of a follower show of a leader whose own records are missing or have ended.
 //!
-//! A follower goes on naming a silent leader until its election timeout, so its last states prove little.
+//! A follower goes on naming a silent leader until its election timeout, so its last states prove little. Without a sign that the
+//! leader was gone, it counts as well: an outage is rather missed than invented.
 
 use openraft_recorder::{Content, RaftState};
 use shardscope_runtime::id::NodeId;
 use shardscope_runtime::traffic::MessageKind;
 
 use crate::observe::Presence;
-use crate::timeline::{Fact, NOTABLE_NS, Timeline};
+use crate::timeline::{Fact, LOAD_NS, NOTABLE_NS, SILENCE_NS, Timeline};
 
-/// Three batches of entries within this time are a steady load.
-const LOAD_NS: u64 = 2 * NOTABLE_NS;
+type States<'a> = [(&'a Fact<'a>, RaftState)];
 
-/// `stint` has the states in which one process names this leader in one term.
-pub(crate) fn heard_until(
-    timeline: &Timeline<'_>,
-    presence: &Presence,
-    leader: NodeId,
-    stint: &[(&Fact<'_>, RaftState)],
-) -> u64 {
-    let ((first, raft), last) = (stint[0], stint[stint.len() - 1].0.at);
-    let commits = stint.windows(2).filter(|two| shows_write(timeline, leader, two));
-    let commits: Vec<u64> = commits.map(|two| two[1].0.at).collect();
-    let could_wait_since = |at: u64| at.max(first.at) + timeline.longest_wait() > last;
-    // Copying a file does not stop the writes.
-    let stops_with_file = |end: &u64| {
-        could_wait_since(*end) && commits.last().is_none_or(|at| *at < end + NOTABLE_NS)
-    };
-    if let Some(end) = busy_end(timeline, leader, first.at).filter(stops_with_file) {
-        return end;
-    }
-    let is_content = last + NOTABLE_NS >= presence.end
-        && !has_given_up(timeline, first, raft.term, last)
-        && !(commits.is_empty() && follows_restart(timeline, first));
-    match commits[..] {
-        _ if is_content => last,
-        // Under load, the last commit was its last message.
-        [.., early, _, late] if late - early < LOAD_NS && could_wait_since(late) => late,
-        _ => last.saturating_sub(timeline.election_ns.unwrap_or(0)),
-    }
+/// A time in which one process names the same leader in the same term, without a pause.
+pub(crate) struct Stint<'a> {
+    timeline: &'a Timeline<'a>,
+    pub(crate) leader: NodeId,
+    pub(crate) states: &'a States<'a>,
+    /// Whether it begins after a restart or a pause. Then the leader may be long gone, and its last messages may still be waiting.
+    is_resumed: bool,
 }
 
-/// Whether two successive states of a follower show a write that the leader's records do not. A follower that was held up learns of
-/// old ones late.
-pub(crate) fn shows_write(
-    timeline: &Timeline<'_>,
-    leader: NodeId,
-    two: &[(&Fact<'_>, RaftState)],
-) -> bool {
-    let [(_, before), (fact, now)] = [two[0], two[1]];
-    let recorded = || {
-        timeline.between(leader, 0, fact.at).rev().find_map(|fact| match fact.content {
+impl<'a> Stint<'a> {
+    /// `states` are all those of one node.
+    pub(crate) fn all(timeline: &'a Timeline<'a>, states: &'a States<'a>) -> Vec<Self> {
+        let runs = states.chunk_by(|a, b| a.0.start == b.0.start && b.0.at - a.0.at <= SILENCE_NS);
+        let mut all = Vec::new();
+        for (i, run) in runs.enumerate() {
+            for states in run.chunk_by(|a, b| (a.0.peer, a.1.term) == (b.0.peer, b.1.term)) {
+                let (first, _) = states[0];
+                let is_resumed = i > 0 && first.at == run[0].0.at;
+                let leader = first.peer.filter(|leader| *leader != first.node);
+                all.extend(leader.map(|leader| Self { timeline, leader, states, is_resumed }));
+            }
+        }
+        all
+    }
+
+    fn first(&self) -> &Fact<'a> {
+        self.states[0].0
+    }
+
+    fn last_at(&self) -> u64 {
+        self.states[self.states.len() - 1].0.at
+    }
+
+    /// Whether two successive states show a new write. A follower that was held up learns of old ones late.
+    pub(crate) fn shows_write(&self, two: &States<'_>) -> bool {
+        let [(_, before), (fact, now)] = [two[0], two[1]];
+        let mut of_leader = self.timeline.between(self.leader, 0, fact.at).rev();
+        let recorded = |fact: &Fact<'_>| match fact.content {
             Content::Append { last, .. } => Some(last),
             _ => fact.raft_state().map(|raft| raft.last),
+        };
+        now.committed > before.committed
+            && !(self.is_resumed && fact.at < self.first().at + NOTABLE_NS)
+            && of_leader.find_map(recorded).is_none_or(|last| now.committed > last)
+    }
+
+    /// Until when the follower heard from its leader.
+    pub(crate) fn heard_until(&self, presence: &Presence) -> u64 {
+        let (timeline, first, last) = (self.timeline, self.first().at, self.last_at());
+        let commits = self.states.windows(2).filter(|two| self.shows_write(two));
+        let commits: Vec<u64> = commits.map(|two| two[1].0.at).collect();
+        let could_wait_since = |at: u64| at.max(first) + timeline.longest_wait() > last;
+        // Copying a file does not stop the writes, and it rarely happens right after an election.
+        let stops_with_file = |end: &u64| {
+            (timeline.has_load(self.leader, *end) || end.abs_diff(first) < LOAD_NS)
+                && could_wait_since(*end)
+                && commits.last().is_none_or(|at| *at < end + NOTABLE_NS)
+        };
+        let file_end = timeline.of(self.leader).next_back().map(|fact| fact.at);
+        if let Some(end) = file_end.filter(stops_with_file) {
+            return end;
+        }
+        let is_gone = self.has_missed_leader() || self.is_resumed && commits.is_empty();
+        match commits[..] {
+            // Under load, the last commit was its last message.
+            [.., early, _, late]
+                if late - early < LOAD_NS
+                    && could_wait_since(late)
+                    && (is_gone || last + NOTABLE_NS < presence.end) =>
+            {
+                late
+            }
+            _ if is_gone => last.saturating_sub(timeline.election_ns.unwrap_or(0)),
+            _ => last,
+        }
+    }
+
+    /// Whether the follower took part in an election near the end of the stint, in which the leader did not answer in time.
+    fn has_missed_leader(&self) -> bool {
+        let (timeline, node, term) = (self.timeline, self.first().node, self.states[0].1.term);
+        let from = self.first().at.max(self.last_at().saturating_sub(timeline.longest_wait()));
+        let to = self.last_at() + NOTABLE_NS;
+        let mut facts = timeline.between(node, from, to);
+        let has_voted =
+            facts.any(|fact| matches!(fact.content, Content::Vote { term: of, .. } if of > term));
+        timeline.sent(from, to).iter().any(|one| {
+            matches!(one.kind, MessageKind::PreVote | MessageKind::Vote)
+                && one.to == self.leader
+                && one.answered().is_none_or(|at| at > one.sent + NOTABLE_NS)
+                && (one.from == node || has_voted)
         })
-    };
-    now.committed > before.committed && recorded().is_none_or(|last| now.committed > last)
-}
-
-/// When a leader's file ends, if it was under load then, or the follower began to name it at about that time.
-fn busy_end(timeline: &Timeline<'_>, leader: NodeId, named_since: u64) -> Option<u64> {
-    let end = timeline.of(leader).next_back()?.at;
-    let recent = timeline.between(leader, end.saturating_sub(LOAD_NS), end);
-    let appends = recent.filter(|fact| matches!(fact.content, Content::Append { .. }));
-    (appends.count() >= 3 || end.abs_diff(named_since) < LOAD_NS).then_some(end)
-}
-
-/// Whether the follower took part in an election near the end of its stint, at `last`.
-fn has_given_up(timeline: &Timeline<'_>, first: &Fact<'_>, term: u64, last: u64) -> bool {
-    let (from, to) =
-        (first.at.max(last.saturating_sub(timeline.longest_wait())), last + NOTABLE_NS);
-    let mut facts = timeline.between(first.node, from, to);
-    let mut requests = timeline.sent(from, to).iter();
-    facts.any(|fact| matches!(fact.content, Content::Vote { term: later, .. } if later > term))
-        || requests.any(|one| one.from == first.node && one.kind == MessageKind::PreVote)
-}
-
-/// Whether it is the first state after a restart. That names the leader of the stored vote, also if that leader is long gone.
-fn follows_restart(timeline: &Timeline<'_>, state: &Fact<'_>) -> bool {
-    let mut before = timeline.between(state.node, 0, state.at.saturating_sub(1));
-    before.rfind(|fact| fact.raft_state().is_some()).is_some_and(|fact| fact.start != state.start)
+    }
 }

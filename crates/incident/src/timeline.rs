@@ -12,6 +12,10 @@ use crate::sources::{Source, Sources};
 pub(crate) const MS: u64 = 1_000_000;
 /// Nothing shorter is reported as a fault or an outage.
 pub(crate) const NOTABLE_NS: u64 = 250 * MS;
+/// A process that records nothing for so long has not run. It records a state every 100 ms.
+pub(crate) const SILENCE_NS: u64 = 350 * MS;
+/// Three batches of entries within this time are a steady load.
+pub(crate) const LOAD_NS: u64 = 500 * MS;
 /// Nobody records for so many years. All sums of times stay in range.
 const LONGEST_NS: u64 = 1 << 58;
 
@@ -281,6 +285,12 @@ impl<'a> Timeline<'a> {
             _ => None,
         });
         newest == Some(true)
+    }
+
+    /// Whether a node was under a steady load until a time.
+    pub(crate) fn has_load(&self, node: NodeId, at: u64) -> bool {
+        let recent = self.between(node, at.saturating_sub(LOAD_NS), at);
+        recent.filter(|fact| matches!(fact.content, Content::Append { .. })).count() >= 3
     }
 
     /// After so long without its leader, a follower has certainly campaigned. One that has seen a longer log waits twice as long as others.

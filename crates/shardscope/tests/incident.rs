@@ -242,6 +242,36 @@ fn an_outage_is_found_although_the_followers_still_name_their_dead_leader() {
     check_on("2026-12-30", "two_leaders_killed", &parts, &[]);
 }
 
+/// The file of the idle leader was copied 2.2 s before it was killed. The outage lasted 2.2 s.
+#[test]
+fn a_failure_is_not_dated_by_a_file_that_was_copied_before_it() {
+    let parts = ["No write was seen to complete for 2.5", "did not answer the next request"];
+    check_on("2026-12-30", "copied_before_its_kill", &parts, &["answered no request"]);
+}
+
+/// The file of the idle leader was copied before it handed over, in 25 ms.
+#[test]
+fn a_transfer_without_the_records_of_the_old_leader_is_no_outage() {
+    check_on("2026-12-30", "idle_transfer", &["No outage was found"], &[]);
+}
+
+/// n2 took over, and was killed 12 ms later. The other files end before anyone misses it.
+#[test]
+fn a_transfer_that_succeeded_is_not_blamed() {
+    check_on("2026-12-30", "successor_unknown", &["Likely cause: unknown"], &["transferred"]);
+}
+
+/// The file of the leader is missing. n3 was frozen, and then found its old requests. The outage lasted 4.3 s.
+#[test]
+fn old_requests_do_not_end_an_outage() {
+    check_on("2026-12-30", "follower_resumes", &["No write was seen to complete for 4.4"], &[]);
+}
+
+#[test]
+fn a_request_that_a_sleeping_leader_drops_has_not_failed() {
+    check_on("2026-12-30", "falls_asleep", &["n3 led in term 8"], &["from n3 to n2"]);
+}
+
 /// n1 took over from n3, and froze before it had reported a state.
 #[test]
 fn a_new_leader_is_not_credited_with_the_writes_of_its_predecessor() {

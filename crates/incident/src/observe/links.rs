@@ -7,7 +7,7 @@ use shardscope_runtime::id::NodeId;
 use shardscope_runtime::traffic::MessageKind;
 
 use super::{Hindrances, Observation, Presence, Seen, Traffic, any_meets, overlap};
-use crate::timeline::{Flight, MS, NOTABLE_NS, Period, Timeline};
+use crate::timeline::{Fact, Flight, MS, NOTABLE_NS, Period, Timeline};
 
 /// An answer is late after this time, or after [`LATE_FACTOR`] times the usual time of its link.
 const LATE_NS: u64 = 100 * MS;
@@ -120,13 +120,18 @@ impl Link<'_> {
             && (is_snapshot
                 || until > self.presence.end
                 || !self.presence.is_known(self.timeline, self.from, until));
-        // A leader that steps down drops its requests.
-        let is_cancelled =
-            matches!(flight.ended, Some((at, Outcome::TimedOut)) if at - sent < CANCELLED_NS);
+        // A leader that steps down or falls asleep drops its requests.
+        let is_cancelled = || {
+            let facts = self.timeline.between(self.from, sent, sent + NOTABLE_NS);
+            matches!(flight.ended, Some((at, Outcome::TimedOut)) if at - sent < CANCELLED_NS)
+                || facts
+                    .filter_map(Fact::raft_state)
+                    .any(|raft| raft.quorum_ack == QuorumAck::Asleep)
+        };
         match flight.answered() {
             Some(at) if is_snapshot || at - sent <= self.late_ns => Fate::InTime,
             _ if is_hindered
-                || is_cancelled
+                || is_cancelled()
                 || is_lost_with_sender
                 || covered.iter().any(|one| one.meets(sent, until)) =>
             {

@@ -7,13 +7,11 @@ use shardscope_runtime::id::NodeId;
 use shardscope_runtime::traffic::MessageKind;
 
 use super::{Hindrances, Observation, Seen};
-use crate::timeline::{Fact, Flight, MS, NOTABLE_NS, Period, Timeline};
+use crate::timeline::{Fact, Flight, MS, NOTABLE_NS, Period, SILENCE_NS, Timeline};
 
 const TICK_NS: u64 = TICK.as_nanos() as u64;
 /// A process that records nothing for so long may miss requests.
 const HICCUP_NS: u64 = 3 * TICK_NS / 2;
-/// After so long, it is reported.
-const SILENCE_NS: u64 = 7 * TICK_NS / 2;
 /// Files that end within this time were copied together.
 const COPYING_NS: u64 = 5 * TICK_NS;
 /// A process that has just started may not listen yet, and others may wait before they try it again.
@@ -347,6 +345,28 @@ impl Scan<'_> {
         let mut requests = timeline.sent(at + 1, until).iter().filter(|one| one.to == node);
         requests.any(|one| has_failed(one) && was_connected(one.from))
             && !(leads && timeline.nodes().any(is_followed))
+            && !(leads && last.quorum_ack != QuorumAck::Asleep && self.is_election_overdue(at))
+    }
+
+    /// Whether nobody campaigned in the usual time after the file of an idle leader had ended, although a follower could have. Then it
+    /// probably failed only later. Under load, the end of the writes tells when it did.
+    fn is_election_overdue(&self, at: u64) -> bool {
+        let Self { timeline, node, .. } = *self;
+        let Some(election_ns) = timeline.election_ns.filter(|ns| *ns > 0) else { return false };
+        let due = at + election_ns + NOTABLE_NS;
+        let has_waited = |other: NodeId| {
+            let states = timeline.between(other, at, due).filter(|fact| {
+                fact.peer == Some(node) && matches!(fact.content, Content::State(_))
+            });
+            let times: Vec<u64> =
+                [at].into_iter().chain(states.map(|fact| fact.at)).chain([due]).collect();
+            times.windows(2).all(|two| two[1] - two[0] <= HICCUP_NS) && !self.is_stuck(other, due)
+        };
+        let is_campaign =
+            |one: &Flight| matches!(one.kind, MessageKind::PreVote | MessageKind::Vote);
+        !timeline.has_load(node, at)
+            && !timeline.sent(at, due).iter().any(is_campaign)
+            && timeline.nodes().any(has_waited)
     }
 
     /// Whether a call of a node's log store hangs. Then it cannot campaign, and keeps naming its old leader.
