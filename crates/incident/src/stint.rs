@@ -48,14 +48,9 @@ impl<'a> Stint<'a> {
     /// Whether two successive states show a new write. A follower that was held up learns of old ones late.
     pub(crate) fn shows_write(&self, two: &States<'_>) -> bool {
         let [(_, before), (fact, now)] = [two[0], two[1]];
-        let mut of_leader = self.timeline.between(self.leader, 0, fact.at).rev();
-        let recorded = |fact: &Fact<'_>| match fact.content {
-            Content::Append { last, .. } => Some(last),
-            _ => fact.raft_state().map(|raft| raft.last),
-        };
-        now.committed > before.committed
+        let known = self.timeline.committed(fact.at.saturating_sub(NOTABLE_NS));
+        now.committed > before.committed.max(known)
             && !(self.is_resumed && fact.at < self.first().at + NOTABLE_NS)
-            && of_leader.find_map(recorded).is_none_or(|last| now.committed > last)
     }
 
     /// Until when the follower heard from its leader.
@@ -74,7 +69,9 @@ impl<'a> Stint<'a> {
         if let Some(end) = file_end.filter(stops_with_file) {
             return end;
         }
-        let is_gone = self.has_missed_leader() || self.is_resumed && commits.is_empty();
+        let election_ns = timeline.election_ns.unwrap_or(0);
+        let is_unheard = self.is_resumed && commits.is_empty() && last - first <= election_ns;
+        let is_gone = is_unheard || self.has_missed_leader();
         match commits[..] {
             // Under load, the last commit was its last message.
             [.., early, _, late]
@@ -84,7 +81,7 @@ impl<'a> Stint<'a> {
             {
                 late
             }
-            _ if is_gone => last.saturating_sub(timeline.election_ns.unwrap_or(0)),
+            _ if is_gone => last.saturating_sub(election_ns),
             _ => last,
         }
     }

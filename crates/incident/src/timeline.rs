@@ -154,6 +154,8 @@ pub(crate) struct Timeline<'a> {
     pub(crate) flights: Vec<Flight>,
     /// The positions of each node's facts.
     by_node: BTreeMap<NodeId, Vec<usize>>,
+    /// Each time that a record showed a higher commit index than all before it, and that index.
+    commits: Vec<(u64, u64)>,
     pub(crate) memberships: Vec<Membership>,
     /// Since when the messages and entries of a node are known, if older ones are overwritten.
     pub(crate) messages_since: BTreeMap<NodeId, u64>,
@@ -221,6 +223,7 @@ impl<'a> Timeline<'a> {
             election_ns: longest(|members| members.election_timeout_ms),
             flights,
             by_node,
+            commits: commits(&facts),
             memberships: in_order(memberships),
             messages_since: messages_since.collect(),
             facts,
@@ -287,6 +290,12 @@ impl<'a> Timeline<'a> {
         newest == Some(true)
     }
 
+    /// The highest commit index that any node had recorded by a time.
+    pub(crate) fn committed(&self, at: u64) -> u64 {
+        let so_far = &self.commits[..self.commits.partition_point(|(since, _)| *since <= at)];
+        so_far.last().map_or(0, |(_, index)| *index)
+    }
+
     /// Whether a node was under a steady load until a time.
     pub(crate) fn has_load(&self, node: NodeId, at: u64) -> bool {
         let recent = self.between(node, at.saturating_sub(LOAD_NS), at);
@@ -302,6 +311,16 @@ impl<'a> Timeline<'a> {
     pub(crate) fn patience(&self) -> u64 {
         NOTABLE_NS.max(3 * self.heartbeat_ns.unwrap_or(0))
     }
+}
+
+fn commits(facts: &[Fact<'_>]) -> Vec<(u64, u64)> {
+    let all = facts.iter().filter_map(|fact| match fact.content {
+        Content::Exchange { committed, .. } => Some((fact.at, committed)),
+        _ => Some((fact.at, fact.raft_state()?.committed)),
+    });
+    let mut all: Vec<(u64, u64)> = all.collect();
+    all.dedup_by(|next, highest| next.1 <= highest.1);
+    all
 }
 
 /// Each change of the members, from the moment when the first node knew it.

@@ -169,7 +169,7 @@ impl Analysis {
             (None, None) if has_led || !outage.is_certain => {
                 format!("{what} in the whole recording")
             }
-            (None, None) => "no node ever led, so no write completed in the whole recording".into(),
+            (None, None) => "no node led in the recorded time, so no write completed".into(),
             (None, Some(to)) => format!("{what} in the first {}{then}", span(to)),
             _ => format!("{what} {}{then}", self.lasted(outage.period)),
         }

@@ -73,7 +73,11 @@ fn a_stuck_state_machine_is_an_outage() {
 
 #[test]
 fn a_cluster_that_never_had_a_leader_is_an_outage() {
-    check("never_a_leader", &["No node ever led", "n1 got no answer from n2 and n3"], &[]);
+    check(
+        "never_a_leader",
+        &["No node led in the recorded time", "n1 got no answer from n2 and n3"],
+        &[],
+    );
 }
 
 #[test]
@@ -265,6 +269,24 @@ fn a_transfer_that_succeeded_is_not_blamed() {
 #[test]
 fn old_requests_do_not_end_an_outage() {
     check_on("2026-12-30", "follower_resumes", &["No write was seen to complete for 4.4"], &[]);
+}
+
+/// The file of the leader is missing. Both followers were killed, and n2 came back. With all files, the outage lasts 3.55 s.
+#[test]
+fn a_follower_that_catches_up_ends_no_outage() {
+    check_on("2026-12-30", "follower_catches_up", &["No write was seen to complete for 3.6"], &[]);
+}
+
+/// The file of the idle leader is missing. Both followers were frozen for a while, and all was well at the end.
+#[test]
+fn followers_that_have_resumed_are_no_outage() {
+    check_on("2026-12-30", "followers_resumed", &["n1 led"], &["for the last"]);
+}
+
+/// The file of n2 is missing. It was dead for 2.2 s, and then answered the last requests late.
+#[test]
+fn a_dead_node_is_not_called_slow() {
+    check_on("2026-12-30", "dead_follower_missing", &["n1 got no answer from n2"], &["slow"]);
 }
 
 #[test]

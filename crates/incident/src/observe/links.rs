@@ -239,8 +239,10 @@ impl Link<'_> {
 
     fn describe(&self, bad: &[&Flight], traffic: Traffic, period: Period) -> Seen {
         let (peers, were_peers_well) = (vec![self.to], self.was_receiver_well(period));
-        let mut delays: Vec<u64> =
-            bad.iter().filter_map(|one| Some(one.answered()? - one.sent)).collect();
+        // When each late request was carried out, and how long that took.
+        let answered = |one: &&Flight| one.answered().map(|at| (at, at - one.sent));
+        let mut late: Vec<(u64, u64)> = bad.iter().filter_map(answered).collect();
+        let count = bad.len() - late.len();
         // An entry that is stored after its request timed out, and before the link has recovered, was only slow.
         let mut stored: BTreeMap<u64, u64> = BTreeMap::new();
         for flight in bad.iter().filter(|one| one.answered().is_none()) {
@@ -248,21 +250,22 @@ impl Link<'_> {
                 stored.entry(done).or_insert(done.saturating_sub(flight.sent));
             }
         }
-        delays.extend(stored.into_values().filter(|delay| *delay > self.late_ns));
+        late.extend(stored.into_iter().filter(|(_, delay)| *delay > self.late_ns));
+        // A node that comes back answers the last requests late. That does not make the earlier ones slow.
+        let middle = period.from + period.length(self.presence.end) / 2;
+        let was_gone = count > 1 && late.iter().all(|(at, delay)| at - delay > middle);
+        let mut delays: Vec<u64> = late.iter().map(|(_, delay)| *delay).collect();
         delays.sort_unstable();
-        match delays.get(delays.len() / 2) {
+        match delays.get(delays.len() / 2).filter(|_| !was_gone) {
             Some(&delay_ns) if delays.len() > 1 || bad.len() == 1 => {
                 Seen::Delayed { peers, delay_ns, were_peers_well }
             }
-            _ => {
-                let count = bad.iter().filter(|one| one.answered().is_none()).count();
-                Seen::Unanswered {
-                    peers,
-                    traffic,
-                    count: count.try_into().unwrap_or(u32::MAX),
-                    were_peers_well,
-                }
-            }
+            _ => Seen::Unanswered {
+                peers,
+                traffic,
+                count: count.try_into().unwrap_or(u32::MAX),
+                were_peers_well,
+            },
         }
     }
 
