@@ -306,10 +306,10 @@ impl Clocks {
             let began = spans[&(node, start)].0;
             let offset = self.time((node, start), began).wrapping_sub(began).cast_signed();
             let before = noted.insert(node, offset);
-            if error > WIDE_NS && offset.unsigned_abs() <= NOTABLE_NS {
-                let error = span(error);
+            if error > NOTABLE_NS && offset.unsigned_abs() <= error {
+                let most = span(error + offset.unsigned_abs());
                 self.notes.push(format!(
-                    "{node}'s clock may have differed from {first}'s by up to {error}"
+                    "{node}'s clock may have differed from {first}'s by up to {most}"
                 ));
             } else if offset.abs_diff(before.unwrap_or(0)).max(error) > NOTABLE_NS {
                 let way = if offset < 0 { "ahead of" } else { "behind" };

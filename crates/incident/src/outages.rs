@@ -71,7 +71,7 @@ pub(crate) fn find(timeline: &Timeline<'_>, observed: &Observed) -> Vec<WriteOut
     let Progress { mut proofs, waits } = progress;
     proofs.retain(|proof| proof.at <= presence.end);
     proofs.sort_by_key(|proof| proof.at);
-    let late = take_late_writes(timeline, &mut proofs);
+    let late = take_late_proofs(timeline, observed, &mut proofs);
     let outage = |period, before: Option<&Proof>, after: Option<&Proof>| WriteOutage {
         period,
         leader_before: before.map(|proof| proof.leader),
@@ -127,15 +127,19 @@ pub(crate) fn find(timeline: &Timeline<'_>, observed: &Observed) -> Vec<WriteOut
     }
     for outage in &mut all {
         outage.is_certain = is_certain(timeline, observed, outage);
-        let during = late.iter().filter(|write| outage.period.has(write.at));
+        let during = late.iter().filter(|write| write.has_written && outage.period.has(write.at));
         outage.former_leaders =
             Vec::from_iter(BTreeSet::from_iter(during.map(|write| write.leader)));
     }
     all
 }
 
-/// Removes the writes that a leader completed after it had been replaced. They do not show that the group takes writes.
-fn take_late_writes(timeline: &Timeline<'_>, proofs: &mut Vec<Proof>) -> Vec<Proof> {
+/// Removes what a leader did after it had been replaced. It does not show that the group takes writes.
+fn take_late_proofs(
+    timeline: &Timeline<'_>,
+    observed: &Observed,
+    proofs: &mut Vec<Proof>,
+) -> Vec<Proof> {
     let (mut newest, mut led) = (0, BTreeMap::new());
     let is_late = |proof: &mut Proof| {
         // If stores are lost, terms are used again, by new processes.
@@ -144,10 +148,20 @@ fn take_late_writes(timeline: &Timeline<'_>, proofs: &mut Vec<Proof>) -> Vec<Pro
                 .between(proof.leader, *since, proof.at)
                 .all(|fact| fact.content != Content::Started)
         };
-        let is_late = proof.has_written
-            && proof.term < newest
-            && led.get(&(proof.leader, proof.term)).is_some_and(is_same_process);
-        led.insert((proof.leader, proof.term), proof.at);
+        // Its successor may have left no proof.
+        let was_replaced = |since: &u64| {
+            let silence = since + NOTABLE_NS..proof.at;
+            !silence.is_empty()
+                && observed.all.iter().any(|one| {
+                    matches!(one.seen, Seen::Leads { term } if term > proof.term)
+                        && silence.contains(&one.period.from)
+                })
+        };
+        let is_late = led.get(&(proof.leader, proof.term)).is_some_and(|since| {
+            (proof.has_written && proof.term < newest || was_replaced(since))
+                && is_same_process(since)
+        });
+        led.extend((!is_late).then_some(((proof.leader, proof.term), proof.at)));
         newest = if is_late { newest } else { proof.term };
         is_late
     };
@@ -183,9 +197,10 @@ fn is_certain(timeline: &Timeline<'_>, observed: &Observed, outage: &WriteOutage
         let Seen::Leads { term } = one.seen else { return false };
         let (leader, elected) = (one.node, one.period.from);
         !presence.is_known(timeline, leader, elected.max(from))
-            || elected >= from && !is_lead_recorded(timeline, presence, leader, term, elected)
+            || (from..to.saturating_sub(NOTABLE_NS)).contains(&elected)
+                && !is_lead_recorded(timeline, presence, leader, term, elected)
     };
-    let mut so_far = observed.all.iter().take_while(|one| one.period.from + NOTABLE_NS < to);
+    let mut so_far = observed.all.iter().take_while(|one| one.period.from < to);
     (timeline.memberships.is_empty()
         || timeline.is_majority(from, |node| presence.is_known(timeline, node, to)))
         && outage.leader_before.is_none_or(|leader| {

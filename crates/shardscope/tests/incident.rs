@@ -289,6 +289,19 @@ fn a_dead_node_is_not_called_slow() {
     check_on("2026-12-30", "dead_follower_missing", &["n1 got no answer from n2"], &["slow"]);
 }
 
+/// n1, whose file is missing, replaced the frozen n2. It completed three writes and froze too, and then n2 resumed.
+#[test]
+fn a_replaced_leader_ends_no_outage_although_its_successor_left_no_records() {
+    let parts = ["for 2.51 s; then n1 led", "for 2.30 s; then n3 led"];
+    check_on("2026-12-30", "successor_missing", &parts, &["n2 could complete"]);
+}
+
+/// The file of the new leader is missing. It had completed two writes before its followers showed that.
+#[test]
+fn the_first_writes_of_a_leader_without_records_are_not_denied() {
+    check_on("2026-12-30", "new_leader_missing", &["was seen to complete for 2.43"], &[]);
+}
+
 #[test]
 fn a_request_that_a_sleeping_leader_drops_has_not_failed() {
     check_on("2026-12-30", "falls_asleep", &["n3 led in term 8"], &["from n3 to n2"]);
