@@ -427,10 +427,15 @@ impl Progress {
         let states: Vec<(&Fact<'_>, RaftState)> = timeline.states(node).collect();
         for stint in Stint::all(timeline, &states) {
             let (leader, heard_until) = (stint.leader, stint.heard_until(presence));
-            let pairs = stint.states.windows(2);
-            for pair in pairs.filter(|pair| !presence.is_known(timeline, leader, pair[1].0.at)) {
-                let ((fact, now), has_written) = (pair[1], stint.shows_write(pair));
-                let is_idle = now.last <= now.committed && !any_meets(hindered, fact.at, fact.at);
+            let writes = stint.writes();
+            let unknown =
+                |(fact, _): &&(&Fact<'_>, RaftState)| !presence.is_known(timeline, leader, fact.at);
+            for (fact, now) in stint.states.iter().filter(unknown) {
+                let has_written = writes.binary_search(&fact.at).is_ok();
+                // At first, it may not have got the leader's entries yet.
+                let is_idle = fact.at > stint.states[0].0.at
+                    && now.last <= now.committed
+                    && !any_meets(hindered, fact.at, fact.at);
                 if has_written || is_idle && fact.at <= heard_until {
                     self.proofs.push(Proof { at: fact.at, leader, term: now.term, has_written });
                 }

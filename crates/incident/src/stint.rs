@@ -45,19 +45,33 @@ impl<'a> Stint<'a> {
         self.states[self.states.len() - 1].0.at
     }
 
-    /// Whether two successive states show a new write. A follower that was held up learns of old ones late.
-    pub(crate) fn shows_write(&self, two: &States<'_>) -> bool {
-        let [(_, before), (fact, now)] = [two[0], two[1]];
-        let known = self.timeline.committed(fact.at.saturating_sub(NOTABLE_NS));
-        now.committed > before.committed.max(known)
-            && !(self.is_resumed && fact.at < self.first().at + NOTABLE_NS)
+    /// When its states show new writes. A follower that was held up learns of old ones late.
+    pub(crate) fn writes(&self) -> Vec<u64> {
+        let (first, raft) = self.states[0];
+        // A new leader's first entry can be committed before the first state that names it.
+        let first_entry = (raft.committed >= raft.last).then_some((first, raft.committed));
+        let later = self.states.windows(2).filter(|two| two[1].1.committed > two[0].1.committed);
+        let is_new = |(fact, index): &(&Fact<'_>, u64)| {
+            *index > self.timeline.committed(fact.at.saturating_sub(NOTABLE_NS))
+                && !(self.is_resumed && fact.at < first.at + NOTABLE_NS)
+        };
+        let all = first_entry.filter(|_| self.follows_election());
+        let all = all.into_iter().chain(later.map(|two| (two[1].0, two[1].1.committed)));
+        all.filter(is_new).map(|(fact, _)| fact.at).collect()
+    }
+
+    /// Whether the follower had just stored an entry of the new term when the stint began.
+    fn follows_election(&self) -> bool {
+        let (first, raft) = self.states[0];
+        let from = first.at.saturating_sub(NOTABLE_NS);
+        let mut before = self.timeline.between(first.node, from, first.at);
+        before.any(|fact| matches!(fact.content, Content::Append { term, .. } if term == raft.term))
     }
 
     /// Until when the follower heard from its leader.
     pub(crate) fn heard_until(&self, presence: &Presence) -> u64 {
         let (timeline, first, last) = (self.timeline, self.first().at, self.last_at());
-        let commits = self.states.windows(2).filter(|two| self.shows_write(two));
-        let commits: Vec<u64> = commits.map(|two| two[1].0.at).collect();
+        let commits = self.writes();
         let could_wait_since = |at: u64| at.max(first) + timeline.longest_wait() > last;
         // Copying a file does not stop the writes, and it rarely happens right after an election.
         let stops_with_file = |end: &u64| {
@@ -71,7 +85,8 @@ impl<'a> Stint<'a> {
         }
         let election_ns = timeline.election_ns.unwrap_or(0);
         let is_unheard = self.is_resumed && commits.is_empty() && last - first <= election_ns;
-        let is_gone = is_unheard || self.has_missed_leader();
+        let missed_since = self.missed_since(commits.last().copied().unwrap_or(first));
+        let is_gone = is_unheard || missed_since.is_some();
         match commits[..] {
             // Under load, the last commit was its last message.
             [.., early, _, late]
@@ -81,24 +96,28 @@ impl<'a> Stint<'a> {
             {
                 late
             }
-            _ if is_gone => last.saturating_sub(election_ns),
+            _ if is_gone => missed_since.unwrap_or(last).saturating_sub(election_ns),
             _ => last,
         }
     }
 
-    /// Whether the follower took part in an election near the end of the stint, in which the leader did not answer in time.
-    fn has_missed_leader(&self) -> bool {
+    /// When the elections began with which the stint ends, if the leader did not answer in them in time.
+    fn missed_since(&self, heard: u64) -> Option<u64> {
         let (timeline, node, term) = (self.timeline, self.first().node, self.states[0].1.term);
-        let from = self.first().at.max(self.last_at().saturating_sub(timeline.longest_wait()));
-        let to = self.last_at() + NOTABLE_NS;
-        let mut facts = timeline.between(node, from, to);
+        let (last, wait_ns) = (self.last_at(), timeline.longest_wait());
+        let mut facts =
+            timeline.between(node, heard.max(last.saturating_sub(wait_ns)), last + NOTABLE_NS);
         let has_voted =
             facts.any(|fact| matches!(fact.content, Content::Vote { term: of, .. } if of > term));
-        timeline.sent(from, to).iter().any(|one| {
+        let unanswered = timeline.sent(heard, last + NOTABLE_NS).iter().rev().filter(|one| {
             matches!(one.kind, MessageKind::PreVote | MessageKind::Vote)
                 && one.to == self.leader
                 && one.answered().is_none_or(|at| at > one.sent + NOTABLE_NS)
-                && (one.from == node || has_voted)
+                && (one.from == node || has_voted && one.sent + NOTABLE_NS > last)
+        });
+        // Without a majority, it tries again and again, and keeps naming its leader.
+        unanswered.fold(None, |since, one| {
+            if one.sent + wait_ns >= since.unwrap_or(last) { Some(one.sent) } else { since }
         })
     }
 }

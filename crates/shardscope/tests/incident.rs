@@ -249,7 +249,7 @@ fn an_outage_is_found_although_the_followers_still_name_their_dead_leader() {
 /// The file of the idle leader was copied 2.2 s before it was killed. The outage lasted 2.2 s.
 #[test]
 fn a_failure_is_not_dated_by_a_file_that_was_copied_before_it() {
-    let parts = ["No write was seen to complete for 2.5", "did not answer the next request"];
+    let parts = ["No write was seen to complete for 2.4", "did not answer the next request"];
     check_on("2026-12-30", "copied_before_its_kill", &parts, &["answered no request"]);
 }
 
@@ -268,7 +268,7 @@ fn a_transfer_that_succeeded_is_not_blamed() {
 /// The file of the leader is missing. n3 was frozen, and then found its old requests. The outage lasted 4.3 s.
 #[test]
 fn old_requests_do_not_end_an_outage() {
-    check_on("2026-12-30", "follower_resumes", &["No write was seen to complete for 4.4"], &[]);
+    check_on("2026-12-30", "follower_resumes", &["No write was seen to complete for 4.3"], &[]);
 }
 
 /// The file of the leader is missing. Both followers were killed, and n2 came back. With all files, the outage lasts 3.55 s.
@@ -296,10 +296,23 @@ fn a_replaced_leader_ends_no_outage_although_its_successor_left_no_records() {
     check_on("2026-12-30", "successor_missing", &parts, &["n2 could complete"]);
 }
 
-/// The file of the new leader is missing. It had completed two writes before its followers showed that.
+/// The file of the new leader is missing. It completed its first write after 2.2 s, before its followers showed that.
 #[test]
 fn the_first_writes_of_a_leader_without_records_are_not_denied() {
-    check_on("2026-12-30", "new_leader_missing", &["was seen to complete for 2.43"], &[]);
+    check_on("2026-12-30", "new_leader_missing", &["was seen to complete for 2.2"], &[]);
+}
+
+/// The file of n2 is missing. It committed its first entry 4.2 s into the outage, with n3, which had just restarted.
+#[test]
+fn the_first_entry_of_a_leader_without_records_ends_an_outage() {
+    let parts = ["was seen to complete for 4.2", "then n2 led"];
+    check_on("2026-12-30", "first_entry_only", &parts, &["It had led since"]);
+}
+
+/// The file of n2 is missing. It was killed while n3 was frozen, and n1 campaigned in vain. That outage lasted 4.4 s.
+#[test]
+fn an_outage_begins_before_the_first_of_several_elections() {
+    check_on("2026-12-30", "lone_follower", &["was seen to complete for 4.", "then n1 led"], &[]);
 }
 
 #[test]
@@ -330,9 +343,10 @@ fn a_busy_disk_does_not_hide_a_cut_link() {
 /// In both clusters, the first leader had acknowledged a write before it failed.
 #[test]
 fn a_write_that_the_records_could_have_missed_is_not_denied() {
-    for name in ["first_leader_missing", "only_write_lost"] {
-        check_on("2026-12-30", name, &["No write was seen to complete in the first"], &[]);
-    }
+    check_on("2026-12-30", "only_write_lost", &["No write was seen to complete in the first"], &[]);
+    // Here, the followers show it.
+    let parts = ["07:42:53.8", "No write was seen to complete for 1.8"];
+    check_on("2026-12-30", "first_leader_missing", &parts, &["in the first"]);
 }
 
 /// All nodes had the same clock. n3 was frozen for 2.5 s while it waited for the answer of n1, and the file of n2 is missing.
