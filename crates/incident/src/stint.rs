@@ -1,11 +1,10 @@
 //! What the states of a follower show of a leader whose own records are missing or have ended.
 //!
-//! A follower goes on naming a silent leader until its election timeout, so its last states prove little. Without a sign that the
-//! leader was gone, it counts as well: an outage is rather missed than invented.
+//! A follower still reports a dead leader as its leader until its election timeout. This module assumes that the leader was working
+//! unless the records show otherwise, because a missed outage is better than an invented one.
 
 use openraft_recorder::{Content, RaftState};
 use shardscope_runtime::id::NodeId;
-use shardscope_runtime::traffic::MessageKind;
 
 use crate::observe::Presence;
 use crate::timeline::{Fact, LOAD_NS, NOTABLE_NS, SILENCE_NS, Timeline};
@@ -110,7 +109,7 @@ impl<'a> Stint<'a> {
         let has_voted =
             facts.any(|fact| matches!(fact.content, Content::Vote { term: of, .. } if of > term));
         let unanswered = timeline.sent(heard, last + NOTABLE_NS).iter().rev().filter(|one| {
-            matches!(one.kind, MessageKind::PreVote | MessageKind::Vote)
+            one.is_campaign()
                 && one.to == self.leader
                 && one.answered().is_none_or(|at| at > one.sent + NOTABLE_NS)
                 && (one.from == node || has_voted && one.sent + NOTABLE_NS > last)

@@ -111,6 +111,10 @@ impl Flight {
         matches!(self.ended, Some((_, Outcome::Done)))
     }
 
+    pub(crate) fn is_campaign(&self) -> bool {
+        matches!(self.kind, MessageKind::PreVote | MessageKind::Vote)
+    }
+
     pub(crate) fn is_append(&self) -> bool {
         matches!(self.kind, MessageKind::Append | MessageKind::Heartbeat)
     }

@@ -362,10 +362,8 @@ impl Scan<'_> {
                 [at].into_iter().chain(states.map(|fact| fact.at)).chain([due]).collect();
             times.windows(2).all(|two| two[1] - two[0] <= HICCUP_NS) && !self.is_stuck(other, due)
         };
-        let is_campaign =
-            |one: &Flight| matches!(one.kind, MessageKind::PreVote | MessageKind::Vote);
         !timeline.has_load(node, at)
-            && !timeline.sent(at, due).iter().any(is_campaign)
+            && !timeline.sent(at, due).iter().any(Flight::is_campaign)
             && timeline.nodes().any(has_waited)
     }
 
