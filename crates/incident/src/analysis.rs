@@ -147,7 +147,7 @@ impl Analysis {
                     };
                     let leads = timeline.states(node).next_back().is_some_and(|(_, raft)| raft.state == State::Leader);
                     let rest = match at < self.length_ns {
-                        true if leads => ". It was the leader, so a later outage can be missed",
+                        true if leads => ". It was the leader, so after that, an outage can be missed, or a pause of the clients can look like one",
                         false if at == self.length_ns => ". Too few files are left after that",
                         _ => "",
                     };

@@ -108,9 +108,10 @@ fn stage(base: u16, break_it: fn(&mut Stage)) -> (Stage, Vec<Recording>, Duratio
     };
     let longest = lines.filter_map(pause).max().unwrap_or_default();
     clients.wait().expect("the clients end");
-    let read =
-        |id: usize| Recording::read(stage.path(&format!("{id}.flight"))).expect("it can be read");
-    let recordings = (1..=3).map(read).collect();
+    // All files are copied at once. On a busy machine, decoding one takes half a second.
+    let read = |id: usize| std::fs::read(stage.path(&format!("{id}.flight"))).expect("it is there");
+    let decode = |bytes: Vec<u8>| Recording::from_bytes(&bytes).expect("it is a recording");
+    let recordings = [1, 2, 3].map(read).map(decode).into();
     (stage, recordings, Duration::from_millis(longest))
 }
 
