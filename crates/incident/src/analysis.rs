@@ -146,10 +146,12 @@ impl Analysis {
                         None => "and nothing is known of it afterwards: it may have ended, or its file may have been copied earlier".into(),
                     };
                     let leads = timeline.states(node).next_back().is_some_and(|(_, raft)| raft.state == State::Leader);
-                    let rest = match at < self.length_ns {
-                        true if leads => ". It was the leader, so after that, an outage can be missed, or a pause of the clients can look like one",
-                        false if at == self.length_ns => ". Too few files are left after that",
-                        _ => "",
+                    let rest = if at == self.length_ns {
+                        ". Too few files are left after that"
+                    } else if leads && at < self.length_ns {
+                        ". It was the leader, so after that, an outage can be missed, or a pause of the clients can look like one"
+                    } else {
+                        ""
                     };
                     format!("the recording of {node} ends at {time}, {why}{rest}")
                 }

@@ -426,11 +426,16 @@ impl Progress {
     ) {
         let states: Vec<(&Fact<'_>, RaftState)> = timeline.states(node).collect();
         for stint in Stint::all(timeline, &states) {
-            let (leader, heard_until) = (stint.leader, stint.heard_until(presence));
-            let writes = stint.writes();
-            let unknown =
+            let leader = stint.leader;
+            let is_unknown =
                 |(fact, _): &&(&Fact<'_>, RaftState)| !presence.is_known(timeline, leader, fact.at);
-            for (fact, now) in stint.states.iter().filter(unknown) {
+            let mut unknown = stint.states.iter().filter(is_unknown).peekable();
+            if unknown.peek().is_none() {
+                continue;
+            }
+            let writes = stint.writes();
+            let heard_until = stint.heard_until(presence, &writes);
+            for (fact, now) in unknown {
                 let has_written = writes.binary_search(&fact.at).is_ok();
                 // At first, it may not have got the leader's entries yet.
                 let is_idle = fact.at > stint.states[0].0.at

@@ -67,10 +67,9 @@ impl<'a> Stint<'a> {
         before.any(|fact| matches!(fact.content, Content::Append { term, .. } if term == raft.term))
     }
 
-    /// Until when the follower heard from its leader.
-    pub(crate) fn heard_until(&self, presence: &Presence) -> u64 {
+    /// Until when the follower heard from its leader. `commits` are the times of its [`writes`](Self::writes).
+    pub(crate) fn heard_until(&self, presence: &Presence, commits: &[u64]) -> u64 {
         let (timeline, first, last) = (self.timeline, self.first().at, self.last_at());
-        let commits = self.writes();
         let could_wait_since = |at: u64| at.max(first) + timeline.longest_wait() > last;
         // Copying a file does not stop the writes, and it rarely happens right after an election.
         let stops_with_file = |end: &u64| {
@@ -86,7 +85,7 @@ impl<'a> Stint<'a> {
         let is_unheard = self.is_resumed && commits.is_empty() && last - first <= election_ns;
         let missed_since = self.missed_since(commits.last().copied().unwrap_or(first));
         let is_gone = is_unheard || missed_since.is_some();
-        match commits[..] {
+        match *commits {
             // Under load, the last commit was its last message.
             [.., early, _, late]
                 if late - early < LOAD_NS

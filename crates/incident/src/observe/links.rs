@@ -224,10 +224,13 @@ impl Link<'_> {
             let mut later = self.timeline.sent(last.sent, self.presence.end).iter();
             later.any(|one| one.to == self.from && one.is_append() && one.answered().is_some())
         };
-        let interval = match last.kind {
-            MessageKind::Vote | MessageKind::PreVote if has_leader() => return false,
-            MessageKind::Vote | MessageKind::PreVote => self.timeline.election_ns.unwrap_or(0),
-            _ => self.timeline.patience(),
+        if last.is_campaign() && has_leader() {
+            return false;
+        }
+        let interval = if last.is_campaign() {
+            self.timeline.election_ns.unwrap_or(0)
+        } else {
+            self.timeline.patience()
         };
         let is_hindered =
             self.hindrances.iter().any(|periods| any_meets(periods, failed, self.presence.end));
@@ -278,7 +281,7 @@ impl Link<'_> {
         });
         // Replication goes on while raft is blocked, but elections and answers do not.
         let is_sign = |one: &Flight| {
-            one.from == self.to && matches!(one.kind, MessageKind::Vote | MessageKind::PreVote)
+            one.from == self.to && one.is_campaign()
                 || one.to == self.to
                     && one.answered().is_some_and(|at| at <= one.sent + self.late_ns && at < to)
         };
