@@ -51,6 +51,11 @@ impl Runtime {
             drop(future);
             return TaskId::NONE;
         }
+        #[cfg(not(target_arch = "wasm32"))]
+        let future = match self.0.spawn_hook.get() {
+            Some(hook) => hook(future),
+            None => future,
+        };
         self.0.nodes.borrow_mut().get_mut(owner.node).tasks += 1;
         let mut tasks = self.0.tasks.borrow_mut();
         let id = tasks.insert(owner, name, future, self.0.ready.external());

@@ -106,11 +106,17 @@ struct Inner {
     extension: OnceCell<Rc<dyn Any>>,
     #[cfg(not(target_arch = "wasm32"))]
     poll_hook: OnceCell<PollHook>,
+    #[cfg(not(target_arch = "wasm32"))]
+    spawn_hook: OnceCell<SpawnHook>,
 }
 
 /// See [`Runtime::set_poll_hook`].
 #[cfg(not(target_arch = "wasm32"))]
 type PollHook = Box<dyn Fn(Owner, &mut dyn FnMut())>;
+
+/// See [`Runtime::set_spawn_hook`].
+#[cfg(not(target_arch = "wasm32"))]
+type SpawnHook = fn(tasks::BoxTask) -> tasks::BoxTask;
 
 impl Runtime {
     /// A runtime with virtual time, which starts at zero.
@@ -144,6 +150,8 @@ impl Runtime {
             extension: OnceCell::new(),
             #[cfg(not(target_arch = "wasm32"))]
             poll_hook: OnceCell::new(),
+            #[cfg(not(target_arch = "wasm32"))]
+            spawn_hook: OnceCell::new(),
         }))
     }
 
@@ -168,6 +176,13 @@ impl Runtime {
     pub fn set_poll_hook(&self, hook: impl Fn(Owner, &mut dyn FnMut()) + 'static) {
         let result = self.0.poll_hook.set(Box::new(hook));
         assert!(result.is_ok(), "a runtime has one poll hook, and this one has it already");
+    }
+
+    /// Lets `hook` wrap the future of every new task. It is called by the code that spawns the task, and can be set once.
+    #[cfg(not(target_arch = "wasm32"))]
+    pub fn set_spawn_hook(&self, hook: SpawnHook) {
+        let result = self.0.spawn_hook.set(hook);
+        assert!(result.is_ok(), "a runtime has one spawn hook, and this one has it already");
     }
 
     /// Calls `read` with the extension of the current runtime, if there is one of this type.

@@ -18,7 +18,9 @@ fn is_simulated_everywhere<C: SimulatedConfig>() {}
 #[test]
 fn right_stores_pass() {
     is_simulated_everywhere::<app::version::Types>();
-    for variant in [Variant::Usual, Variant::FlushedByTask] {
+    for variant in
+        [Variant::Usual, Variant::AcknowledgedLater, Variant::BlockingTasks, Variant::FlushedByTask]
+    {
         counters(variant).model(model).power_loss().check(right_seeds() / 2);
     }
 }

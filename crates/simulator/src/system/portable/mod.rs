@@ -24,6 +24,8 @@ pub(crate) const SIMULATES_TOKIO: bool = false;
 thread_local! {
     /// See [`current_node`].
     static NODE: RefCell<Option<Option<Arc<Host>>>> = const { RefCell::new(None) };
+    /// Set while [`complete`] polls a call or a task of a store.
+    static IN_STORE: RefCell<Option<()>> = const { RefCell::new(None) };
 }
 
 /// `None` unless the code of a node runs on this thread. Its host is `None` if its process has ended.
@@ -132,6 +134,11 @@ impl Processes {
         let weak = Rc::downgrade(&processes);
         // The order of the tasks must not depend on the speed of the threads that wake them.
         runtime.hold_wakes();
+        // Nor must it matter whether a thread is done before or after a task of the store looks at its result.
+        runtime.set_spawn_hook(|task| match IN_STORE.with_borrow(Option::is_some) {
+            true => Box::pin(complete(task)),
+            false => task,
+        });
         runtime.set_poll_hook(move |owner, poll| {
             match weak.upgrade().and_then(|processes| processes.host(owner.node)) {
                 None => poll(),
@@ -204,21 +211,24 @@ impl Wake for Woken {
     }
 }
 
-/// Completes a call of a store. Virtual time stands still while the store's threads work for it, and nothing else
-/// happens in the run. The call is pending only if it waits for something in the run, such as virtual time.
+/// Completes a call of a store, or a task that it has spawned. Virtual time stands still while the store's threads work for it, and
+/// nothing else happens in the run. It is pending only if it waits for something in the run, such as virtual time.
 pub(crate) async fn complete<F: Future>(call: F) -> F::Output {
     let mut call = pin!(call);
     let woken = Arc::new(Woken { run: thread::current().id(), by_thread: AtomicBool::default() });
     let waker = Waker::from(Arc::clone(&woken));
+    let mut poll_call = |waker: &Waker| {
+        with_local(&IN_STORE, (), || call.as_mut().poll(&mut Context::from_waker(waker)))
+    };
     poll_fn(|task| {
         loop {
-            let poll = call.as_mut().poll(&mut Context::from_waker(&waker));
+            let poll = poll_call(&waker);
             if poll.is_ready() {
                 return poll;
             }
             wait_for_threads(|| woken.by_thread.load(Ordering::SeqCst));
             if !woken.by_thread.swap(false, Ordering::SeqCst) {
-                return call.as_mut().poll(task);
+                return poll_call(task.waker());
             }
         }
     })

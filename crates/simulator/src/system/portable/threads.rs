@@ -8,8 +8,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-/// Only macOS tells what a thread does.
-pub(super) const ARE_KNOWN: bool = cfg!(target_os = "macos");
+/// Whether the simulator learns of each new thread, and can ask the system what it does.
+pub(super) const ARE_KNOWN: bool =
+    cfg!(any(all(target_os = "linux", target_env = "gnu"), target_os = "macos"));
 /// Elsewhere, threads count as idle after this time.
 const UNKNOWN_MAX: Duration = Duration::from_millis(50);
 
@@ -63,12 +64,17 @@ fn is_waiting(thread: libc::mach_port_t) -> Option<bool> {
     (result == libc::KERN_SUCCESS).then_some(info.run_state == libc::TH_STATE_WAITING)
 }
 
+/// `None` if the thread has ended.
 #[cfg(not(target_os = "macos"))]
-fn is_waiting(_: u32) -> Option<bool> {
-    None
+fn is_waiting(thread: u32) -> Option<bool> {
+    let read = || std::fs::read(format!("/proc/self/task/{thread}/stat"));
+    let fields = crate::system::bypass(read).ok()?;
+    // The state follows the thread's name, which is in parentheses and can contain them too.
+    let after_name = fields.rsplit(|byte| *byte == b')').next()?;
+    Some(after_name.starts_with(b" S"))
 }
 
-#[cfg(target_os = "macos")]
+#[cfg(any(all(target_os = "linux", target_env = "gnu"), target_os = "macos"))]
 mod c_library {
     use std::ffi::{c_int, c_void};
 
@@ -98,16 +104,23 @@ mod c_library {
     }
 
     extern "C-unwind" fn run_thread(new: *mut c_void) -> *mut c_void {
-        // SAFETY: `pthread_create` made this box for this thread alone. The other calls take no pointer.
-        let (NewThread(owner, start, argument), id) = unsafe {
-            (
-                *Box::from_raw(new.cast::<NewThread>()),
-                libc::pthread_mach_thread_np(libc::pthread_self()),
-            )
-        };
-        owner.running.lock().expect("no thread panics with this lock").push(id);
+        // SAFETY: `pthread_create` made this box for this thread alone.
+        let NewThread(owner, start, argument) = *unsafe { Box::from_raw(new.cast::<NewThread>()) };
+        owner.running.lock().expect("no thread panics with this lock").push(own_id());
         owner.starting.fetch_sub(1, Ordering::SeqCst);
         CURRENT.set(Some(owner));
         start(argument)
+    }
+
+    #[cfg(target_os = "macos")]
+    fn own_id() -> u32 {
+        // SAFETY: the thread asks about itself.
+        unsafe { libc::pthread_mach_thread_np(libc::pthread_self()) }
+    }
+
+    #[cfg(target_os = "linux")]
+    fn own_id() -> u32 {
+        // SAFETY: this system call has no arguments, and cannot fail.
+        unsafe { libc::syscall(libc::SYS_gettid) as u32 }
     }
 }
