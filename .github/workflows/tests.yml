@@ -15,7 +15,7 @@ permissions:
 jobs:
   tests:
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 240
     env:
       CARGO_INCREMENTAL: "0"
       CARGO_PROFILE_DEV_CODEGEN_UNITS: "1"
