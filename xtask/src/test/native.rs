@@ -159,8 +159,8 @@ pub(super) fn simulator(context: &Context<'_>) -> Result<Tally> {
 pub(super) fn portable_simulator(context: &Context<'_>) -> Result<Tally> {
     cargo_test(
         context.project,
-        &[SIMULATOR[0], "--all-features", "--test=suite"],
-        &["raft_runtime::"],
+        &[SIMULATOR[0], "--all-features", "--lib", "--test=suite"],
+        &["raft_runtime::", "system::platform::"],
     )
 }
 

@@ -1,5 +1,7 @@
 //! Runs nodes on other systems than Linux. Only `RaftRuntime` is simulated here: threads really run, and the run waits for them.
 
+#[cfg(test)]
+mod tests;
 mod threads;
 
 use std::cell::RefCell;
@@ -223,10 +225,12 @@ pub(crate) async fn complete<F: Future>(call: F) -> F::Output {
     poll_fn(|task| {
         loop {
             let poll = poll_call(&waker);
+            // A thread can go on working after it has answered, so the answer counts only where nothing better is known.
+            let has_answer = || poll.is_ready() || woken.by_thread.load(Ordering::SeqCst);
+            wait_for_threads(|| !threads::ARE_KNOWN && has_answer());
             if poll.is_ready() {
                 return poll;
             }
-            wait_for_threads(|| woken.by_thread.load(Ordering::SeqCst));
             if !woken.by_thread.swap(false, Ordering::SeqCst) {
                 return poll_call(task.waker());
             }
