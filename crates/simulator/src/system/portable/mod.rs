@@ -1,24 +1,22 @@
 //! Runs nodes on other systems than Linux. Only `RaftRuntime` is simulated here: threads really run, and the run waits for them.
 
+mod calls;
 #[cfg(test)]
 mod tests;
 mod threads;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::future::poll_fn;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::task::{Context, Wake, Waker};
-use std::thread::{self, ThreadId};
+use std::thread;
 
 use shardscope_runtime::runtime::{Runtime, Time};
 
 use super::watchdog::Watchdog;
 use super::{Host, Isolated, panics};
+pub(crate) use calls::complete;
 use threads::{CURRENT, Threads};
 
 pub(crate) const SIMULATES_TOKIO: bool = false;
@@ -26,8 +24,6 @@ pub(crate) const SIMULATES_TOKIO: bool = false;
 thread_local! {
     /// See [`current_node`].
     static NODE: RefCell<Option<Option<Arc<Host>>>> = const { RefCell::new(None) };
-    /// Set while [`complete`] polls a call or a task of a store.
-    static IN_STORE: RefCell<Option<()>> = const { RefCell::new(None) };
 }
 
 /// `None` unless the code of a node runs on this thread. Its host is `None` if its process has ended.
@@ -119,10 +115,6 @@ fn with_local<V, T>(local: &'static Local<V>, value: V, run: impl FnOnce() -> T)
     run()
 }
 
-fn wait_for_threads(is_done: impl Fn() -> bool) {
-    CURRENT.with_borrow(Clone::clone).inspect(|threads| threads.wait(is_done));
-}
-
 /// The processes of one run.
 pub(crate) struct Processes {
     runtime: Runtime,
@@ -137,7 +129,7 @@ impl Processes {
         // The order of the tasks must not depend on the speed of the threads that wake them.
         runtime.hold_wakes();
         // Nor must it matter whether a thread is done before or after a task of the store looks at its result.
-        runtime.set_spawn_hook(|task| match IN_STORE.with_borrow(Option::is_some) {
+        runtime.set_spawn_hook(|task| match calls::is_in_store() {
             true => Box::pin(complete(task)),
             false => task,
         });
@@ -185,7 +177,7 @@ impl Processes {
 
     /// Lets the threads run until they wait.
     pub(crate) fn finish_threads(&self) {
-        wait_for_threads(|| !threads::ARE_KNOWN);
+        threads::wait(|| true);
     }
 
     /// Runs everything that can happen at this instant.
@@ -198,43 +190,4 @@ impl Processes {
             }
         }
     }
-}
-
-/// Whether another thread has made a future ready.
-struct Woken {
-    /// The thread with the run.
-    run: ThreadId,
-    by_thread: AtomicBool,
-}
-
-impl Wake for Woken {
-    fn wake(self: Arc<Self>) {
-        self.by_thread.fetch_or(thread::current().id() != self.run, Ordering::SeqCst);
-    }
-}
-
-/// Completes a call of a store, or a task that it has spawned. Virtual time stands still while the store's threads work for it, and
-/// nothing else happens in the run. It is pending only if it waits for something in the run, such as virtual time.
-pub(crate) async fn complete<F: Future>(call: F) -> F::Output {
-    let mut call = pin!(call);
-    let woken = Arc::new(Woken { run: thread::current().id(), by_thread: AtomicBool::default() });
-    let waker = Waker::from(Arc::clone(&woken));
-    let mut poll_call = |waker: &Waker| {
-        with_local(&IN_STORE, (), || call.as_mut().poll(&mut Context::from_waker(waker)))
-    };
-    poll_fn(|task| {
-        loop {
-            let poll = poll_call(&waker);
-            // A thread can go on working after it has answered, so the answer counts only where nothing better is known.
-            let has_answer = || poll.is_ready() || woken.by_thread.load(Ordering::SeqCst);
-            wait_for_threads(|| !threads::ARE_KNOWN && has_answer());
-            if poll.is_ready() {
-                return poll;
-            }
-            if !woken.by_thread.swap(false, Ordering::SeqCst) {
-                return poll_call(task.waker());
-            }
-        }
-    })
-    .await
 }

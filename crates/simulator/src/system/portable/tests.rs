@@ -1,9 +1,36 @@
+use std::future::poll_fn;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::task::Poll;
+use std::thread;
 use std::time::{Duration, Instant};
 
 use futures::FutureExt as _;
 use futures::channel::oneshot;
+use futures::executor::LocalPool;
+use futures::task::LocalSpawnExt as _;
 
-use super::*;
+use super::{RunThread, complete};
+
+/// Keeps a thread busy for much longer than a poll takes.
+fn work() {
+    let start = Instant::now();
+    while start.elapsed() < Duration::from_millis(200) {
+        std::hint::spin_loop();
+    }
+}
+
+async fn yield_now() {
+    let mut has_yielded = false;
+    poll_fn(|task| match std::mem::replace(&mut has_yielded, true) {
+        true => Poll::Ready(()),
+        false => {
+            task.waker().wake_by_ref();
+            Poll::Pending
+        }
+    })
+    .await;
+}
 
 #[test]
 #[cfg_attr(any(windows, target_env = "musl"), ignore = "threads cannot be watched here")]
@@ -13,10 +40,7 @@ fn a_call_ends_only_after_the_thread_that_answered_it_is_idle() {
     let written = Arc::clone(&is_written);
     let answer_and_write = move || {
         answer.send(()).expect("the call waits");
-        let start = Instant::now();
-        while start.elapsed() < Duration::from_millis(200) {
-            std::hint::spin_loop();
-        }
+        work();
         written.store(true, Ordering::SeqCst);
     };
     let call = async {
@@ -26,4 +50,54 @@ fn a_call_ends_only_after_the_thread_that_answered_it_is_idle() {
     let result = RunThread::start(1, false).call(|| complete(call).now_or_never());
     assert_eq!(result, Some(Ok(())));
     assert!(is_written.load(Ordering::SeqCst), "a crash could overtake the write");
+}
+
+#[test]
+#[cfg_attr(any(windows, target_env = "musl"), ignore = "threads cannot be watched here")]
+fn nothing_else_runs_while_a_thread_works_for_a_call_that_has_yielded() {
+    for yields in 1..=3 {
+        let (answer, answered) = oneshot::channel();
+        let call = async {
+            for _ in 0..yields {
+                yield_now().await;
+            }
+            thread::spawn(move || {
+                work();
+                answer.send(())
+            });
+            answered.await
+        };
+        let result = RunThread::start(1, false).call(|| complete(call).now_or_never());
+        assert_eq!(result, Some(Ok(())), "after {yields} yields");
+    }
+}
+
+#[test]
+fn a_call_that_yields_until_another_task_has_run_lets_it_run() {
+    let is_set = Arc::new(AtomicBool::new(false));
+    let (mut pool, set) = (LocalPool::new(), Arc::clone(&is_set));
+    let call = async move {
+        for _ in 0..100_000 {
+            if is_set.load(Ordering::SeqCst) {
+                return true;
+            }
+            yield_now().await;
+        }
+        false
+    };
+    let result = pool.spawner().spawn_local_with_handle(complete(call)).unwrap();
+    pool.spawner().spawn_local(async move { set.store(true, Ordering::SeqCst) }).unwrap();
+    pool.run_until_stalled();
+    assert_eq!(result.now_or_never(), Some(true));
+}
+
+#[test]
+fn a_waiting_call_goes_on_when_a_thread_answers_later() {
+    let (answer, answered) = oneshot::channel();
+    let mut pool = LocalPool::new();
+    let result = pool.spawner().spawn_local_with_handle(complete(answered)).unwrap();
+    pool.run_until_stalled();
+    thread::spawn(|| answer.send(7)).join().unwrap().unwrap();
+    pool.run_until_stalled();
+    assert_eq!(result.now_or_never(), Some(Ok(7)));
 }

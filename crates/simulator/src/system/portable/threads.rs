@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 /// Whether the simulator learns of each new thread, and can ask the system what it does.
-pub(super) const ARE_KNOWN: bool =
+const ARE_KNOWN: bool =
     cfg!(any(all(target_os = "linux", target_env = "gnu"), target_os = "macos"));
 /// Elsewhere, threads count as idle after this time.
 const UNKNOWN_MAX: Duration = Duration::from_millis(50);
@@ -28,20 +28,23 @@ pub(super) struct Threads {
     running: Mutex<Vec<u32>>,
 }
 
-impl Threads {
-    /// Waits until all threads are idle, or until `is_done`.
-    pub(super) fn wait(&self, is_done: impl Fn() -> bool) {
-        let start = Instant::now();
+/// Waits until the threads of the current run are idle.
+///
+/// A thread can go on working after it has answered, so `has_answer` ends the wait only where threads cannot be watched.
+pub(super) fn wait(has_answer: impl Fn() -> bool) {
+    let Some(threads) = CURRENT.with_borrow(Clone::clone) else { return };
+    let start = Instant::now();
+    let is_over = || match ARE_KNOWN {
         // A thread can wake one that was just seen idle, and then wait itself. So it takes two looks.
-        let are_idle = || match ARE_KNOWN {
-            true => self.are_idle() && self.are_idle(),
-            false => start.elapsed() > UNKNOWN_MAX,
-        };
-        while !is_done() && !are_idle() {
-            std::thread::yield_now();
-        }
+        true => threads.are_idle() && threads.are_idle(),
+        false => has_answer() || start.elapsed() > UNKNOWN_MAX,
+    };
+    while !is_over() {
+        std::thread::yield_now();
     }
+}
 
+impl Threads {
     fn are_idle(&self) -> bool {
         let mut is_idle = self.starting.load(Ordering::SeqCst) == 0;
         let mut running = self.running.lock().expect("no thread panics with this lock");
