@@ -9,6 +9,7 @@ use std::time::Duration;
 
 /// A step of a run takes microseconds, and opening a database less than a second.
 pub(crate) const STEP_MAX: Duration = Duration::from_secs(30);
+const LOOK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Watches a run until it is dropped.
 pub(super) struct Watchdog {
@@ -22,13 +23,12 @@ impl Watchdog {
         let (stop, stopped) = channel();
         let watched = Arc::clone(&steps);
         thread::spawn(move || {
-            let mut last = 0;
-            while stopped.recv_timeout(STEP_MAX) == Err(RecvTimeoutError::Timeout) {
-                let now = watched.load(Ordering::Relaxed);
-                if now == last {
-                    end_process(seed);
-                }
-                last = now;
+            let looks = std::iter::from_fn(|| {
+                let goes_on = stopped.recv_timeout(LOOK_INTERVAL) == Err(RecvTimeoutError::Timeout);
+                goes_on.then(|| watched.load(Ordering::Relaxed))
+            });
+            if comes_to_a_stop(looks) {
+                end_process(seed);
             }
         });
         Self { steps, _stop: stop }
@@ -40,13 +40,38 @@ impl Watchdog {
     }
 }
 
+/// Returns as soon as the number of steps has been the same for [`STEP_MAX`], or when the run ends.
+fn comes_to_a_stop(mut looks: impl Iterator<Item = u64>) -> bool {
+    let (mut last, mut still) = (0, Duration::ZERO);
+    looks.any(|steps| {
+        still = if steps == last { still + LOOK_INTERVAL } else { Duration::ZERO };
+        last = steps;
+        still >= STEP_MAX
+    })
+}
+
 fn end_process(seed: u64) -> ! {
     let text = format!(
-        "The run with seed {seed} has made no progress for {} s of real time. The test or a store blocks its thread: it may \
-         wait for a socket, or for a lock that another task holds across an `await`.\n",
+        "The run with seed {seed} has made no progress for {} s of real time. The test, a store or one of their threads is in an \
+         endless loop, or it waits for something that does not come, such as a socket, or a lock that another task holds across an \
+         `await`.\n",
         STEP_MAX.as_secs()
     );
     // The test harness would keep what `eprintln!` writes.
     drop(std::io::stderr().write_all(text.as_bytes()));
     std::process::abort()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_run_is_stopped_thirty_seconds_after_its_last_step() {
+        for last_step in [0, 1, 29, 45] {
+            let looks = |seconds| (1..=seconds).map(|second: u64| second.min(last_step));
+            assert!(!comes_to_a_stop(looks(last_step + 29)), "{last_step}");
+            assert!(comes_to_a_stop(looks(last_step + 30)), "{last_step}");
+        }
+    }
 }
