@@ -85,8 +85,10 @@ fn a_call_that_yields_until_another_task_has_run_lets_it_run() {
         }
         false
     };
-    let result = pool.spawner().spawn_local_with_handle(complete(call)).unwrap();
-    pool.spawner().spawn_local(async move { set.store(true, Ordering::SeqCst) }).unwrap();
+    let result = pool.spawner().spawn_local_with_handle(complete(call)).expect("the pool runs");
+    pool.spawner()
+        .spawn_local(async move { set.store(true, Ordering::SeqCst) })
+        .expect("the pool runs");
     pool.run_until_stalled();
     assert_eq!(result.now_or_never(), Some(true));
 }
@@ -95,9 +97,9 @@ fn a_call_that_yields_until_another_task_has_run_lets_it_run() {
 fn a_waiting_call_goes_on_when_a_thread_answers_later() {
     let (answer, answered) = oneshot::channel();
     let mut pool = LocalPool::new();
-    let result = pool.spawner().spawn_local_with_handle(complete(answered)).unwrap();
+    let result = pool.spawner().spawn_local_with_handle(complete(answered)).expect("the pool runs");
     pool.run_until_stalled();
-    thread::spawn(|| answer.send(7)).join().unwrap().unwrap();
+    assert!(matches!(thread::spawn(|| answer.send(7)).join(), Ok(Ok(()))));
     pool.run_until_stalled();
     assert_eq!(result.now_or_never(), Some(Ok(7)));
 }
