@@ -14,6 +14,12 @@ use crate::cargo::cargo_test;
 use crate::fault::{TimedFault, faults_end, repeat_call};
 use crate::page::film_page;
 use crate::problem::Problem;
+use crate::system::SIMULATES_TOKIO;
+
+/// What a report says where threads really run.
+const REAL_THREADS: &str = "Threads are not simulated on this system. If your stores use threads, they can fail here although they are \
+    correct: virtual time runs on while a thread sleeps, and a crash does not stop the node's threads. To be sure, run this test on \
+    64-bit Linux with glibc.";
 
 /// A run that found a problem: what is wrong, and how to repeat it.
 ///
@@ -142,6 +148,9 @@ impl Failure {
             if self.time.since(Time::ZERO) >= end {
                 writeln!(f, "  at {:>5} ms  end all faults", end.as_millis())?;
             }
+        }
+        if !SIMULATES_TOKIO {
+            writeln!(f, "\n{REAL_THREADS}")?;
         }
         writeln!(f)?;
         if let Some(file) = &self.file {

@@ -29,6 +29,9 @@ fn right_stores_pass() {
 fn a_bug_in_memory_is_found() {
     let report = found_in!(counters(Variant::KeptByDestructor));
     assert!(report.contains("which its log store had acknowledged"), "{report}");
+    let is_linux = cfg!(all(target_os = "linux", target_env = "gnu", target_pointer_width = "64"));
+    let threads_are_real = !is_linux || cfg!(feature = "portable");
+    assert_eq!(report.contains("Threads are not simulated"), threads_are_real, "{report}");
 }
 
 #[cfg(unix)]
