@@ -95,12 +95,15 @@ impl NodeStores {
         if !self.log.borrow().is_last_call(call) {
             return self.end(begun).await;
         }
-        if !self.host.files.has_failed() {
-            self.report(
-                "the last callback is called",
-                "dropped the callback of its latest `append` without calling it, so OpenRaft keeps waiting for these entries",
-            );
-        }
+        let text = if self.host.files.has_failed() {
+            // If the store panics meanwhile, or returns the error from another call, this task ends with the node.
+            self.observer.runtime.sleep(std::time::Duration::from_secs(1)).await;
+            "dropped the callback of an `append` after a file operation had failed. A second later, it still had not passed an error on \
+             to OpenRaft, which does not notice a dropped callback"
+        } else {
+            "dropped the callback of its latest `append` without calling it, so OpenRaft keeps waiting for these entries"
+        };
+        self.report("the last callback is called", text);
         self.crash_now().await;
     }
 

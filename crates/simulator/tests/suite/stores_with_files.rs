@@ -68,6 +68,16 @@ fn a_write_that_fails_on_a_full_disk_and_counts_as_done_is_found() {
     assert!(report.contains("which its log store had acknowledged"), "{report}");
 }
 
+// OpenRaft 0.9 takes a dropped callback for an error.
+#[cfg(feature = "alpha-25")]
+#[test]
+fn a_callback_that_is_dropped_after_a_failed_flush_is_found() {
+    let only_errors = counters_in_files(Files::FlushErrorsIgnored)
+        .without(|fault| !matches!(fault, Fault::FailFile(_)));
+    let report = found_in!(only_errors);
+    assert!(report.contains("still had not passed an error on"), "{report}");
+}
+
 #[test]
 fn a_read_error_that_looks_like_an_empty_log_is_found() {
     let report = report(Files::ErrorsAsEmptyLog, false);

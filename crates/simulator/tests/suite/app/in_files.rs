@@ -44,6 +44,9 @@ pub(crate) enum Files {
     Buffered,
     /// A write to the log that fails, for example on a full disk, counts as done.
     WriteErrorsIgnored,
+    /// If a flush of the log fails, it drops the callback and returns as usual.
+    #[cfg(feature = "alpha-25")]
+    FlushErrorsIgnored,
     /// If the log cannot be read, it counts as empty.
     ErrorsAsEmptyLog,
     /// A snapshot is installed in two steps: first its index, then its data.
@@ -271,7 +274,18 @@ impl Backend for InFiles {
     }
 
     fn append(&self, entries: Vec<Entry>, done: Callback) -> Call<'_, ()> {
-        self.change(|inner| inner.append(entries, done))
+        self.change(|inner| match inner.files {
+            #[cfg(feature = "alpha-25")]
+            Files::FlushErrorsIgnored => {
+                let unless_failed = move |flushed: io::Result<()>| {
+                    if flushed.is_ok() {
+                        done(flushed);
+                    }
+                };
+                inner.append(entries, Box::new(unless_failed))
+            }
+            _ => inner.append(entries, done),
+        })
     }
 
     fn truncate(&self, from: u64) -> Call<'_, ()> {
