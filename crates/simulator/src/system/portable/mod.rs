@@ -173,6 +173,8 @@ impl Processes {
         self.running.borrow_mut().remove(&node);
         // What goes wrong in destructors, which a crash would not run, does not count.
         drop(catch_unwind(AssertUnwindSafe(|| with_local(&NODE, None, drop_rest))));
+        // Nor does the work that they hand to threads, so it must be done before the files are restored.
+        self.finish_threads();
     }
 
     /// Lets the threads run until they wait.

@@ -9,8 +9,9 @@ use futures::FutureExt as _;
 use futures::channel::oneshot;
 use futures::executor::LocalPool;
 use futures::task::LocalSpawnExt as _;
+use shardscope_runtime::runtime::{Runtime, WakeOrder};
 
-use super::{RunThread, complete};
+use super::{Processes, RunThread, complete};
 
 /// Keeps a thread busy for much longer than a poll takes.
 fn work() {
@@ -70,6 +71,20 @@ fn nothing_else_runs_while_a_thread_works_for_a_call_that_has_yielded() {
         let result = RunThread::start(1, false).call(|| complete(call).now_or_never());
         assert_eq!(result, Some(Ok(())), "after {yields} yields");
     }
+}
+
+#[test]
+#[cfg_attr(any(windows, target_env = "musl"), ignore = "threads cannot be watched here")]
+fn a_process_ends_only_after_the_threads_have_done_what_its_destructors_asked_for() {
+    let is_written = Arc::new(AtomicBool::new(false));
+    let written = Arc::clone(&is_written);
+    let write = move || {
+        work();
+        written.store(true, Ordering::SeqCst);
+    };
+    let processes = Processes::new(&Runtime::new(1, WakeOrder::Fifo));
+    RunThread::start(1, false).call(|| processes.end(1, || drop(thread::spawn(write))));
+    assert!(is_written.load(Ordering::SeqCst), "the write could survive the crash");
 }
 
 #[test]
