@@ -1,7 +1,5 @@
-use std::future::poll_fn;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::task::Poll;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -10,6 +8,7 @@ use futures::channel::oneshot;
 use futures::executor::LocalPool;
 use futures::task::LocalSpawnExt as _;
 use shardscope_runtime::runtime::{Runtime, WakeOrder};
+use tokio::task::yield_now;
 
 use super::{Processes, RunThread, complete};
 
@@ -19,18 +18,6 @@ fn work() {
     while start.elapsed() < Duration::from_millis(200) {
         std::hint::spin_loop();
     }
-}
-
-async fn yield_now() {
-    let mut has_yielded = false;
-    poll_fn(|task| match std::mem::replace(&mut has_yielded, true) {
-        true => Poll::Ready(()),
-        false => {
-            task.waker().wake_by_ref();
-            Poll::Pending
-        }
-    })
-    .await;
 }
 
 #[test]
