@@ -183,14 +183,14 @@ impl Test {
         let searches = finding.problem.kind != STALLED;
         if searches && limit > 0 {
             self.name.say(format_args!(
-                "Looking for the faults that matter, for about {limit} s at most."
+                "Looking for the faults that matter. The search starts no new run after {limit} s."
             ));
         }
         let heading = match searches.then(|| self.shorten(&mut finding)) {
             None => "Faults that reproduce it".to_owned(),
             Some(true) => "Minimal faults that reproduce it".to_owned(),
             Some(false) => {
-                format!("Faults that reproduce it (the search for fewer ended after {limit} s)")
+                "Faults that reproduce it (the search for fewer ran out of time)".to_owned()
             }
         };
         let can_show = finding.can_be_shown();

@@ -257,6 +257,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     }
 
     /// Sets for how long a check looks for the faults that a failure needs, in real time. The default is 20 s.
+    /// A run that has begun by then is finished.
     #[must_use]
     pub fn shorten_for(self, duration: Duration) -> Self {
         Self { shortening: duration, ..self }

@@ -32,7 +32,7 @@ impl Remarks {
             _ => "a change of",
         };
         let reason = match error {
-            Error::DiskFull => "a full disk (ENOSPC)",
+            Error::DiskFull => "an out-of-space error (ENOSPC)",
             Error::Device => "an I/O error (EIO)",
         };
         let name = match path.as_os_str().is_empty() {
