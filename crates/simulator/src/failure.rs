@@ -17,9 +17,9 @@ use crate::problem::Problem;
 use crate::system::SIMULATES_TOKIO;
 
 /// What a report says where threads really run.
-const REAL_THREADS: &str = "Threads are not simulated on this system. If your stores use threads, they can fail here although they are \
-    correct: virtual time runs on while a thread sleeps, and a crash does not stop the node's threads. To be sure, run this test on \
-    64-bit Linux with glibc.";
+const REAL_THREADS: &str = "Threads are not simulated on this system. That matters only if your stores use threads, as `tokio::spawn` \
+    and `tokio::fs` do. Such stores can fail here although they are correct, for example if a thread sleeps, panics or belongs to a \
+    global pool. Test them on 64-bit Linux with glibc to be sure.";
 
 /// A run that found a problem: what is wrong, and how to repeat it.
 ///

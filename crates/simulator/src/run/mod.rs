@@ -73,7 +73,8 @@ impl Run {
             let result =
                 if self.catches_panics { catch_panic(|| act(self)) } else { Ok(act(self)) };
             if let Err(panic) = &result {
-                let text = format!("a client or the test panicked: {panic}");
+                // It can be a client, the test or the simulator. The panic's location tells which.
+                let text = format!("code outside the nodes panicked: {panic}");
                 self.group.observer().report(Kind::from(panic), text);
                 // After such a panic the nodes stop; time still advances.
                 drop(catch_panic(|| self.group.shut_down()));

@@ -1,6 +1,10 @@
 //! Whose fault a failure is.
 
-use crate::app::in_memory::{Variant, counters};
+use openraft::BasicNode;
+use openraft_simulator::Simulation;
+
+use crate::app::in_memory::{Disk, Variant, counters};
+use crate::app::version::Types;
 use crate::report_of;
 
 /// How reports name the call that appends entries.
@@ -75,4 +79,15 @@ fn a_panic_of_the_test_is_not_blamed_on_a_node() {
         drop(counters(Variant::Usual).run(1, async |_| assert_eq!(1 + 1, 3, "{}", "my own")));
     });
     assert!(report.contains("my own"), "{report}");
+}
+
+#[test]
+fn a_panic_outside_the_nodes_is_reported_with_its_location() {
+    let no_request = |_: &mut _| panic!("out of requests");
+    let open = |disk: &Disk| disk.open(Variant::Usual);
+    let simulation =
+        Simulation::<Types, _, _, _>::new([(1, BasicNode::default())], open, no_request);
+    let report = simulation.repeat(1, &[]).expect_err("it cannot go on").to_string();
+    let expected = format!("code outside the nodes panicked: out of requests ({}:", file!());
+    assert!(report.contains(&expected), "{report}");
 }

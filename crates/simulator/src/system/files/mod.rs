@@ -266,9 +266,11 @@ impl Files {
             match restored {
                 // The test has deleted the folder.
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-                other => {
-                    other.unwrap_or_else(|e| panic!("cannot restore the files of a node: {e}"));
-                }
+                Err(error) => panic!(
+                    "the simulator cannot restore the files of a crashed node, perhaps because a thread that it does not \
+                     control is still changing them: {error}"
+                ),
+                Ok(()) => {}
             }
         });
     }
