@@ -1,9 +1,10 @@
-//! Tracks which store calls a check has made, and warns about those that it has not tested.
+//! Tracks which store calls a check has made and which answers it has compared, and warns about what it has not tested.
 
 use std::collections::BTreeSet;
-use std::sync::Mutex;
+use std::sync::{Mutex, MutexGuard};
 
 use crate::fault::StoreCall;
+use crate::observer::Comparisons;
 
 /// The calls that a run can do without.
 const OPTIONAL: [(StoreCall, &str); 4] = [
@@ -13,18 +14,44 @@ const OPTIONAL: [(StoreCall, &str); 4] = [
     (StoreCall::Truncate, "truncated its log"),
 ];
 
-/// The calls of all runs so far.
+/// What all runs so far have tested.
 #[derive(Default)]
-pub(super) struct Coverage(Mutex<BTreeSet<StoreCall>>);
+pub(super) struct Coverage {
+    calls: Mutex<BTreeSet<StoreCall>>,
+    answers: Mutex<Comparisons>,
+}
+
+fn locked<T>(value: &Mutex<T>) -> MutexGuard<'_, T> {
+    value.lock().expect("no thread panics with it")
+}
 
 impl Coverage {
-    pub(super) fn add(&self, calls: BTreeSet<StoreCall>) {
-        self.0.lock().expect("no thread panics with it").extend(calls);
+    pub(super) fn add(&self, calls: BTreeSet<StoreCall>, answers: Comparisons) {
+        locked(&self.calls).extend(calls);
+        let mut all = locked(&self.answers);
+        all.made += answers.made;
+        all.missed += answers.missed;
+        all.example = all.example.take().or(answers.example);
+    }
+
+    pub(super) fn has_compared_answers(&self) -> bool {
+        locked(&self.answers).made > 0
+    }
+
+    /// Says how many answers the model could not judge, and why.
+    pub(super) fn missed_answers(&self) -> Option<String> {
+        let Comparisons { made, missed, example } = locked(&self.answers).clone();
+        Some(format!(
+            "{missed} of {} answers were not compared with the model, because their requests were not in the log, such as \"{}\". \
+             That happens if a read bypasses the log, if the client or the server changes a request, or if a write is answered but lost.",
+            made + missed,
+            example?
+        ))
     }
 
     /// Says what was not tested, and which settings decide that.
     pub(super) fn gap(&self) -> Option<String> {
-        let made = self.0.lock().expect("no thread panics with it");
+        let made = locked(&self.calls);
         let missing = OPTIONAL.iter().filter(|(call, _)| !made.contains(call));
         let missing: Vec<_> = missing.map(|(_, action)| *action).collect();
         let actions = match missing.split_last()? {

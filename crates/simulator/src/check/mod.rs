@@ -86,8 +86,8 @@ impl Test {
         if matches!(kind, Some(Kind::Aborted(_) | Kind::NoRecovery)) {
             outcome = trial.run(&self.application, detail);
         }
-        let Outcome { problem, refusal, events, store_calls, output, .. } = outcome;
-        self.coverage.add(store_calls);
+        let Outcome { problem, refusal, events, store_calls, comparisons, output, .. } = outcome;
+        self.coverage.add(store_calls, comparisons);
         #[expect(
             clippy::print_stdout,
             reason = "the test harness shows it as the test's own output"
@@ -127,6 +127,7 @@ impl Test {
             Some(finding) if self.counts(&finding) => Err(self.filmed(finding, page)),
             other => {
                 other.inspect(|finding| self.mention(finding));
+                self.coverage.missed_answers().inspect(|missed| self.name.say(missed));
                 Ok(())
             }
         }

@@ -89,6 +89,13 @@ impl Test {
             "{defects} of {} seeds ended early because of OpenRaft or its configuration, so this check says little about the application",
             passed + defects
         );
+        if let Some(missed) = self.coverage.missed_answers() {
+            assert!(
+                self.coverage.has_compared_answers(),
+                "this check says nothing about the answers. {missed}"
+            );
+            self.name.say(missed);
+        }
         if defects > 0 || matches!(seeds, Seeds::Within(_)) || started.elapsed() > PROGRESS_INTERVAL
         {
             let rest = if defects > 0 {

@@ -14,6 +14,7 @@ use crate::application::Application;
 use crate::cluster::Load;
 use crate::fault::{StoreCall, TimedFault};
 use crate::folder;
+use crate::observer::Comparisons;
 use crate::problem::{Kind, Problem};
 use crate::record::Record;
 use crate::run::options::Options;
@@ -57,6 +58,7 @@ pub(crate) struct Outcome {
     pub(crate) events: Vec<String>,
     pub(crate) film: String,
     pub(crate) store_calls: BTreeSet<StoreCall>,
+    pub(crate) comparisons: Comparisons,
     /// What the application has printed.
     #[serde(skip)]
     pub(crate) output: String,
@@ -117,7 +119,8 @@ impl Trial {
         let events =
             events.iter().map(|event| format!("{} {:?}", event.time, event.kind)).collect();
         let (film, store_calls) = (run.take_film(), run.group.store_calls());
-        (Outcome { problem, refusal, events, film, store_calls, output: String::new() }, run)
+        let (comparisons, output) = (run.group.observer().comparisons(), String::new());
+        (Outcome { problem, refusal, events, film, store_calls, comparisons, output }, run)
     }
 }
 

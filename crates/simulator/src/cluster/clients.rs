@@ -93,11 +93,11 @@ impl Group {
     pub(crate) async fn write(&self, request: Request, timeout: Duration) -> Option<Answer> {
         let write = async |raft: Rc<dyn Replica>| {
             let last_answered = self.observer().last_answered();
-            let (id, answer) = raft.write(&request).await?;
-            self.observer().answered(last_answered, id, &*answer);
-            Some(answer)
+            Some((last_answered, raft.write(&request).await?))
         };
-        self.ask_leader(timeout, write).await
+        let (last_answered, (id, answer)) = self.ask_leader(timeout, write).await?;
+        self.observer().answered(last_answered, id, &*answer);
+        Some(answer)
     }
 
     /// Returns whether the change was acknowledged in time. A new learner is started first.

@@ -19,7 +19,7 @@ use crate::problem::{Kind, Problem};
 use crate::raft::{Entry, LogId, Request, entry_text};
 use crate::record::Record;
 
-pub(crate) use model::{Model, Replay};
+pub(crate) use model::{Comparisons, Model, Replay};
 pub(crate) use states::{Difference, State, States};
 pub(crate) use terms::Terms;
 
@@ -103,6 +103,11 @@ impl Observer {
     pub(crate) fn check_counts(&self) -> (u32, u64) {
         let checkers = self.checkers.borrow();
         checkers.0.counts().fold((0, 0), |(count, sum), (_, _, more)| (count + 1, sum + more))
+    }
+
+    /// How many answers of the application's own clients the model could judge.
+    pub(crate) fn comparisons(&self) -> Comparisons {
+        self.model.borrow().as_ref().map(|model| model.comparisons()).unwrap_or_default()
     }
 
     /// An answer as text, if the test has a model of the application.

@@ -197,7 +197,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         self
     }
 
-    /// Checks that the answers to all clients are linearizable. `apply` is a model of the state machine: it changes a
+    /// Checks that the answers to requests in the log are linearizable. `apply` is a model of the state machine: it changes a
     /// state, and returns the right answer. It also gets the index of the entry, because some answers contain it.
     ///
     /// # Panics
@@ -233,7 +233,8 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
 
     /// Lets the application's own client send the requests of [`check`](Self::check). `client` makes one, which sends
     /// them through these links to the nodes of [`network`](Self::network). `write` writes through it, and returns the
-    /// answer if it gets one. With a [`model`](Self::model), each request must then take effect only once.
+    /// answer if it gets one. With a [`model`](Self::model), each request must then take effect only once, and
+    /// only answers to requests that reach the log unchanged are compared.
     ///
     /// # Panics
     /// If the application's own network layer does not take part.

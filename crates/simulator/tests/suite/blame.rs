@@ -91,3 +91,10 @@ fn a_panic_outside_the_nodes_is_reported_with_its_location() {
     let expected = format!("code outside the nodes panicked: out of requests ({}:", file!());
     assert!(report.contains(&expected), "{report}");
 }
+
+#[test]
+fn a_panic_of_the_model_is_not_blamed_on_a_node() {
+    let simulation = counters(Variant::Usual).model(|(): &mut (), _, _| panic!("no model yet"));
+    let report = simulation.repeat(1, &[]).expect_err("it cannot go on").to_string();
+    assert!(report.contains("code outside the nodes panicked: no model yet"), "{report}");
+}

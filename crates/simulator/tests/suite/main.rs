@@ -49,3 +49,14 @@ fn report_of(check: impl FnOnce()) -> String {
     let panic = catch_unwind(AssertUnwindSafe(check)).expect_err("the bug is found");
     panic.downcast_ref::<String>().expect("it is a report").clone()
 }
+
+/// What another test tells the person who runs it.
+#[cfg(target_os = "linux")]
+fn printed_by(test: &str, variables: &[(&str, &str)]) -> String {
+    let mut command =
+        std::process::Command::new(std::env::current_exe().expect("this is a program"));
+    let output = command.args(["--exact", test]).envs(variables.iter().copied()).output();
+    let output = output.expect("it starts");
+    assert!(String::from_utf8_lossy(&output.stdout).contains("1 passed"), "{output:?}");
+    String::from_utf8_lossy(&output.stderr).into_owned()
+}

@@ -24,7 +24,7 @@ use serde::de::DeserializeOwned;
 use crate::app::in_memory::{Disk, Variant};
 use crate::app::version::{Meta, Snapshot, Types, Vote};
 use crate::app::{Add, Store, model};
-use crate::{found_in, right_seeds};
+use crate::{found_in, printed_by, report_of, right_seeds};
 
 const MEMBERS: u64 = 5;
 
@@ -38,8 +38,18 @@ enum Code {
     ClosedAfterTimeout,
     /// The client sends a request again if no answer comes.
     RetriesAfterTimeout,
+    /// The client sends a read again if no answer comes, but never a write.
+    RetriesReads,
+    /// The client answers reads without asking the cluster.
+    InventsReads,
+    /// The client gives each request another id.
+    ChangesIds,
     /// It sends a snapshot that OpenRaft has cancelled.
     IgnoresCancel,
+}
+
+fn is_read(request: &Add) -> bool {
+    request.by == 0
 }
 
 fn address(node: u64) -> String {
@@ -188,17 +198,26 @@ struct Client {
 }
 
 impl Client {
-    async fn write(&self, request: &Add) -> Option<u64> {
+    async fn write(&self, mut request: Add) -> Option<u64> {
+        match self.code {
+            Code::InventsReads if is_read(&request) => return Some(0),
+            Code::ChangesIds => {
+                request.labels.entry("id".to_owned()).and_modify(|id| *id ^= 1);
+            }
+            _ => {}
+        }
+        let retries = self.code == Code::RetriesAfterTimeout
+            || self.code == Code::RetriesReads && is_read(&request);
         let mut node = 1;
         for _ in 0..50 {
-            let body = json(request);
+            let body = json(&request);
             let sent = self.links.request(&address(node), "write", body, Duration::from_secs(1));
             let next = node % MEMBERS + 1;
             node = match sent.await.map(|answer| parsed::<Written>(&answer)) {
                 Ok(Ok(answer)) => return Some(answer),
                 Ok(Err(Refusal::LedBy(leader))) => leader.unwrap_or(next),
                 Err(RequestError::Refused(_)) => next,
-                Err(RequestError::TimedOut(_)) if self.code == Code::RetriesAfterTimeout => next,
+                Err(RequestError::TimedOut(_)) if retries => next,
                 _ => return None,
             };
             Types::sleep(Duration::from_millis(20)).await;
@@ -209,9 +228,12 @@ impl Client {
 
 fn over_links(variant: Variant, code: Code) -> Simulation<Types, Disk, Store, Store> {
     let node = |n| (n, BasicNode::new(address(n)));
-    let request = |rng: &mut openraft_simulator::Rng| {
-        // The id tells it from other requests with the same counter.
+    let request = move |rng: &mut openraft_simulator::Rng| {
         let mut add = Add::random(rng);
+        if matches!(code, Code::RetriesReads | Code::InventsReads) {
+            add.by *= rng.below(2);
+        }
+        // The id tells it from other requests with the same counter.
         add.labels.insert("id".to_owned(), rng.next_u64());
         add
     };
@@ -224,7 +246,7 @@ fn over_links(variant: Variant, code: Code) -> Simulation<Types, Disk, Store, St
         )
         .client(
             move |links| Client { links, code },
-            async |client: &Client, request| client.write(&request).await,
+            async |client: &Client, request| client.write(request).await,
         )
         .model(model)
 }
@@ -241,6 +263,33 @@ fn a_right_network_layer_and_client_pass() {
 #[test]
 fn a_client_may_retry_if_a_repeated_request_changes_nothing() {
     over_links(Variant::AppliesRequestsOnce, Code::RetriesAfterTimeout).check(right_seeds());
+}
+
+#[test]
+fn a_client_may_retry_a_read() {
+    over_links(Variant::Usual, Code::RetriesReads).check(right_seeds());
+}
+
+/// `a_check_says_which_answers_it_has_not_compared` reads what this prints.
+#[test]
+fn reads_may_bypass_the_log() {
+    over_links(Variant::Usual, Code::InventsReads).check(1);
+}
+
+#[test]
+fn a_check_says_which_answers_it_has_not_compared() {
+    let printed = printed_by("own_network::reads_may_bypass_the_log", &[]);
+    assert!(printed.contains("were not compared with the model"), "{printed}");
+    assert!(printed.contains(" += 0\""), "it names no read: {printed}");
+    let printed =
+        printed_by("own_network::a_right_network_layer_and_client_pass", &[("SEEDS", "1")]);
+    assert!(!printed.contains("not compared"), "{printed}");
+}
+
+#[test]
+fn a_check_fails_if_it_could_compare_no_answer() {
+    let report = report_of(|| over_links(Variant::Usual, Code::ChangesIds).check(1));
+    assert!(report.contains("this check says nothing about the answers"), "{report}");
 }
 
 #[test]

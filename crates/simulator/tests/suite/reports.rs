@@ -15,7 +15,7 @@ use serde_json::Value;
 use crate::app::in_memory::{Variant, counters};
 use crate::app::version::{Opened, values};
 use crate::app::{Add, model};
-use crate::{WRONG_SEEDS, report_of};
+use crate::{WRONG_SEEDS, printed_by, report_of};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -357,15 +357,6 @@ fn runs_that_differ_are_reported() {
         openraft_simulator::Simulation::new(members, open, depends_on_process).same_state(values);
     let report = report_of(|| simulation.check(1));
     assert!(report.starts_with("two runs with seed 1 differ"), "{report}");
-}
-
-/// What another test tells the person who runs it.
-fn printed_by(test: &str, variables: &[(&str, &str)]) -> String {
-    let mut command = Command::new(std::env::current_exe().expect("this is a program"));
-    let output = command.args(["--exact", test]).envs(variables.iter().copied()).output();
-    let output = output.expect("it starts");
-    assert!(String::from_utf8_lossy(&output.stdout).contains("1 passed"), "{output:?}");
-    String::from_utf8_lossy(&output.stderr).into_owned()
 }
 
 /// Given a test that fails, when it runs in a terminal: then it says so before it shortens the failure, although its output is

@@ -1,0 +1,285 @@
+//! Compares the answers that clients get with those of a model.
+//!
+//! A history is linearizable if some order of its requests explains all answers, and no request comes before one that
+//! had been answered when it was sent. The log gives this order, so the model makes one step for each entry.
+//!
+//! A request that a client has resent can have several entries, and only one of them may take effect. The model assumes that
+//! this is the first. Only if that does not explain an answer does it look for another choice: a read, for example, is
+//! answered by its last entry.
+
+mod course;
+#[cfg(test)]
+mod tests;
+
+use std::any::Any;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::fmt::Debug;
+use std::marker::PhantomData;
+use std::rc::Rc;
+
+use serde::{Deserialize, Serialize};
+
+use crate::debug_digest::debug_digest;
+use crate::raft::Request;
+use course::{Course, Skipped};
+
+/// The most choices of entries that are tried for one answer. Each takes a replay of the log.
+const CHOICES_MAX: usize = 1_000;
+
+/// A model of the application in one run.
+pub(crate) trait Model {
+    /// The nodes begin to apply the next entry with a request. This does not run the test's model, whose panic is not the node's.
+    fn apply(&mut self, index: u64, request: &Request);
+
+    /// A client got this answer to the entry at `index`. The error says why it is wrong.
+    fn check(&mut self, index: u64, answer: &dyn Any) -> Result<(), String>;
+
+    /// An answer as text.
+    fn describe(&self, answer: &dyn Any) -> String;
+
+    /// The application's own client is asked to send a request.
+    fn sent(&mut self, request: &Request);
+
+    /// The application's own client returned this answer. `after` had been answered when it was asked. Returns the index
+    /// of an entry that explains the answer, or `None` if the log has no such request.
+    fn check_request(
+        &mut self,
+        after: u64,
+        request: &Request,
+        answer: &dyn Any,
+    ) -> Result<Option<u64>, String>;
+
+    /// What `check_request` has done so far.
+    fn comparisons(&self) -> Comparisons;
+}
+
+/// How many answers of the application's own clients a model could judge.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct Comparisons {
+    pub(crate) made: u64,
+    /// The answers to requests that were not in the log.
+    pub(crate) missed: u64,
+    /// The first of those requests.
+    pub(crate) example: Option<String>,
+}
+
+/// A model with the state `M`, for requests `D` and answers `R`.
+pub(crate) struct Replay<D, R, M, F> {
+    requests: PhantomData<D>,
+    apply: F,
+    /// The entries with a request. A position is one in this list.
+    log: Vec<Logged>,
+    /// The requests of the application's own clients, by their digest.
+    sent: BTreeMap<u64, Sent>,
+    /// Their answers so far, each with the entries that it may come from.
+    answers: Vec<(Vec<usize>, Rc<R>)>,
+    course: Course<R, M>,
+    comparisons: Comparisons,
+}
+
+/// An entry with a request.
+struct Logged {
+    index: u64,
+    request: Request,
+    /// Its key in `sent`.
+    digest: Option<u64>,
+}
+
+/// Equal requests of the application's own clients.
+#[derive(Default)]
+struct Sent {
+    count: usize,
+    /// How many of them are not in the log yet. Any further entry comes from a resend.
+    open: usize,
+    /// The positions of their entries.
+    entries: Vec<usize>,
+}
+
+impl<D, R, M: Default, F> Replay<D, R, M, F> {
+    pub(crate) fn new(apply: F) -> Self {
+        Self {
+            requests: PhantomData,
+            apply,
+            log: Vec::new(),
+            sent: BTreeMap::new(),
+            answers: Vec::new(),
+            course: Course::new(Skipped::new()),
+            comparisons: Comparisons::default(),
+        }
+    }
+}
+
+impl<D, R, M, F> Replay<D, R, M, F>
+where
+    D: 'static,
+    R: PartialEq + Debug,
+    M: Default,
+    F: Fn(&mut M, &D, u64) -> R,
+{
+    /// The requests that equal that of a skipped entry.
+    fn sent_of(&self, skipped: usize) -> &Sent {
+        &self.sent[&self.log[skipped].digest.expect("only a request that was sent can be repeated")]
+    }
+
+    /// Looks for another choice of entries that explains all earlier answers, and this one by one of the `own` entries.
+    /// Tries the choices with few changes first.
+    fn search(&self, own: &[usize], answer: &R) -> Option<(Course<R, M>, usize)> {
+        let mut choices = VecDeque::from(self.exchanges(&self.course, own));
+        let mut seen = BTreeSet::from([self.course.skipped.clone()]);
+        while let Some(skipped) = choices.pop_front().filter(|_| seen.len() <= CHOICES_MAX) {
+            if !seen.insert(skipped.clone()) {
+                continue;
+            }
+            let mut course = Course::new(skipped);
+            course.catch_up(&self.log, &self.apply);
+            let mut unexplained = None;
+            for (entries, earlier) in &self.answers {
+                if course.take(entries, earlier).is_none() {
+                    unexplained.get_or_insert(entries.as_slice());
+                }
+            }
+            match course.take(own, answer) {
+                Some(at) if unexplained.is_none() => return Some((course, at)),
+                _ if choices.len() > CHOICES_MAX => {}
+                _ => choices.extend(self.exchanges(&course, unexplained.unwrap_or(own))),
+            }
+        }
+        None
+    }
+
+    /// The choices in which one skipped entry replaces a free one. Those for the `own` entries of an unexplained answer come
+    /// first, and then the newest.
+    ///
+    /// Other entries matter only if they are writes. A write can be deduplicated only if no other request equals it.
+    fn exchanges(&self, course: &Course<R, M>, own: &[usize]) -> Vec<Skipped> {
+        // An answer to an equal request may have taken one of them because its own entry is skipped or taken, and so on.
+        let mut own: BTreeSet<_> = own.iter().collect();
+        for (entries, _) in self.answers.iter().rev() {
+            if entries.iter().any(|at| own.contains(at)) {
+                own.extend(entries);
+            }
+        }
+        let matters = |at: &usize| own.contains(at) || self.sent_of(*at).count == 1;
+        let mut entries: Vec<_> = course.skipped.iter().copied().filter(matters).collect();
+        entries.sort_by_key(|at| (!own.contains(at), Reverse(*at)));
+        let exchange = |used| {
+            let Sent { count, entries, .. } = self.sent_of(used);
+            // What an earlier search has chosen may have fitted only by chance.
+            let is_guess =
+                |at: usize| *count == 1 && at != entries[0] && !course.skipped.contains(&at);
+            let free =
+                entries.iter().find(|at| is_guess(**at) || course.free_answer(**at).is_some())?;
+            Some(course.skipped.iter().filter(|at| **at != used).chain([free]).copied().collect())
+        };
+        entries.into_iter().filter_map(exchange).collect()
+    }
+
+    /// A sentence after a full stop, about the last resend of this request, or else of any.
+    fn repetition(&self, digest: u64) -> String {
+        let mut repeated = self.course.skipped.iter().rev().copied();
+        let own = repeated.clone().find(|at| self.log[*at].digest == Some(digest));
+        let Some(at) = own.or_else(|| repeated.next()) else { return String::new() };
+        let Logged { index, request, .. } = &self.log[at];
+        let others = self.sent_of(at).entries.iter().filter(|other| **other != at);
+        let nearest = others.min_by_key(|other| (**other > at, other.abs_diff(at)));
+        let other = self.log[*nearest.expect("a repeated request has two entries")].index;
+        let lead = if own.is_some() {
+            "Before that,"
+        } else {
+            "This or an earlier repetition may be related:"
+        };
+        format!(
+            ". {lead} a client sent \"{request}\" once more: it is in entry {} and in entry {}",
+            other.min(*index),
+            other.max(*index)
+        )
+    }
+}
+
+fn typed<R: 'static>(answer: &dyn Any) -> &R {
+    answer.downcast_ref().expect("a run has one type of answer")
+}
+
+impl<D, R, M, F> Model for Replay<D, R, M, F>
+where
+    D: Debug + 'static,
+    R: PartialEq + Debug + 'static,
+    M: Default,
+    F: Fn(&mut M, &D, u64) -> R,
+{
+    fn apply(&mut self, index: u64, request: &Request) {
+        let digest = (!self.sent.is_empty()).then(|| debug_digest(request.get::<D>()));
+        if let Some(sent) = digest.and_then(|digest| self.sent.get_mut(&digest)) {
+            sent.entries.push(self.log.len());
+            match sent.open {
+                0 => drop(self.course.skipped.insert(self.log.len())),
+                _ => sent.open -= 1,
+            }
+        }
+        self.log.push(Logged { index, request: request.clone(), digest });
+    }
+
+    fn check(&mut self, index: u64, answer: &dyn Any) -> Result<(), String> {
+        // An answer to an entry that no node has applied is reported by the caller.
+        let Ok(at) = self.log.binary_search_by_key(&index, |entry| entry.index) else {
+            return Ok(());
+        };
+        self.course.catch_up(&self.log, &self.apply);
+        let (answer, request) = (typed::<R>(answer), &self.log[at].request);
+        match self.course.answers[at].as_deref() {
+            Some(expected) if expected != answer => Err(format!(
+                "a client got the answer {answer:?} to entry {index}, \"{request}\". By the model, it is {expected:?}"
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    fn describe(&self, answer: &dyn Any) -> String {
+        format!("{:?}", typed::<R>(answer))
+    }
+
+    fn sent(&mut self, request: &Request) {
+        let sent = self.sent.entry(debug_digest(request.get::<D>())).or_default();
+        sent.count += 1;
+        sent.open += 1;
+    }
+
+    fn check_request(
+        &mut self,
+        after: u64,
+        request: &Request,
+        answer: &dyn Any,
+    ) -> Result<Option<u64>, String> {
+        let (answer, digest) = (typed::<R>(answer), debug_digest(request.get::<D>()));
+        let mut entries =
+            self.sent.get(&digest).map(|sent| sent.entries.clone()).unwrap_or_default();
+        if entries.is_empty() {
+            self.comparisons.missed += 1;
+            self.comparisons.example.get_or_insert_with(|| request.to_string());
+            return Ok(None);
+        }
+        self.comparisons.made += 1;
+        self.course.catch_up(&self.log, &self.apply);
+        entries.retain(|at| self.log[*at].index > after);
+        let found = self.course.take(&entries, answer).or_else(|| {
+            let (course, at) = self.search(&entries, answer)?;
+            self.course = course;
+            Some(at)
+        });
+        if let Some(at) = found {
+            self.answers.extend(self.course.answers[at].clone().map(|answer| (entries, answer)));
+            return Ok(Some(self.log[at].index));
+        }
+        let reason = match entries.iter().find_map(|at| self.course.free_answer(*at)) {
+            Some(expected) => format!(". By the model, it is {expected:?}"),
+            None => ", but each entry with that request is too old for it, belongs to another answer, or must have no effect".to_owned(),
+        };
+        let repetition = self.repetition(digest);
+        Err(format!("a client got the answer {answer:?} to \"{request}\"{reason}{repetition}"))
+    }
+
+    fn comparisons(&self) -> Comparisons {
+        self.comparisons.clone()
+    }
+}
