@@ -1,6 +1,6 @@
 //! Tracks which store calls a check has made and which answers it has compared, and warns about what it has not tested.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard};
 
 use crate::fault::StoreCall;
@@ -18,7 +18,8 @@ const OPTIONAL: [(StoreCall, &str); 4] = [
 #[derive(Default)]
 pub(super) struct Coverage {
     calls: Mutex<BTreeSet<StoreCall>>,
-    answers: Mutex<Comparisons>,
+    /// By seed, because a seed can run more than once.
+    answers: Mutex<BTreeMap<u64, Comparisons>>,
 }
 
 fn locked<T>(value: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -26,26 +27,26 @@ fn locked<T>(value: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Coverage {
-    pub(super) fn add(&self, calls: BTreeSet<StoreCall>, answers: Comparisons) {
+    pub(super) fn add(&self, seed: u64, calls: BTreeSet<StoreCall>, answers: Comparisons) {
         locked(&self.calls).extend(calls);
-        let mut all = locked(&self.answers);
-        all.made += answers.made;
-        all.missed += answers.missed;
-        all.example = all.example.take().or(answers.example);
+        locked(&self.answers).insert(seed, answers);
     }
 
     pub(super) fn has_compared_answers(&self) -> bool {
-        locked(&self.answers).made > 0
+        locked(&self.answers).values().any(|answers| answers.made > 0)
     }
 
     /// Says how many answers the model could not judge, and why.
     pub(super) fn missed_answers(&self) -> Option<String> {
-        let Comparisons { made, missed, example } = locked(&self.answers).clone();
+        let seeds = locked(&self.answers);
+        let example = seeds.values().find_map(|answers| answers.example.as_ref())?;
+        let missed: u64 = seeds.values().map(|answers| answers.missed).sum();
+        let made: u64 = seeds.values().map(|answers| answers.made).sum();
         Some(format!(
-            "{missed} of {} answers were not compared with the model, because their requests were not in the log, such as \"{}\". \
-             That happens if a read bypasses the log, if the client or the server changes a request, or if a write is answered but lost.",
-            made + missed,
-            example?
+            "{missed} of {} answers were not compared with the model, because no node had applied their request by then. The first \
+             was that to \"{example}\". This is normal for a read that bypasses the log, and for a request that the client or the server \
+             changes. Otherwise it can mean that a write is answered too early, or is lost.",
+            made + missed
         ))
     }
 

@@ -87,7 +87,7 @@ impl Test {
             outcome = trial.run(&self.application, detail);
         }
         let Outcome { problem, refusal, events, store_calls, comparisons, output, .. } = outcome;
-        self.coverage.add(store_calls, comparisons);
+        self.coverage.add(trial.seed, store_calls, comparisons);
         #[expect(
             clippy::print_stdout,
             reason = "the test harness shows it as the test's own output"

@@ -234,7 +234,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     /// Lets the application's own client send the requests of [`check`](Self::check). `client` makes one, which sends
     /// them through these links to the nodes of [`network`](Self::network). `write` writes through it, and returns the
     /// answer if it gets one. With a [`model`](Self::model), each request must then take effect only once, and
-    /// only answers to requests that reach the log unchanged are compared.
+    /// an answer is compared only if a node has applied its request, unchanged, by then.
     ///
     /// # Panics
     /// If the application's own network layer does not take part.

@@ -281,6 +281,9 @@ fn a_check_says_which_answers_it_has_not_compared() {
     let printed = printed_by("own_network::reads_may_bypass_the_log", &[]);
     assert!(printed.contains("were not compared with the model"), "{printed}");
     assert!(printed.contains(" += 0\""), "it names no read: {printed}");
+    let once = printed_by("own_network::reads_may_bypass_the_log", &[("SEED", "1")]);
+    let remark = once.lines().find(|line| line.contains("not compared")).expect("it says so too");
+    assert!(printed.contains(remark), "the second run of seed 1 is counted: {printed}{once}");
     let printed =
         printed_by("own_network::a_right_network_layer_and_client_pass", &[("SEEDS", "1")]);
     assert!(!printed.contains("not compared"), "{printed}");
@@ -308,8 +311,8 @@ fn an_error_of_the_wrong_kind_is_found() {
 #[test]
 fn retries_that_apply_twice_are_found() {
     let report = report(Code::RetriesAfterTimeout);
-    assert!(report.contains("a client sent \"c"), "{report}");
-    assert!(report.contains("once more: it is in entry"), "{report}");
+    assert!(report.contains("\" came into the log more often than the test had made"), "{report}");
+    assert!(report.contains("that request: it is in entry"), "{report}");
 }
 
 /// `docs/findings/deposed-snapshot.md`

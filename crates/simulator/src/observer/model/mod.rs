@@ -42,7 +42,7 @@ pub(crate) trait Model {
     fn sent(&mut self, request: &Request);
 
     /// The application's own client returned this answer. `after` had been answered when it was asked. Returns the index
-    /// of an entry that explains the answer, or `None` if the log has no such request.
+    /// of an entry that explains the answer, or `None` if no node has applied such a request yet.
     fn check_request(
         &mut self,
         after: u64,
@@ -58,7 +58,7 @@ pub(crate) trait Model {
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Comparisons {
     pub(crate) made: u64,
-    /// The answers to requests that were not in the log.
+    /// The answers to requests that no node had applied by then.
     pub(crate) missed: u64,
     /// The first of those requests.
     pub(crate) example: Option<String>,
@@ -175,24 +175,27 @@ where
         entries.into_iter().filter_map(exchange).collect()
     }
 
-    /// A sentence after a full stop, about the last resend of this request, or else of any.
+    /// A sentence after a full stop, about the last repetition of this request, or else of any.
     fn repetition(&self, digest: u64) -> String {
         let mut repeated = self.course.skipped.iter().rev().copied();
         let own = repeated.clone().find(|at| self.log[*at].digest == Some(digest));
         let Some(at) = own.or_else(|| repeated.next()) else { return String::new() };
-        let Logged { index, request, .. } = &self.log[at];
-        let others = self.sent_of(at).entries.iter().filter(|other| **other != at);
-        let nearest = others.min_by_key(|other| (**other > at, other.abs_diff(at)));
-        let other = self.log[*nearest.expect("a repeated request has two entries")].index;
+        // Nothing shows who has resent it, or which entries of several equal requests belong together.
+        let entries = match self.sent_of(at) {
+            Sent { count: 1, entries, .. } => {
+                let [first, again] = [0, 1].map(|nth| self.log[entries[nth]].index);
+                format!(": it is in entry {first} and in entry {again}")
+            }
+            _ => String::new(),
+        };
         let lead = if own.is_some() {
             "Before that,"
         } else {
             "This or an earlier repetition may be related:"
         };
+        let request = &self.log[at].request;
         format!(
-            ". {lead} a client sent \"{request}\" once more: it is in entry {} and in entry {}",
-            other.min(*index),
-            other.max(*index)
+            ". {lead} \"{request}\" came into the log more often than the test had made that request{entries}"
         )
     }
 }

@@ -83,6 +83,13 @@ fn a_wrong_answer_names_the_repetition_of_its_own_request_first() {
     assert!(of_single.contains("may be related"), "{of_single}");
 }
 
+#[test]
+fn a_report_does_not_guess_which_of_several_equal_requests_was_repeated() {
+    let mut model = model_after(&[DEPOSIT, DEPOSIT], &[DEPOSIT, DEPOSIT, DEPOSIT]);
+    let report = model.check_request(0, &request(DEPOSIT), &Some(99_i64)).expect_err("it is wrong");
+    assert!(report.ends_with("more often than the test had made that request"), "{report}");
+}
+
 /// Lets clients resend at random. Their reads are all equal. A service that `deduplicates` remembers only the writes that have
 /// succeeded, so a refused one can succeed when it is resent. Returns the number of answers that were compared.
 fn serve(seed: u64, deduplicates: bool) -> Result<u64, String> {
