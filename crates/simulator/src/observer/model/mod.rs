@@ -76,6 +76,8 @@ pub(crate) struct Replay<D, R, M, F> {
     answers: Vec<(Vec<usize>, Rc<R>)>,
     course: Course<R, M>,
     comparisons: Comparisons,
+    /// After a wrong answer, nothing is compared: each further one would take a whole search, and only the first is reported.
+    has_failed: bool,
 }
 
 /// An entry with a request.
@@ -106,6 +108,7 @@ impl<D, R, M: Default, F> Replay<D, R, M, F> {
             answers: Vec::new(),
             course: Course::new(Skipped::new()),
             comparisons: Comparisons::default(),
+            has_failed: false,
         }
     }
 }
@@ -254,6 +257,9 @@ where
         request: &Request,
         answer: &dyn Any,
     ) -> Result<Option<u64>, String> {
+        if self.has_failed {
+            return Ok(None);
+        }
         let (answer, digest) = (typed::<R>(answer), debug_digest(request.get::<D>()));
         let mut entries =
             self.sent.get(&digest).map(|sent| sent.entries.clone()).unwrap_or_default();
@@ -274,9 +280,11 @@ where
             self.answers.extend(self.course.answers[at].clone().map(|answer| (entries, answer)));
             return Ok(Some(self.log[at].index));
         }
+        self.has_failed = true;
         let reason = match entries.iter().find_map(|at| self.course.free_answer(*at)) {
             Some(expected) => format!(". By the model, it is {expected:?}"),
-            None => ", but each entry with that request is too old for it, belongs to another answer, or must have no effect".to_owned(),
+            None => ", but each entry with that request is too old for it, belongs to another answer, or must have no \
+                     effect. If such a request may bypass the log, it needs an id to be told from equal ones".to_owned(),
         };
         let repetition = self.repetition(digest);
         Err(format!("a client got the answer {answer:?} to \"{request}\"{reason}{repetition}"))

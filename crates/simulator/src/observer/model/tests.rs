@@ -75,9 +75,10 @@ fn an_answer_without_an_entry_is_counted_and_not_compared() {
 #[test]
 fn a_wrong_answer_names_the_repetition_of_its_own_request_first() {
     let log = [DEPOSIT, DEPOSIT, WITHDRAWAL, WITHDRAWAL, READ];
-    let mut model = model_after(&[DEPOSIT, WITHDRAWAL, READ], &log);
-    let mut report =
-        |change| model.check_request(0, &request(change), &Some(99_i64)).expect_err("it is wrong");
+    let report = |change| {
+        let mut model = model_after(&[DEPOSIT, WITHDRAWAL, READ], &log);
+        model.check_request(0, &request(change), &Some(99_i64)).expect_err("it is wrong")
+    };
     let (of_own, of_single) = (report(DEPOSIT), report(READ));
     assert!(of_own.contains("Before that") && of_own.ends_with("1 and in entry 2"), "{of_own}");
     assert!(of_single.contains("may be related"), "{of_single}");
@@ -143,4 +144,20 @@ fn a_correct_service_passes_whatever_its_clients_resend() {
 #[test]
 fn a_service_that_applies_resent_writes_again_fails() {
     (1..=300).for_each(|seed| assert!(serve(seed, false).is_err(), "seed {seed}"));
+}
+
+/// A script goes on after a failure, and then most answers would start a search that finds nothing.
+#[test]
+fn the_model_rests_after_a_wrong_answer() {
+    let steps = std::cell::Cell::new(0);
+    let mut model = Replay::new(|balance: &mut i64, change: &Change, index| {
+        steps.set(steps.get() + 1);
+        account(balance, change, index)
+    });
+    model.sent(&request(DEPOSIT));
+    (1..=2).for_each(|index| model.apply(index, &request(DEPOSIT)));
+    assert!(model.check_request(0, &request(DEPOSIT), &Some(10_i64)).is_err());
+    let before = steps.get();
+    drop(model.check_request(0, &request(DEPOSIT), &Some(10_i64)));
+    assert_eq!(steps.get(), before);
 }
