@@ -29,7 +29,8 @@ const CHOICES_MAX: usize = 1_000;
 
 /// A model of the application in one run.
 pub(crate) trait Model {
-    /// The nodes begin to apply the next entry with a request. This does not run the test's model, whose panic is not the node's.
+    /// The nodes begin to apply the next entry with a request. The test's model runs later, outside the node, so that
+    /// its panics are not blamed on the node.
     fn apply(&mut self, index: u64, request: &Request);
 
     /// A client got this answer to the entry at `index`. The error says why it is wrong.
@@ -42,7 +43,7 @@ pub(crate) trait Model {
     fn sent(&mut self, request: &Request);
 
     /// The application's own client returned this answer. `after` had been answered when it was asked. Returns the index
-    /// of an entry that explains the answer, or `None` if no node has applied such a request yet.
+    /// of an entry that explains the answer, or `None` if no node has applied such a request yet or an earlier answer was wrong.
     fn check_request(
         &mut self,
         after: u64,
@@ -72,7 +73,7 @@ pub(crate) struct Replay<D, R, M, F> {
     log: Vec<Logged>,
     /// The requests of the application's own clients, by their digest.
     sent: BTreeMap<u64, Sent>,
-    /// Their answers so far, each with the entries that it may come from.
+    /// The answers that those clients have received, each with the entries that may have produced it.
     answers: Vec<(Vec<usize>, Rc<R>)>,
     course: Course<R, M>,
     comparisons: Comparisons,
@@ -183,7 +184,7 @@ where
         let mut repeated = self.course.skipped.iter().rev().copied();
         let own = repeated.clone().find(|at| self.log[*at].digest == Some(digest));
         let Some(at) = own.or_else(|| repeated.next()) else { return String::new() };
-        // Nothing shows who has resent it, or which entries of several equal requests belong together.
+        // Name the entries only for a unique request: the log does not say which of several equal requests an entry belongs to.
         let entries = match self.sent_of(at) {
             Sent { count: 1, entries, .. } => {
                 let [first, again] = [0, 1].map(|nth| self.log[entries[nth]].index);

@@ -146,7 +146,7 @@ fn a_service_that_applies_resent_writes_again_fails() {
     (1..=300).for_each(|seed| assert!(serve(seed, false).is_err(), "seed {seed}"));
 }
 
-/// A script goes on after a failure, and then most answers would start a search that finds nothing.
+/// `follow` runs its script to the end even after a wrong answer. Searching again for each later answer would take minutes.
 #[test]
 fn the_model_rests_after_a_wrong_answer() {
     let steps = std::cell::Cell::new(0);
