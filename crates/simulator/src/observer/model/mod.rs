@@ -8,12 +8,12 @@
 //! answered by its last entry.
 
 mod course;
+mod search;
 #[cfg(test)]
 mod tests;
 
 use std::any::Any;
-use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::marker::PhantomData;
 use std::rc::Rc;
@@ -23,9 +23,6 @@ use serde::{Deserialize, Serialize};
 use crate::debug_digest::debug_digest;
 use crate::raft::Request;
 use course::{Course, Skipped};
-
-/// The most choices of entries that are tried for one answer. Each takes a replay of the log.
-const CHOICES_MAX: usize = 1_000;
 
 /// A model of the application in one run.
 pub(crate) trait Model {
@@ -112,71 +109,10 @@ impl<D, R, M: Default, F> Replay<D, R, M, F> {
             has_failed: false,
         }
     }
-}
 
-impl<D, R, M, F> Replay<D, R, M, F>
-where
-    D: 'static,
-    R: PartialEq + Debug,
-    M: Default,
-    F: Fn(&mut M, &D, u64) -> R,
-{
     /// The requests that equal that of a skipped entry.
     fn sent_of(&self, skipped: usize) -> &Sent {
         &self.sent[&self.log[skipped].digest.expect("only a request that was sent can be repeated")]
-    }
-
-    /// Looks for another choice of entries that explains all earlier answers, and this one by one of the `own` entries.
-    /// Tries the choices with few changes first.
-    fn search(&self, own: &[usize], answer: &R) -> Option<(Course<R, M>, usize)> {
-        let mut choices = VecDeque::from(self.exchanges(&self.course, own));
-        let mut seen = BTreeSet::from([self.course.skipped.clone()]);
-        while let Some(skipped) = choices.pop_front().filter(|_| seen.len() <= CHOICES_MAX) {
-            if !seen.insert(skipped.clone()) {
-                continue;
-            }
-            let mut course = Course::new(skipped);
-            course.catch_up(&self.log, &self.apply);
-            let mut unexplained = None;
-            for (entries, earlier) in &self.answers {
-                if course.take(entries, earlier).is_none() {
-                    unexplained.get_or_insert(entries.as_slice());
-                }
-            }
-            match course.take(own, answer) {
-                Some(at) if unexplained.is_none() => return Some((course, at)),
-                _ if choices.len() > CHOICES_MAX => {}
-                _ => choices.extend(self.exchanges(&course, unexplained.unwrap_or(own))),
-            }
-        }
-        None
-    }
-
-    /// The choices in which one skipped entry replaces a free one. Those for the `own` entries of an unexplained answer come
-    /// first, and then the newest.
-    ///
-    /// Other entries matter only if they are writes. A write can be deduplicated only if no other request equals it.
-    fn exchanges(&self, course: &Course<R, M>, own: &[usize]) -> Vec<Skipped> {
-        // An answer to an equal request may have taken one of them because its own entry is skipped or taken, and so on.
-        let mut own: BTreeSet<_> = own.iter().collect();
-        for (entries, _) in self.answers.iter().rev() {
-            if entries.iter().any(|at| own.contains(at)) {
-                own.extend(entries);
-            }
-        }
-        let matters = |at: &usize| own.contains(at) || self.sent_of(*at).count == 1;
-        let mut entries: Vec<_> = course.skipped.iter().copied().filter(matters).collect();
-        entries.sort_by_key(|at| (!own.contains(at), Reverse(*at)));
-        let exchange = |used| {
-            let Sent { count, entries, .. } = self.sent_of(used);
-            // What an earlier search has chosen may have fitted only by chance.
-            let is_guess =
-                |at: usize| *count == 1 && at != entries[0] && !course.skipped.contains(&at);
-            let free =
-                entries.iter().find(|at| is_guess(**at) || course.free_answer(**at).is_some())?;
-            Some(course.skipped.iter().filter(|at| **at != used).chain([free]).copied().collect())
-        };
-        entries.into_iter().filter_map(exchange).collect()
     }
 
     /// A sentence after a full stop, about the last repetition of this request, or else of any.
