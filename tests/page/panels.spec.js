@@ -47,6 +47,33 @@ test('the Numbers panel shows the cost of phases and faults, and the traffic', a
   await expect(crash).toContainText(/\sm?s.*\sm?s/);
 });
 
+test('the Events panel shows the whole text of an event that is wider than a phone', async ({
+  page,
+}) => {
+  await page.setViewportSize({ width: 375, height: 667 });
+  await open(page);
+  await runPhases(page, 4);
+  await showEverything(page);
+  await openTab(page, 'Events');
+  await expect(page.locator('#events')).toContainText('split shard_a');
+  const { room, events } = await page.locator('#events').evaluate((list) => ({
+    room: list.clientWidth,
+    events: [...list.querySelectorAll('button')].map((event) => {
+      const words = document.createRange();
+      words.selectNodeContents(event);
+      words.setStartAfter(event.querySelector('b'));
+      const lines = [...words.getClientRects()];
+      return {
+        text: event.textContent,
+        length: lines.reduce((sum, { width }) => sum + width, 0),
+        end: Math.max(...lines.map(({ right }) => right)) - list.getBoundingClientRect().x,
+      };
+    }),
+  }));
+  expect(events.filter(({ length }) => length > room)).not.toEqual([]);
+  expect(events.filter(({ end }) => end > room)).toEqual([]);
+});
+
 test('the dock opens one tab at a time, closes again, and follows the arrow keys', async ({
   page,
 }) => {

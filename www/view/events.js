@@ -46,7 +46,7 @@ export class Events {
       const { seq, name, text, timeNs, node } = event;
       const isSelected = node === selection.node && (shard === 0 || event.shard === shard);
       const look = `${name === 'violation' ? ' violation' : ''}${isSelected ? ' chosen' : ''}`;
-      return html`<li class="${hue(event.shard)}${look}" title=${text}>
+      return html`<li class="${hue(event.shard)}${look}">
         <button type="button" @click=${() => this.session.explain(seq)}><b>${seconds(timeNs)}</b> ${text}</button>
         ${seq === explained.seq && explained.causes.length > 0 ? drawCauses(explained.causes) : nothing}
       </li>`;
