@@ -1,3 +1,4 @@
+use std::cell::Cell;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
@@ -10,7 +11,8 @@ use futures::task::LocalSpawnExt as _;
 use shardscope_runtime::runtime::{Runtime, WakeOrder};
 use tokio::task::yield_now;
 
-use super::{Processes, RunThread, complete};
+use super::threads::{self, CURRENT, Threads};
+use super::{Processes, RunThread, complete, with_local};
 
 /// Keeps a thread busy for much longer than a poll takes.
 fn work() {
@@ -104,4 +106,28 @@ fn a_waiting_call_goes_on_when_a_thread_answers_later() {
     assert!(matches!(thread::spawn(|| answer.send(7)).join(), Ok(Ok(()))));
     pool.run_until_stalled();
     assert_eq!(result.now_or_never(), Some(Ok(7)));
+}
+
+/// Calls `run` as on Windows and with musl.
+fn with_unknown_threads<T>(run: impl FnOnce() -> T) -> T {
+    with_local(&CURRENT, Arc::new(Threads::new(false)), run)
+}
+
+#[test]
+fn unknown_threads_get_50_ms_to_answer_a_call() {
+    let (_answer, answered) = oneshot::channel::<()>();
+    let start = Instant::now();
+    assert_eq!(with_unknown_threads(|| complete(answered).now_or_never()), None);
+    assert!(start.elapsed() >= Duration::from_millis(50), "it waited {:?}", start.elapsed());
+}
+
+#[test]
+fn an_answer_ends_the_wait_for_unknown_threads() {
+    let looks = Cell::new(0);
+    let has_answer = || {
+        looks.set(looks.get() + 1);
+        true
+    };
+    with_unknown_threads(|| threads::wait(has_answer));
+    assert_eq!(looks.get(), 1);
 }

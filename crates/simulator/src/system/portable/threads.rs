@@ -20,8 +20,9 @@ thread_local! {
 }
 
 /// The threads that a run has started, directly or through others.
-#[derive(Default)]
 pub(super) struct Threads {
+    /// [`ARE_KNOWN`], except in tests of the other systems.
+    are_known: bool,
     /// Threads that are created and not listed yet.
     starting: AtomicUsize,
     /// Their ids in the kernel.
@@ -34,7 +35,7 @@ pub(super) struct Threads {
 pub(super) fn wait(has_answer: impl Fn() -> bool) {
     let Some(threads) = CURRENT.with_borrow(Clone::clone) else { return };
     let start = Instant::now();
-    let is_over = || match ARE_KNOWN {
+    let is_over = || match threads.are_known {
         // A thread can wake one that was just seen idle, and then wait itself. So it takes two looks.
         true => threads.are_idle() && threads.are_idle(),
         false => has_answer() || start.elapsed() > UNKNOWN_MAX,
@@ -44,7 +45,17 @@ pub(super) fn wait(has_answer: impl Fn() -> bool) {
     }
 }
 
+impl Default for Threads {
+    fn default() -> Self {
+        Self::new(ARE_KNOWN)
+    }
+}
+
 impl Threads {
+    pub(super) fn new(are_known: bool) -> Self {
+        Self { are_known, starting: AtomicUsize::new(0), running: Mutex::default() }
+    }
+
     fn are_idle(&self) -> bool {
         let mut is_idle = self.starting.load(Ordering::SeqCst) == 0;
         let mut running = self.running.lock().expect("no thread panics with this lock");
