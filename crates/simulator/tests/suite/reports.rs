@@ -101,6 +101,25 @@ fn a_failure_has_a_page_that_shows_what_happened() {
 }
 
 #[test]
+fn the_cause_of_what_follows_a_restart_is_that_restart() {
+    let film = film_of(&report(Variant::ForgottenVote));
+    let marks = list(&film, "marks");
+    let causes_of = |mark: &Value| -> Vec<Value> {
+        let causes = list(&film, "causes").iter().find(|causes| causes[0] == mark["seq"]);
+        let causes = causes.and_then(|causes| causes[1].as_array()).expect("each mark has a list");
+        causes.iter().map(|cause| cause["text"].clone()).collect()
+    };
+    let is_restart = |pair: &&[Value]| pair[0]["name"] == "node_started" && pair[0]["timeNs"] != 0;
+    let restarts: Vec<_> = marks.windows(2).filter(is_restart).collect();
+    assert!(!restarts.is_empty(), "{marks:?}");
+    for pair in restarts {
+        assert_eq!(pair[1]["name"], "replica_started");
+        assert_eq!(causes_of(&pair[1]), [pair[0]["text"].clone()]);
+        assert!(!causes_of(&pair[0]).contains(&pair[0]["text"]), "nothing causes itself");
+    }
+}
+
+#[test]
 fn a_false_invariant_is_named() {
     let are_small = async |machine: &Opened| values(machine).await.values().all(|n| *n < 500);
     let small_counters = counters(Variant::Usual).invariant("all counters are small", are_small);

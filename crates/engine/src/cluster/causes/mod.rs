@@ -163,6 +163,13 @@ impl RunLog {
                 next = self.go_to_origin(began, &mut causes);
                 continue;
             }
+            if let Some(outside) = self.outside_event(start, &first, &effect) {
+                let is_named = outside.seq == causes.last().map_or(event, |last| last.seq);
+                // In a recording, the other events of the step only happened at the same time.
+                let is_cause = !is_named && !self.is_recorded;
+                causes.extend(is_cause.then(|| view(&outside, outside.kind.to_string())));
+                break;
+            }
             let Cause { text, mut before, is_turn } = self.cause(start, &first, &effect, shard);
             causes.extend((!text.is_empty()).then(|| view(&first, text)));
             if let EventKind::MessageSent { from: Endpoint::Node(node), .. } = effect.kind
@@ -210,6 +217,16 @@ impl RunLog {
         Some(view(effect, format!("{node} had decided to hand over")))
     }
 
+    /// The fault, or end of a fault, that led to `effect` in a step without a command. The chain ends there, because the events do not
+    /// say why it happened: a test can plan a crash, but a node can also stop by itself.
+    fn outside_event(&self, start: StepStart, first: &Event, effect: &Event) -> Option<Event> {
+        let is_ordered = matches!(start.trigger, Trigger::Start | Trigger::Command(_));
+        if is_ordered || !is_from_outside(&first.kind) {
+            return None;
+        }
+        self.kept_event(self.last_event(effect.seq + 1, is_from_outside)?)
+    }
+
     fn starts_clients(&self, index: usize) -> bool {
         let command = self.commands.get(index).map(|timed| &timed.command);
         matches!(command, Some(Command::Load { .. } | Command::NextPhase | Command::Phase { .. }))
@@ -233,12 +250,6 @@ impl RunLog {
         if let EventKind::MessageDelivered { id, kind, reply, from, to, .. } = first.kind {
             let text = format!("{to} got {}", describe_message(kind, reply, from, to));
             return Cause::after(text, self.sending_event(id, first.seq));
-        }
-        let is_ordered = matches!(start.trigger, Trigger::Start | Trigger::Command(_));
-        if is_from_outside(&first.kind) && !is_ordered {
-            // Nobody knows what ended a real process.
-            let text = if self.is_recorded { "" } else { "the test had planned it" };
-            return Cause::first(text.into());
         }
         let actor = actor(&first.kind);
         if matches!(start.trigger, Trigger::Sleep(_))
