@@ -207,7 +207,7 @@ async function main() {
   const root = byId('scene');
   const scene = new Scene(root, store, (node) => tools.toggleCrash(node));
   const tools = new Tools(store, session, scene);
-  const found = new ViolationAlert(store, session);
+  const found = new ViolationAlert(store, session, () => dock.open('events'));
   /** @type {Part[]} */
   const drawn = [captions, new Story(captions), found, scene, wireRoving(root), tools, notices];
   /** @type {Part[]} */

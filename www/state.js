@@ -44,6 +44,15 @@ function toMark(event) {
 }
 
 /**
+ * A violation as the timeline and the Events panel show it.
+ * @param {Violation} violation
+ */
+export function violationEvent({ id, name, text: problem, event }) {
+  const text = id ? `✗ ${id} ${name} does not hold: ${event.text}` : '✗ the test fails here';
+  return { ...event, name: 'violation', text, major: true, problem };
+}
+
+/**
  * Adds an item to a list in the order of sequence numbers. It replaces an item with the same number.
  * @template {{ seq: number }} T
  * @param {T[]} list
@@ -154,11 +163,11 @@ export class Store {
     if (view && state.view) state.selection = updatedSelection(state.view, view, state.selection);
     if (report.marks) this.#showBranch(report.marks);
     else if (view && state.view && view.timeNs < state.view.timeNs) this.#rewind(view.eventSeq);
-    const last = state.events.at(-1)?.seq ?? 0;
-    const fresh = report.events.filter((event) => event.seq > last);
-    if (fresh.length > 0) {
-      state.events = [...state.events, ...fresh].slice(-EVENTS_MAX);
-      this.#mark(fresh);
+    const [first] = report.events;
+    if (first) {
+      const older = state.events.filter(({ seq }) => seq < first.seq);
+      state.events = [...older, ...report.events].slice(-EVENTS_MAX);
+      this.#mark(report.events);
     }
     if (view?.safety.violation) this.#markViolation(view.safety.violation);
     state.interruptions = report.interruptions ?? state.interruptions;
@@ -218,15 +227,12 @@ export class Store {
   }
 
   /**
-   * Lists and marks the event at which a checker found a violation.
+   * Marks the event at which a checker found a violation.
    * @param {Violation} violation
    */
-  #markViolation({ id, name, text: problem, event }) {
+  #markViolation(violation) {
     const { state } = this;
-    const isViolation = (/** @type {{ name: string }} */ event) => event.name === 'violation';
-    const text = id ? `✗ ${id} ${name} does not hold: ${event.text}` : '✗ the test fails here';
-    const violation = { ...event, name: 'violation', text, major: true, problem };
-    if (!state.events.some(isViolation)) state.events = insert(state.events, violation);
-    if (!state.marks.some(isViolation)) state.marks = insert(state.marks, toMark(violation));
+    if (state.marks.some(({ name }) => name === 'violation')) return;
+    state.marks = insert(state.marks, toMark(violationEvent(violation)));
   }
 }

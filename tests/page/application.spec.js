@@ -193,9 +193,18 @@ test('a failure opens from a file, without its test', async ({ browser }) => {
   await expect(phone.locator('#next')).toContainText('See it fail');
   await phone.locator('#next').click();
   await expect(phone.locator('#violation')).toContainText('fails here');
+  await button(phone, 'Show the event').click();
+  await expect(phone.locator('#events .violation')).toBeInViewport({ ratio: 0.95 });
 
   await button(page, 'Go to the failure').click();
   await expect(page.locator('#violation')).toContainText(
     /fails here.* forgot its vote in a restart/,
   );
+  // A failure is no event, so the causes of the last event before it are not its causes.
+  await button(page, 'Show the event').click();
+  const failure = page.locator('#events .violation');
+  await failure.getByRole('button').click();
+  await expect(failure).toBeInViewport({ ratio: 0.95 });
+  await expect(failure.locator('.causes')).toHaveCount(0);
+  await expect(page.locator('#events .violation + li')).toContainText('has read its stores');
 });

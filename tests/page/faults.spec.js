@@ -167,6 +167,15 @@ test('playback stops at a violation, and shows the property and the event', asyn
   await expect(line.locator('b')).toHaveText(String(at));
 });
 
+for (const width of [1440, 375]) {
+  test(`Show the event opens the list at the violation, ${width} px`, async ({ page }) => {
+    await page.setViewportSize({ width, height: 667 });
+    await open(page, '?speed=100#scenario=stale-lease-read');
+    await button(page, 'Show the event').click();
+    await expect(page.locator('#events .violation')).toBeInViewport({ ratio: 0.95 });
+  });
+}
+
 test('notes stay inside the scene and beside the clients, wherever they wait', async ({ page }) => {
   // Clients do not glide, so that they can be measured.
   await page.emulateMedia({ reducedMotion: 'reduce' });

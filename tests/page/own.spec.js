@@ -303,6 +303,18 @@ test('what one does by hand becomes a script with short times, which can be chan
   await expect(editor).toHaveValue(/crash n3\nrestart n1\n$/);
 });
 
+test('the first events are listed again when one goes back over thousands', async ({ page }) => {
+  await open(page);
+  const flapping = 'isolate n5\nwait 5 ms\nheal_node n5\nwait 5 ms\n'.repeat(240);
+  await type(page, `${flapping}say "The end"`);
+  await button(page, 'Run it from the start').click();
+  await expect(page.locator('#headline')).toHaveText('The end');
+  await openTab(page, 'Events');
+  await expect(page.locator('#events')).not.toContainText('n1 started');
+  await page.getByRole('slider').press('Home');
+  await expect(page.locator('#events')).toContainText('n1 started');
+});
+
 test('a script can begin with a later phase', async ({ page }) => {
   await open(page);
   await type(page, 'phase 2');

@@ -61,7 +61,7 @@ test('the Events panel shows the whole text of an event that is wider than a pho
     events: [...list.querySelectorAll('button')].map((event) => {
       const words = document.createRange();
       words.selectNodeContents(event);
-      words.setStartAfter(event.querySelector('b'));
+      words.setStartAfter(event.querySelector('b') ?? event);
       const lines = [...words.getClientRects()];
       return {
         text: event.textContent,
@@ -72,6 +72,14 @@ test('the Events panel shows the whole text of an event that is wider than a pho
   }));
   expect(events.filter(({ length }) => length > room)).not.toEqual([]);
   expect(events.filter(({ end }) => end > room)).toEqual([]);
+});
+
+test('the Events panel says that it leaves older events out', async ({ page }) => {
+  await open(page, '#scenario=thousand-asleep&at=4s');
+  await openTab(page, 'Events');
+  const [events, lines] = [page.locator('#events button'), page.locator('#events > li')];
+  await expect(events).toHaveCount(120);
+  await expect(lines.last()).toHaveText('Only the latest 120 events are listed.');
 });
 
 test('the dock opens one tab at a time, closes again, and follows the arrow keys', async ({

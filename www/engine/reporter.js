@@ -22,7 +22,9 @@ export class Reporter {
     const { engine } = this.run;
     const view = this.run.view();
     const isNew = view !== this.sent;
-    const since = this.sent?.eventSeq ?? 0;
+    const sentSeq = this.sent?.eventSeq ?? 0;
+    // The page has only the latest events, so it may lack those before an earlier moment.
+    const since = view.eventSeq < sentSeq ? 0 : sentSeq;
     const events = view.eventSeq > since ? engine.eventsSince(since) : [];
     return this.#report(isNew ? view : null, events, null);
   }

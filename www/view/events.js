@@ -3,10 +3,11 @@
 import { byId, setAttribute } from '../dom.js';
 import { CAUSES_NOTE, hue, timeOfDay } from '../format.js';
 import { shardOf } from '../selection.js';
+import { violationEvent } from '../state.js';
 import { guard, html, nothing, render, repeat } from '../vendor/lit-html.js';
 
 /** @import { Session } from '../session.js' */
-/** @import { Cause, EventView, State } from '../types.d.ts' */
+/** @import { Cause, EventView, State, Violation } from '../types.d.ts' */
 
 /** Events shown: enough to scroll back over a phase. */
 const EVENTS_MAX = 120;
@@ -23,7 +24,7 @@ export class Events {
   update({ view, events, selection, explained, tab, isDetailed }) {
     if (tab !== 'events' && !(isDetailed && tab === 'log')) return;
     render(
-      guard([events, selection, explained], () =>
+      guard([events, selection, explained, view?.safety.holds], () =>
         this.#drawEvents(view, events, selection, explained),
       ),
       this.root,
@@ -41,20 +42,40 @@ export class Events {
    */
   #drawEvents(view, events, selection, explained) {
     const shard = view && selection.kind !== 'node' ? shardOf(view, selection) : 0;
-    const shown = events.filter((event) => event.major).slice(-EVENTS_MAX);
+    const violation = view?.safety.violation;
+    const major = events.filter((event) => event.major);
+    if (violation) addViolation(major, violation);
+    const shown = major.slice(-EVENTS_MAX);
     const line = (/** @type {EventView} */ event) => {
       const { seq, name, text, timeNs, node } = event;
       const isSelected = node === selection.node && (shard === 0 || event.shard === shard);
       const look = `${name === 'violation' ? ' violation' : ''}${isSelected ? ' chosen' : ''}`;
+      // The causes of the last event before a test's failure need not be those of the failure.
+      const isFailure = name === 'violation' && !violation?.id;
+      const press = () => (isFailure ? this.session.seek(timeNs + 1) : this.session.explain(seq));
+      const causes = seq === explained.seq && !isFailure ? explained.causes : [];
       return html`<li class="${hue(event.shard)}${look}">
-        <button type="button" @click=${() => this.session.explain(seq)}><b>${seconds(timeNs)}</b> ${text}</button>
-        ${seq === explained.seq && explained.causes.length > 0 ? drawCauses(explained.causes) : nothing}
+        <button type="button" @click=${press}><b>${seconds(timeNs)}</b> ${text}</button>
+        ${causes.length > 0 ? drawCauses(causes) : nothing}
       </li>`;
     };
-    const seqOf = (/** @type {EventView} */ { seq }) => seq;
+    const keyOf = (/** @type {EventView} */ { seq, name }) => (name === 'violation' ? name : seq);
     setAttribute(this.root, 'data-empty', shown.length === 0 ? '' : null);
-    return repeat(shown.reverse(), seqOf, line);
+    const limit = html`<li class="limit">Only the latest ${EVENTS_MAX} events are listed.</li>`;
+    return [repeat(shown.reverse(), keyOf, line), major.length > EVENTS_MAX ? limit : nothing];
   }
+}
+
+/**
+ * The violation of a property replaces its event. The failure of a test has no event, and follows the last one before it.
+ * @param {EventView[]} events
+ * @param {Violation} violation
+ */
+function addViolation(events, violation) {
+  const { seq } = violation.event;
+  const after = events.findLastIndex((event) => event.seq <= seq) + 1;
+  const replaced = violation.id && events[after - 1]?.seq === seq ? 1 : 0;
+  events.splice(after - replaced, replaced, violationEvent(violation));
 }
 
 /** @param {Cause[]} causes the nearest first */

@@ -24,10 +24,12 @@ export class ViolationAlert {
   /**
    * @param {Store} store
    * @param {Session} session
+   * @param {() => void} openEvents opens the Events panel
    */
-  constructor(store, session) {
+  constructor(store, session, openEvents) {
     this.store = store;
     this.session = session;
+    this.openEvents = openEvents;
     this.root = byId('violation');
     /** @type {Violation | Mark | null} */
     this.shown = null;
@@ -65,7 +67,7 @@ export class ViolationAlert {
   }
 
   /**
-   * Goes to the moment of the event, and selects where it happened.
+   * Goes to the moment of the event, selects where it happened, and shows it in the list. The lecture view has no list.
    * @param {EventView} event
    */
   async #show({ timeNs, node, shard }) {
@@ -74,6 +76,10 @@ export class ViolationAlert {
     const { view } = store.state;
     if (view && node !== null)
       store.set(selectionFor(view, shard === null ? `node:${node}` : `place:${shard}-${node}`));
+    if (store.state.isLecture) return;
+    if (byId('panel-events').hidden) this.openEvents();
+    // The next frame draws the list.
+    await new Promise(requestAnimationFrame);
     byId('events').querySelector('.violation')?.scrollIntoView({ block: 'nearest' });
   }
 }
