@@ -164,10 +164,11 @@ impl RunLog {
                 continue;
             }
             if let Some(outside) = self.outside_event(start, &first, &effect) {
-                let is_named = outside.seq == causes.last().map_or(event, |last| last.seq);
+                let is_named = outside == causes.last().map_or(event, |last| last.seq);
                 // In a recording, the other events of the step only happened at the same time.
-                let is_cause = !is_named && !self.is_recorded;
-                causes.extend(is_cause.then(|| view(&outside, outside.kind.to_string())));
+                if !is_named && !self.is_recorded {
+                    self.go_to_origin(outside, &mut causes);
+                }
                 break;
             }
             let Cause { text, mut before, is_turn } = self.cause(start, &first, &effect, shard);
@@ -219,12 +220,12 @@ impl RunLog {
 
     /// The fault, or end of a fault, that led to `effect` in a step without a command. The chain ends there, because the events do not
     /// say why it happened: a test can plan a crash, but a node can also stop by itself.
-    fn outside_event(&self, start: StepStart, first: &Event, effect: &Event) -> Option<Event> {
+    fn outside_event(&self, start: StepStart, first: &Event, effect: &Event) -> Option<u64> {
         let is_ordered = matches!(start.trigger, Trigger::Start | Trigger::Command(_));
         if is_ordered || !is_from_outside(&first.kind) {
             return None;
         }
-        self.kept_event(self.last_event(effect.seq + 1, is_from_outside)?)
+        self.trace.last_match(effect.seq + 1, &mut |event| is_from_outside(&event.kind))
     }
 
     fn starts_clients(&self, index: usize) -> bool {
