@@ -9,8 +9,8 @@ use wasmparser::{Parser, Payload, TypeRef};
 const FRAGMENT_BYTES: usize = 6;
 /// Fragments that occur in more functions compress well in any order.
 const USERS_MAX: usize = 200;
-/// How much of the preceding code counts. The rest of gzip's window is for the next function itself.
-const WINDOW_BYTES: usize = 24_000;
+/// How much of the preceding code counts: as much as gzip can refer to.
+const WINDOW_BYTES: usize = 32_768;
 
 /// Names each function of a module without names by its position in a good order. wasm-opt can then sort them.
 pub(crate) fn name_by_position(module: &mut Vec<u8>) -> Result<()> {
