@@ -82,6 +82,19 @@ test('the Events panel says that it leaves older events out', async ({ page }) =
   await expect(lines.last()).toHaveText('Only the latest 120 events are listed.');
 });
 
+test('the page keys scroll a panel that has the focus, and leave the time alone', async ({
+  page,
+}) => {
+  await open(page);
+  await runPhases(page, 4);
+  await openTab(page, 'Events');
+  const events = page.locator('#events');
+  await expect(events).toContainText('phase 4 complete');
+  await events.press('PageDown');
+  await expect.poll(() => events.evaluate(({ scrollTop }) => scrollTop)).toBeGreaterThan(0);
+  await expect(events).toContainText('phase 4 complete');
+});
+
 test('the dock opens one tab at a time, closes again, and follows the arrow keys', async ({
   page,
 }) => {

@@ -66,6 +66,7 @@ export function wireKeyboard(session, { captions, tools, dock, dialogs, lecture,
     if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return;
     if (key.startsWith('Arrow') && target.closest('.scroll, [role="toolbar"], [role="tablist"]'))
       return;
+    if (key.startsWith('Page') && target.closest('#dock .scroll')) return;
     // A page that is higher than the window scrolls with these keys.
     const { isLecture } = session.store.state;
     if (/^(Arrow|Page)(Up|Down)$/.test(key) && !isLecture && scrolls()) return;

@@ -17,7 +17,8 @@ export class Events {
   constructor(session) {
     this.session = session;
     this.root = byId('events');
-    this.explainedSeq = 0;
+    /** @type {State['explained'] | null} */
+    this.explained = null;
   }
 
   /** @param {State} state */
@@ -29,9 +30,10 @@ export class Events {
       ),
       this.root,
     );
-    if (explained.seq !== this.explainedSeq)
-      this.root.querySelector('.causes')?.parentElement?.scrollIntoView({ block: 'nearest' });
-    this.explainedSeq = explained.seq;
+    // Going to an event changes the layout, which can move it out of view.
+    if (explained !== this.explained)
+      this.root.querySelector('.explained')?.scrollIntoView({ block: 'nearest' });
+    this.explained = explained;
   }
 
   /**
@@ -53,10 +55,10 @@ export class Events {
       // The causes of the last event before a test's failure need not be those of the failure.
       const isFailure = name === 'violation' && !violation?.id;
       const press = () => (isFailure ? this.session.seek(timeNs + 1) : this.session.explain(seq));
-      const causes = seq === explained.seq && !isFailure ? explained.causes : [];
-      return html`<li class="${hue(event.shard)}${look}">
+      const isExplained = seq === explained.seq && !isFailure;
+      return html`<li class="${hue(event.shard)}${look}${isExplained ? ' explained' : ''}">
         <button type="button" @click=${press}><b>${seconds(timeNs)}</b> ${text}</button>
-        ${causes.length > 0 ? drawCauses(causes) : nothing}
+        ${isExplained && explained.causes.length > 0 ? drawCauses(explained.causes) : nothing}
       </li>`;
     };
     const keyOf = (/** @type {EventView} */ { seq, name }) => (name === 'violation' ? name : seq);
