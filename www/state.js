@@ -48,7 +48,9 @@ function toMark(event) {
  * @param {Violation} violation
  */
 export function violationEvent({ id, name, text: problem, event }) {
-  const text = id ? `✗ ${id} ${name} does not hold: ${event.text}` : '✗ the test fails here';
+  const text = id
+    ? `✗ ${id} ${name} does not hold: ${problem} (${event.text})`
+    : '✗ the test fails here';
   return { ...event, name: 'violation', text, major: true, problem };
 }
 

@@ -148,6 +148,7 @@ test('playback stops at a violation, and shows the property and the event', asyn
   await expect(page.getByTestId('safety')).toHaveText(/^Violation S16 linearizable histories/);
   const line = page.locator('#events .violation');
   await expect(line).toHaveCount(1);
+  await expect(line).toContainText('which was overwritten before it began');
   const at = await line.locator('b').textContent();
   const stopped = await digest(page);
   // The violation belongs to this step: it is gone before it, and found again after it.
@@ -173,6 +174,8 @@ for (const width of [1440, 375]) {
     await open(page, '?speed=100#scenario=stale-lease-read');
     await button(page, 'Show the event').click();
     await expect(page.locator('#events .violation')).toBeInViewport({ ratio: 0.95 });
+    await page.getByRole('tab', { name: 'Events' }).click();
+    await expect(page.locator('#dock')).toBeHidden();
   });
 }
 
