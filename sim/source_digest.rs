@@ -9,8 +9,14 @@ use std::path::{Path, PathBuf};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// Everything that determines the course of a run, relative to this crate's folder.
-pub(crate) const SOURCES: [&str; 5] =
-    ["../crates/runtime/src", "../crates/engine/src", "../core/src", "src", "../Cargo.lock"];
+pub(crate) const SOURCES: [&str; 6] = [
+    "../crates/types/src",
+    "../crates/runtime/src",
+    "../crates/engine/src",
+    "../core/src",
+    "src",
+    "../Cargo.lock",
+];
 
 /// The first digits of the digest. `sim` is this crate's folder.
 pub(crate) fn source_digest(sim: &Path) -> String {

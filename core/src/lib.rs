@@ -20,6 +20,8 @@
 //!
 //! The other modules, such as `runtime`, `network` and `event`, are those of the crate `shardscope-runtime`.
 
+#![forbid(unsafe_code)]
+
 // First, so that the macro `plant!` is defined in all other modules.
 #[macro_use]
 pub mod plant;

@@ -5,6 +5,7 @@
 use std::time::Duration;
 
 use openraft::Config;
+use openraft::network::RPCOption;
 use serde::{Deserialize, Serialize};
 
 /// Minimum value of [`Timeouts::serve`].
@@ -40,11 +41,11 @@ impl Timeouts {
         (self.serve * 2 / ONE_WAY_TRIPS).min(heartbeat * 2 / 3)
     }
 
-    /// Beyond this round trip to a quorum, a leader is too slow: a write can take two of them, and a heartbeat times
-    /// out after three quarters of its interval.
+    /// Beyond this round trip to a quorum, a leader is too slow: a write can take two of them, and a heartbeat must
+    /// return within the timeout that OpenRaft gives it.
     pub(crate) fn slow_round_trip(&self, raft: &Config) -> Duration {
         let heartbeat = Duration::from_millis(raft.heartbeat_interval);
-        (self.serve / 2).min(heartbeat * 3 / 4)
+        (self.serve / 2).min(RPCOption::new(heartbeat).soft_ttl())
     }
 
     /// How long a node waits for the leader after forwarding a request to it. Longer than `answer`, because

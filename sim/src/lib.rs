@@ -31,6 +31,8 @@
 //! This is not a database: there is no real network or disk, values are integers, and all nodes
 //! share one thread and one virtual clock.
 
+#![forbid(unsafe_code)]
+
 mod checker;
 mod cluster;
 mod deprecated;

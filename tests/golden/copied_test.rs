@@ -1,6 +1,6 @@
-// Needs this in Cargo.toml, with the git URL of ShardScope's repository as REPOSITORY_URL:
+// Needs this in Cargo.toml, with a clone of ShardScope beside your project:
 // [dev-dependencies]
-// shardscope-sim = { git = "REPOSITORY_URL" }
+// shardscope-sim = { path = "../shardscope/sim" }
 use shardscope_sim::{Recording, Run};
 
 /// ```text

@@ -11,7 +11,7 @@ use openraft_recorder::Recording;
 use shardscope_core::runtime::{Runtime, WakeOrder};
 use shardscope_incident::Incident;
 use shardscope_sim::view::Fault;
-use shardscope_tests::sentences::check_flights;
+use shardscope_tools::sentences::check_flights;
 
 fn file(shard: &str, node: u16) -> Vec<u8> {
     let path = format!("{}/golden/flights/{shard}-n{node}.flight.gz", env!("CARGO_MANIFEST_DIR"));

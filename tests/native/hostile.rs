@@ -9,7 +9,7 @@ use proptest::sample::Index;
 use serde_json::{Value, json};
 use shardscope_sim::{Error, Recording, Run, SeekTarget, StopConditions};
 
-use shardscope_tests::swarm::run_seed;
+use shardscope_tools::swarm::run_seed;
 
 /// Number of timers to fire in an accepted recording: enough to reach its first commands.
 const TIMERS: u64 = 1_500;

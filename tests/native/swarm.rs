@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use shardscope_sim::{Recording, Run, SeekTarget, StopConditions};
-use shardscope_tests::swarm::{BatchConfig, RunSettings, SwarmBatch, run_seed};
+use shardscope_tools::swarm::{BatchConfig, RunSettings, SwarmBatch, run_seed};
 
 const LENGTH: Duration = Duration::from_secs(2);
 /// Every property must make at least this many comparisons in two hundred runs.

@@ -7,7 +7,7 @@ use shardscope_sim::{
     Event, EventKind, Options, Recording, ReplayComparison, ReplayOutcome, ReplayPlan,
     ReplaySummary, Scenario, Script, Simulation,
 };
-use shardscope_tests::sentences::check_sentences;
+use shardscope_tools::sentences::check_sentences;
 
 const LIMIT: Duration = Duration::from_secs(30);
 const MS: u64 = 1_000_000;

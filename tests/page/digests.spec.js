@@ -11,7 +11,7 @@ import { expect, test } from './scope.js';
 /** A document of the page's own host, without the page. */
 const BLANK = 'pkg/shardscope_web.js';
 
-/** Runs the program of `tests/src/native_runs.rs`. */
+/** Runs the program of `tools/src/native_runs.rs`. */
 async function nativeRuns() {
   const { SHARDSCOPE_NATIVE_RUNS: program, SHARDSCOPE_RUN_COUNT: count } = process.env;
   if (!program || !count) throw new Error('run this with `cargo xtask test`, which builds it');

@@ -1,21 +1,6 @@
-//! Code that several native tests and programs share: the swarm, the sentence checker, the fault tests with real
-//! processes, and the search for planted bugs.
-//!
-//! The tests themselves are in `native` and `browser`, those of the page in `page`, and the benchmarks in `src/bench`.
+//! The tests are in `native`, `browser`, `page` and `plants`. This library only keeps the old paths of `shardscope-tools`.
 
 #![cfg(not(target_arch = "wasm32"))]
+#![forbid(unsafe_code)]
 
-#[macro_use(print, println, eprintln)]
-extern crate shardscope_io;
-
-pub mod date;
-pub mod disk;
-pub mod figures;
-pub mod link;
-pub mod native_runs;
-pub mod real;
-pub mod sentences;
-pub mod swarm;
-pub mod torture;
-#[cfg(feature = "plants")]
-pub mod verify;
+pub use shardscope_tools::*;

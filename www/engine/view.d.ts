@@ -1,4 +1,4 @@
-// What passes between the page and the engine. Generated from the Rust types by tests/native/types.rs; do not edit.
+// What passes between the page and the engine. Generated from the Rust types by web/examples/types.rs; do not edit.
 // To update it: cargo xtask renew
 
 export declare class Engine {

@@ -1,4 +1,4 @@
-//! `cargo xtask bench`: runs the benchmarks, a program of `shardscope-tests`.
+//! `cargo xtask bench`: runs the benchmarks, a program of `shardscope-tools`.
 
 use std::env::consts::EXE_EXTENSION;
 use std::ffi::OsString;
@@ -23,7 +23,7 @@ const ON_PROCESSES: [&str; 3] = ["etcd", "processes", "split"];
 /// Runs the bench program with `args`.
 pub(crate) fn run(project: &Project, args: &[String]) -> Result<()> {
     let fixed = ["run", "--profile", swarm::profile(args, "published")];
-    let program = ["--package", "shardscope-tests", "--features", "bench", "--bin", "bench", "--"];
+    let program = ["--package", "shardscope-tools", "--features", "bench", "--bin", "bench", "--"];
     let fixed = [&fixed[..], &program].concat();
     let command = cmd("cargo", fixed.iter().map(|&word| word.to_owned()).chain(args.to_vec()));
     let mut command = command.dir(&project.root);

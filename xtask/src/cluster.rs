@@ -1,6 +1,6 @@
 //! `cargo xtask cluster` and `cargo xtask torture`: build and run a cluster of real processes on this machine.
 //!
-//! `shardscope-live` starts the processes of `cluster`, and the program `torture` of `shardscope-tests` starts its own.
+//! `shardscope-live` starts the processes of `cluster`, and the program `torture` of `shardscope-tools` starts its own.
 
 use std::path::PathBuf;
 use std::process::ExitCode;

@@ -14,14 +14,16 @@ use duct::cmd;
 const FOLDERS_OF_CRATES: [&str; 3] = ["", "crates", "examples"];
 
 /// A package, how the names of packages begin that it must not need, and the exceptions.
-const LIMITS: [(&str, &[&str], &[&str]); 3] = [
+const LIMITS: [(&str, &[&str], &[&str]); 4] = [
     (
         "shardscope-core",
         &["shardscope", "openraft-recorder", "openraft-simulator"],
-        &["shardscope-runtime"],
+        &["shardscope-runtime", "shardscope-types"],
     ),
     ("shardscope-server", &["shardscope-engine"], &[]),
     ("shardscope-engine", &["openraft"], &[]),
+    // It only reads files, so it must not choose the OpenRaft of an application that uses it.
+    ("shardscope-incident", &["openraft"], &["openraft-recorder"]),
 ];
 
 /// What each module imports, by name.

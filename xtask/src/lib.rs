@@ -1,5 +1,7 @@
 //! Shared by the programs `xtask` and `page-tools`: paths, files, steps and child processes.
 
+#![forbid(unsafe_code)]
+
 #[macro_use(print, println)]
 extern crate shardscope_io;
 

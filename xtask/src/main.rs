@@ -3,6 +3,8 @@
 //!
 //! Parses the command line. Each command is a module of its own. [`setup`] installs the tools that a command needs.
 
+#![forbid(unsafe_code)]
+
 #[macro_use(println, eprintln)]
 extern crate shardscope_io;
 

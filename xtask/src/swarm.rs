@@ -1,4 +1,4 @@
-//! `cargo xtask swarm`, `replay` and `verify`: build and run programs of `shardscope-tests`.
+//! `cargo xtask swarm`, `replay` and `verify`: build and run programs of `shardscope-tools`.
 //!
 //! Planted bugs are compiled in only if an argument is about them.
 
@@ -29,7 +29,7 @@ pub(crate) fn asks_for_help(args: &[String]) -> bool {
 /// The cargo command that builds and runs `program` with `args`.
 pub(crate) fn command(project: &Project, program: &str, args: &[String]) -> Expression {
     let fixed = ["run", "--profile", profile(args, PROFILE)];
-    let fixed = [&fixed[..], &["--package", "shardscope-tests", "--bin"]].concat();
+    let fixed = [&fixed[..], &["--package", "shardscope-tools", "--bin"]].concat();
     let planted =
         program == "verify" || args.iter().any(|a| PLANTED.iter().any(|p| a.starts_with(p)));
     let features: &[&str] = if planted { &["--features", "plants"] } else { &[] };

@@ -11,13 +11,14 @@ use duct::cmd;
 use serde_json::Value;
 
 /// The packages that become part of other people's builds.
-const PACKAGES: [&str; 6] = [
+const PACKAGES: [&str; 7] = [
     "openraft-recorder",
     "openraft-simulator",
     "shardscope-engine",
     "shardscope-page-server",
     "shardscope-runtime",
     "shardscope-single-file",
+    "shardscope-types",
 ];
 
 #[test]

@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 use super::{Node, NodeStatus};
 use crate::event::Role;
 use crate::id::{NodeId, ReplicaAddress, ShardId};
-use crate::insertion_sort;
 use crate::key::Descriptor;
 use crate::raft::log_store::LogStore;
 use crate::raft::types::{LogId, Membership, StoredMembership};
@@ -134,7 +133,7 @@ pub fn shards(applied: impl Iterator<Item = Descriptor>) -> Vec<Descriptor> {
         next = at + 1;
     }
     // A shard comes after all that can supersede it.
-    insertion_sort::by_key(&mut newest, |d| (d.range.start, Reverse(d.epoch.version), d.shard));
+    newest.sort_by_key(|d| (d.range.start, Reverse(d.epoch.version), d.shard));
     let mut covering: Vec<Descriptor> = Vec::new();
     newest.retain(|shard| {
         covering.retain(|before| before.range.contains(shard.range.start));

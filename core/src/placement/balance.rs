@@ -9,7 +9,6 @@
 use std::collections::BTreeSet;
 
 use crate::id::{NodeId, ShardId};
-use crate::insertion_sort;
 
 /// Two nodes are balanced if their loads differ by at most `TOLERANCE` plus a fifth (`1 / TOLERANCE_PART`) of
 /// the greater load. The load of a few clients varies that much from one second to the next.
@@ -126,7 +125,7 @@ fn shift_leader(
     shards: &[ShardPlacement],
 ) -> Option<Move> {
     let (mut sums, counts) = (measure.sums(nodes, shards), counts(nodes, shards));
-    insertion_sort::by_key(&mut sums, |sum| *sum);
+    sums.sort_unstable();
     let number =
         |of: &[(u32, NodeId)], node| of.iter().find(|(_, n)| *n == node).map_or(0, |n| n.0);
     let (held, loads) = (|node| number(&counts, node), Measure::Load.sums(nodes, shards));

@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use super::{Layout, OWNER, Placement};
 use crate::id::ShardId;
-use crate::insertion_sort;
 use crate::key::Descriptor;
 
 /// Interval of the checks. Each check looks at all shards.
@@ -32,7 +31,7 @@ impl Placement {
         };
         self.0.next_merge_at.set(now + INTERVAL);
         let mut shards = self.0.store.shards();
-        insertion_sort::by_key(&mut shards, |shard| shard.range.start);
+        shards.sort_by_key(|shard| shard.range.start);
         let impaired = self.impaired_nodes();
         let is_healthy =
             |node| self.is_live(node) && !impaired.contains(&node) && !self.is_unstable(node);

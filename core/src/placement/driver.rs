@@ -19,7 +19,6 @@ use super::store::ReplicaLocation;
 use super::{OWNER, Placement, quorum};
 use crate::event::{EventKind, PlacementStep, Refusal};
 use crate::id::{NodeId, ReplicaId, ShardId};
-use crate::insertion_sort;
 use crate::key::{Descriptor, Epoch, Key, KeyRange, Member};
 use crate::message::{OrderReply, PlacementOrder, ShardReport};
 use crate::raft::entry::Split;
@@ -165,7 +164,7 @@ impl Placement {
         let others = members.filter(|node| Some(*node) != leader);
         let mut ask: Vec<NodeId> = leader.into_iter().chain(others).collect();
         // A node that is down costs a full timeout, so ask it last.
-        insertion_sort::by_key(&mut ask, |node| !self.is_live(*node));
+        ask.sort_by_key(|node| !self.is_live(*node));
         let mut asked = 0;
         while asked < ask.len().min(LEADER_QUERIES_MAX) {
             let node = ask[asked];

@@ -20,7 +20,6 @@ use super::store::MergeIntent;
 use super::{Layout, MERGED_KEYS_MAX, MergeError, OWNER, Placement, STUCK_AFTER};
 use crate::event::{EventKind, MergeFailure, MergeStep, PlacementStep};
 use crate::id::{NodeId, ShardId};
-use crate::insertion_sort;
 use crate::key::{Descriptor, Member};
 use crate::message::{OrderReply, PlacementOrder};
 use crate::raft::entry::Merge;
@@ -200,7 +199,7 @@ impl Placement {
             let followers = report.descriptor.members.iter().filter(|m| m.node != leader);
             let mut failed: Vec<NodeId> = followers.filter(lags).map(|m| m.node).collect();
             if !failed.is_empty() {
-                insertion_sort::by_key(&mut failed, |node| *node);
+                failed.sort_unstable();
                 return Err(MergeFailure::NotReady(failed));
             }
             self.confirm_all(&report.descriptor, false).await.map_err(MergeFailure::NotReady)?;

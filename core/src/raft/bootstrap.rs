@@ -17,7 +17,6 @@ use super::types::{
     SnapshotMeta, StoredMembership, StoredSnapshot, Vote, log_id,
 };
 use crate::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
-use crate::insertion_sort::collect;
 use crate::key::{Descriptor, Epoch, Key, KeyRange, Member};
 
 /// Term of a new shard's initial log id and vote.
@@ -73,7 +72,7 @@ pub fn first_rows<'a>(
         };
         let voters = descriptor.members.iter().map(|m| m.replica).collect();
         let nodes =
-            collect(descriptor.members.iter().map(|m| (m.replica, ReplicaNode { node: m.node })));
+            descriptor.members.iter().map(|m| (m.replica, ReplicaNode { node: m.node })).collect();
         let state = ShardState::empty(descriptor.shard, descriptor.range, descriptor.epoch);
         let vote = match first_leader(descriptor).filter(|_| elected) {
             Some(leader) => Vote::new_committed(INITIAL_TERM, leader.replica),
@@ -157,7 +156,7 @@ pub fn child_membership(parent: &Membership, split: &Split) -> Membership {
     let replaced = |old| new_id(parent.get_node(old)?);
     let configs = parent.get_joint_config().iter();
     let configs = configs.map(|voters| voters.iter().filter_map(replaced).collect()).collect();
-    membership(configs, collect(parent.nodes().filter_map(|(_, at)| Some((new_id(at)?, *at)))))
+    membership(configs, parent.nodes().filter_map(|(_, at)| Some((new_id(at)?, *at))).collect())
 }
 
 /// Makes a membership. Panics if a voter is not among the `nodes`.

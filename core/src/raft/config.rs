@@ -65,14 +65,15 @@ pub fn raft_config(options: &RaftOptions) -> Result<RaftConfig, String> {
         heartbeat_interval: options.heartbeat_ms,
         election_timeout_min,
         election_timeout_max,
-        install_snapshot_timeout: 2_000,
+        // OpenRaft may drop a transfer after this time. The transport has its own timeouts, which grow with the snapshot
+        // and must end first.
+        install_snapshot_timeout: 120_000,
         snapshot_policy: SnapshotPolicy::LogsSinceLast(options.snapshot_every),
         max_in_snapshot_log_to_keep: options.log_kept,
         // A leader sends one append at a time to each follower. With a lower bound, a distant follower could
         // not keep up with many writes: it would fall behind for ever, and the leader could not purge its
         // log.
         max_payload_entries: options.writes_max,
-        replication_lag_threshold: options.snapshot_every + options.log_kept,
         state_machine_channel_size: Some(STATE_MACHINE_QUEUE),
         // Pauses after a peer has refused a request for now, for example a snapshot whose range it still holds.
         backoff: Some("10ms 20ms 40ms ..160ms".into()),

@@ -1,4 +1,4 @@
-//! The only module, beside `runtime::raft_runtime`, that names OpenRaft's types.
+//! OpenRaft, with the log store, the state machine and the network that it runs on.
 //!
 //! [`RaftHandle`] is one running `openraft::Raft` with its storage. Its interface for `replica` and `node`
 //! uses this project's types. The storage takes the runtime as a type parameter, so that a benchmark can run

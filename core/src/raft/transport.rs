@@ -109,6 +109,9 @@ impl<P: Carrier> RaftNetworkFactory<C> for ReplicaTransport<P> {
 const TIMEOUT_FACTOR_MIN: u32 = 4;
 const TIMEOUT_FACTOR_MAX: u32 = 16;
 
+/// The timeout of a snapshot's offer, and of an empty snapshot.
+const SNAPSHOT_TIMEOUT_MIN: Duration = Duration::from_millis(1_500);
+
 /// A snapshot must arrive at least this fast: half as fast as over a link of 20 Mbit/s. With a fixed timeout, a large one
 /// would be sent again and again.
 const SNAPSHOT_BYTES_PER_SECOND_MIN: u64 = 1 << 20;
@@ -189,22 +192,21 @@ impl<P: Carrier> Connection<P> {
         &self,
         vote: Vote,
         snapshot: Snapshot,
-        timeout: Duration,
     ) -> Result<SnapshotResponse<C>, RPCError<C>> {
         plant!(SnapshotNotOffered => {
-            return self.send_snapshot(vote, snapshot, timeout).await;
+            return self.send_snapshot(vote, snapshot).await;
         });
         let last = snapshot.meta.last_log_id;
         let range = snapshot.snapshot.range;
         let compaction = self.machine.compaction();
-        match self.ask(Rpc::Offer { vote, last, range }, timeout).await? {
+        match self.ask(Rpc::Offer { vote, last, range }, SNAPSHOT_TIMEOUT_MIN).await? {
             RaftReply::Offer(AppendEntriesResponse::Conflict) => {
                 compaction.keep_log_for(self.target, C::now() + LOG_KEPT_FOR);
                 if compaction.is_purged_after(last.map_or(0, |id| id.index)) {
                     // OpenRaft offers the newer one next.
                     return Err(RPCError::Network(NetworkError::new(&Failure::Outdated)));
                 }
-                self.send_snapshot(vote, snapshot, timeout).await
+                self.send_snapshot(vote, snapshot).await
             }
             RaftReply::Offer(AppendEntriesResponse::HigherVote(vote)) => {
                 Ok(SnapshotResponse { vote })
@@ -218,10 +220,9 @@ impl<P: Carrier> Connection<P> {
         &self,
         vote: Vote,
         Snapshot { meta, snapshot: state }: Snapshot,
-        timeout: Duration,
     ) -> Result<SnapshotResponse<C>, RPCError<C>> {
         let rpc = Rpc::Snapshot { vote, meta, state };
-        let timeout = timeout + Duration::from_secs(rpc.bytes() / SNAPSHOT_BYTES_PER_SECOND_MIN);
+        let timeout = snapshot_timeout(rpc.bytes());
         match self.ask(rpc, timeout).await? {
             RaftReply::Snapshot { response, .. } => Ok(response),
             _ => Err(unreachable_peer(&Failure::WrongReply)),
@@ -260,6 +261,11 @@ impl<P: Carrier> Connection<P> {
             _ => Err(unreachable_peer(&Failure::WrongReply)),
         }
     }
+}
+
+/// How long the receiver may take to get and install a snapshot of this size.
+fn snapshot_timeout(bytes: u64) -> Duration {
+    SNAPSHOT_TIMEOUT_MIN + Duration::from_secs(bytes / SNAPSHOT_BYTES_PER_SECOND_MIN)
 }
 
 /// An error after which OpenRaft pauses before it asks again.
@@ -314,9 +320,9 @@ impl<P: Carrier> RaftNetworkV2<C> for Connection<P> {
         vote: Vote,
         snapshot: Snapshot,
         cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
-        option: RPCOption,
+        _option: RPCOption,
     ) -> Result<SnapshotResponse<C>, StreamingError<C>> {
-        let sent = pin!(self.offer_and_send(vote, snapshot, option.soft_ttl()));
+        let sent = pin!(self.offer_and_send(vote, snapshot));
         // A deposed leader must stop: its next snapshot would hold entries of its successor.
         match select(pin!(cancel), sent).await {
             Either::Left((closed, _)) => Err(StreamingError::Closed(closed)),
@@ -333,5 +339,20 @@ impl<P: Carrier> RaftNetworkV2<C> for Connection<P> {
             RaftReply::Transfer(response) => Ok(response),
             _ => Err(unreachable_peer(&Failure::WrongReply)),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::raft::config::{RaftOptions, raft_config};
+
+    #[test]
+    fn the_largest_snapshot_times_out_before_openraft_may_drop_it() {
+        let config = raft_config(&RaftOptions::default()).expect("the defaults are valid");
+        let allowed = RPCOption::new(config.install_snapshot_timeout()).soft_ttl();
+        // Real processes send no larger frame.
+        let (offer, transfer) = (SNAPSHOT_TIMEOUT_MIN, snapshot_timeout(64 << 20));
+        assert!(offer + transfer <= allowed, "{offer:?} and {transfer:?}, of {allowed:?}");
     }
 }

@@ -48,7 +48,8 @@ pub enum AppendEntriesResponse {
     Success,
     /// The entries up to this one are durable.
     PartialSuccess(Option<LogId>),
-    /// The log lacks the entry before the first one.
+    /// The log lacks the entry before the first one. OpenRaft's optional conflict hint is not sent, because the frames
+    /// have no field for it. The leader finds the last common entry by a binary search, which takes a few more round trips.
     Conflict,
     /// The replica knows of a newer leader or candidate.
     HigherVote(Vote),

@@ -10,7 +10,6 @@ use super::Replica;
 use super::serve::member_node;
 use crate::event::EventKind;
 use crate::id::ReplicaId;
-use crate::insertion_sort;
 use crate::key::Member;
 use crate::message::Message;
 use crate::network::Envelope;
@@ -36,7 +35,7 @@ impl Replica {
     fn successors(&self, raft: &RaftHandle) -> Vec<Member> {
         let members = raft.machine().descriptor().map(|shard| shard.members).unwrap_or_default();
         let mut matched = raft.status().matched;
-        insertion_sort::by_key(&mut matched, |(_, index)| Reverse(*index));
+        matched.sort_by_key(|(_, index)| Reverse(*index));
         let voter =
             |(id, _): &(ReplicaId, u64)| members.iter().find(|m| m.replica == *id && m.voter);
         matched.iter().filter_map(voter).copied().collect()

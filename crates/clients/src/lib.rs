@@ -4,6 +4,8 @@
 //! They run in a worker (`www/clients/worker.js`), because browsers slow down the timers of pages in the background.
 //! `shardscope-live` forwards their messages to the nodes. Both ends are built together, and exchange JSON.
 
+#![forbid(unsafe_code)]
+
 use serde::{Deserialize, Serialize};
 use shardscope_core::client::{ClientStatus, ClientTask, LoadOptions};
 use shardscope_core::event::Event;

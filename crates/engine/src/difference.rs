@@ -57,7 +57,7 @@ impl RunSummary {
     /// # Errors
     /// [`Error::Recording`] says where the text is damaged.
     pub fn from_text(text: &str) -> Result<Self, Error> {
-        crate::json::from_str(text).map_err(|e| Error::Recording(e.to_string()))
+        serde_json::from_str(text).map_err(|e| Error::Recording(e.to_string()))
     }
 }
 

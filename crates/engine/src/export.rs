@@ -12,7 +12,6 @@ use crate::cluster::{Recording, RunOptions, SimulatedCluster};
 use crate::error::Error;
 use crate::event::{Event, EventKind};
 use crate::id::ShardId;
-use crate::insertion_sort;
 use crate::moment::SeekTarget;
 use crate::run::{Run, StopConditions};
 use crate::runtime::Time;
@@ -286,7 +285,7 @@ fn mermaid(period: &Period) -> String {
     }
     let left_out = leave_out_frequent(&mut lines);
     let mut ends: Vec<Endpoint> = lines.iter().flat_map(|line| line.ends.clone()).collect();
-    insertion_sort::by_key(&mut ends, |end| *end);
+    ends.sort_unstable();
     ends.dedup();
     let mut text = String::from("sequenceDiagram\n");
     let mut write = |line: &str| {

@@ -4,6 +4,8 @@
 //! An application that implements the traits of [`cluster`] has a [`session::Session`]. This crate needs no version of
 //! OpenRaft.
 
+#![forbid(unsafe_code)]
+
 pub mod calls;
 pub mod cluster;
 pub mod command;
@@ -15,7 +17,6 @@ pub mod export;
 pub mod film_page;
 pub mod group;
 pub mod history;
-mod json;
 pub mod link_commands;
 pub mod moment;
 pub mod replay;
@@ -30,6 +31,5 @@ pub mod typed_text;
 pub mod view;
 
 use shardscope_runtime::{
-    checker, event, id, insertion_sort, key, network, operation, runtime, status, time_text, trace,
-    traffic, wire,
+    checker, event, id, key, network, operation, runtime, status, time_text, trace, traffic, wire,
 };

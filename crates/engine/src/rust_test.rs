@@ -90,7 +90,7 @@ impl<O: RunOptions> Recording<O> {
         // Without assertions, the test still checks that no command is refused.
         let run = if assertions.is_empty() { "_run" } else { "run" };
         format!(
-            r##"// Needs this in Cargo.toml, with the git URL of ShardScope's repository as REPOSITORY_URL:
+            r##"// Needs this in Cargo.toml, with a clone of ShardScope beside your project:
 // [dev-dependencies]
 // {dependency}
 use {library}::{{Recording, Run}};

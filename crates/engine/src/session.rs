@@ -165,7 +165,7 @@ impl<C: SimulatedCluster> Session<C> {
     /// # Errors
     /// [`Error::Recording`] and [`Error::Options`] say what is wrong with the text.
     pub fn reopen(text: &str) -> Result<(Self, SeekTarget), Error> {
-        let saved = crate::json::from_str(text).map_err(|e| Error::Recording(e.to_string()))?;
+        let saved = serde_json::from_str(text).map_err(|e| Error::Recording(e.to_string()))?;
         let SavedSession { options, mut tree, at } = saved;
         let current = tree.current_id();
         if !tree.switch(current) {

@@ -4,6 +4,8 @@
 //! records show about each node, and `outages` finds when no write completed. Neither knows of the other. Only then does `explain` look for
 //! the likely cause of each outage. `report` and `page` tell the result, in the sentences of `wording`.
 
+#![forbid(unsafe_code)]
+
 mod analysis;
 mod cause;
 mod clocks;

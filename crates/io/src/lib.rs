@@ -1,5 +1,7 @@
 //! What the command-line programs share: printing, and reading text files.
 
+#![forbid(unsafe_code)]
+
 mod output;
 mod text_file;
 

@@ -14,6 +14,8 @@
 //! history_checker   checks that the clients' answers are linearizable
 //! ```
 
+#![forbid(unsafe_code)]
+
 mod clients;
 pub mod cluster;
 mod deprecated;

@@ -1,5 +1,7 @@
 //! The command line of `shardscope-live`, which `cargo xtask cluster` runs.
 
+#![forbid(unsafe_code)]
+
 use std::error::Error;
 use std::path::PathBuf;
 use std::process::ExitCode;

@@ -3,6 +3,8 @@
 //! A [`Site`] answers requests for the page's files. A [`Server`] passes each request to a function, which answers the
 //! program's own addresses and leaves the rest to a site.
 
+#![forbid(unsafe_code)]
+
 mod guard;
 mod media_type;
 mod server;

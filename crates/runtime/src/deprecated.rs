@@ -5,32 +5,17 @@
 #![allow(missing_docs, reason = "the notes name the documented items")]
 #![allow(deprecated, reason = "deprecated items use each other")]
 
-use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use crate::event::{DropReason, Event};
-use crate::id::{ReplicaAddress, ReplicaId};
-use crate::key::KeyRange;
+pub use shardscope_types::deprecated::{HasRows, StoresReplicas};
+
+use crate::event::DropReason;
 use crate::network::{CallId, Dispatcher, Envelope, Network, Payload, Recipient, ReplyTo};
 use crate::probe::{Fact, Probe, ProofKind};
 use crate::runtime::{Clock, Owner, Rng, Runtime, Time};
-use crate::status::ReplicaStatus;
 use crate::trace::Trace;
 use crate::traffic::{Endpoint, Traffic};
 use crate::wire::SimulatedWire;
-
-impl KeyRange {
-    #[deprecated(note = "renamed to `intersection`")]
-    #[must_use]
-    pub fn both(&self, other: &Self) -> Option<Self> {
-        self.intersection(other)
-    }
-
-    #[deprecated(note = "renamed to `difference`")]
-    pub fn without(&self, other: &Self) -> impl Iterator<Item = Self> + use<> {
-        self.difference(other)
-    }
-}
 
 pub trait CarriesOut<P> {
     type Error;
@@ -46,41 +31,6 @@ impl<P: Payload> SimulatedWire<P> {
         command: &C,
     ) -> Option<Result<(), C::Error>> {
         command.carry_out(self, nodes)
-    }
-}
-
-pub trait StoresReplicas {
-    fn stored_status(&self, address: ReplicaAddress) -> ReplicaStatus;
-}
-
-impl ReplicaStatus {
-    #[deprecated(note = "moved to `shardscope_core::replica::stored_status`")]
-    pub fn from_disk(address: ReplicaAddress, disk: &impl StoresReplicas) -> Self {
-        disk.stored_status(address)
-    }
-}
-
-/// Has one implementation, so callers need not name `Part` and `RowKey`.
-pub trait HasRows<Part, RowKey> {
-    fn row_key(self, part: Part) -> RowKey;
-    fn row_keys(self) -> RangeInclusive<RowKey>;
-}
-
-// These take `&self`, so that the methods of `ReplicaRows`, which take `self`, come first where that trait is in scope.
-impl ReplicaId {
-    #[deprecated(note = "moved to the trait `shardscope_core::raft::types::ReplicaRows`")]
-    pub fn row<Part, RowKey>(&self, part: Part) -> RowKey
-    where
-        Self: HasRows<Part, RowKey>,
-    {
-        self.row_key(part)
-    }
-    #[deprecated(note = "moved to the trait `shardscope_core::raft::types::ReplicaRows`")]
-    pub fn rows<Part, RowKey>(&self) -> RangeInclusive<RowKey>
-    where
-        Self: HasRows<Part, RowKey>,
-    {
-        self.row_keys()
     }
 }
 
@@ -171,23 +121,18 @@ impl Runtime {
     }
 }
 
-impl Trace {
-    #[deprecated(note = "renamed to `for_each_since`")]
-    pub fn each_since(&self, seq: u64, read: impl FnMut(&Event)) {
-        self.for_each_since(seq, read);
+pub mod insertion_sort {
+    #[deprecated(note = "use `sort_by_key`")]
+    pub fn by_key<T, K: Ord>(list: &mut [T], key: impl Fn(&T) -> K) {
+        list.sort_by_key(key);
     }
-}
 
-pub(crate) mod event {
-    #[deprecated(note = "renamed to `OperationOutcome`")]
-    pub type Outcome = crate::event::OperationOutcome;
-    #[deprecated(note = "renamed to `PlacementStep`")]
-    pub type Step = crate::event::PlacementStep;
-}
-
-pub(crate) mod id {
-    #[deprecated(note = "renamed to `ReplicaAddress`")]
-    pub type Address = crate::id::ReplicaAddress;
+    #[deprecated(note = "use `Iterator::collect`")]
+    pub fn collect<T, C: Default + Extend<T>>(items: impl Iterator<Item = T>) -> C {
+        let mut all = C::default();
+        all.extend(items);
+        all
+    }
 }
 
 pub(crate) mod network {
@@ -213,20 +158,6 @@ pub(crate) mod probe {
     pub fn births(rows: &[RowFact]) -> Vec<(ReplicaId, ShardId)> {
         created_replicas(rows)
     }
-}
-
-pub(crate) mod trace {
-    #[deprecated(note = "renamed to `EVENTS_KEPT`")]
-    pub const KEPT: usize = crate::trace::EVENTS_KEPT;
-    #[deprecated(note = "renamed to `MAJOR_EVENTS_KEPT`")]
-    pub const KEPT_MAJOR: usize = crate::trace::MAJOR_EVENTS_KEPT;
-}
-
-pub(crate) mod traffic {
-    #[deprecated(note = "renamed to `LinkFaults`")]
-    pub type Lossy = crate::traffic::LinkFaults;
-    #[deprecated(note = "renamed to `ExternalPeer`")]
-    pub type Outside = crate::traffic::ExternalPeer;
 }
 
 pub(crate) mod channel {

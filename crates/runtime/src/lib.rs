@@ -1,4 +1,4 @@
-//! What a raft node runs on, and what it reports: tasks, timers and a network; events and statuses.
+//! What a raft node runs on: tasks, timers and a network, and the checkers of Raft's guarantees.
 //!
 //! The same code runs in virtual time and on a real clock. To test an application, use the crate `openraft-simulator`.
 //! This one is for hosts of their own.
@@ -16,19 +16,17 @@
 //! while runtime.fire_next(Time::MAX).is_some() {}
 //! ```
 
+#![forbid(unsafe_code)]
+
 pub mod checker;
 #[doc(hidden)]
 pub mod deprecated;
-pub mod event;
-pub mod id;
-pub mod insertion_sort;
-pub mod key;
 pub mod network;
-pub mod operation;
 pub mod probe;
 pub mod runtime;
-pub mod status;
-pub mod time_text;
-pub mod trace;
-pub mod traffic;
 pub mod wire;
+
+#[doc(hidden)]
+pub use deprecated::insertion_sort;
+#[doc(hidden)]
+pub use shardscope_types::{event, id, key, operation, status, time_text, trace, traffic};

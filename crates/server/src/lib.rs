@@ -23,6 +23,8 @@
 //! addresses, secret         where the processes listen, and the secret that they share
 //! ```
 
+#![forbid(unsafe_code)]
+
 pub mod addresses;
 pub mod admin;
 mod blocking;

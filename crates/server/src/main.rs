@@ -1,5 +1,7 @@
 //! The program `shardscope-server`.
 
+#![forbid(unsafe_code)]
+
 use std::process::ExitCode;
 
 fn main() -> ExitCode {

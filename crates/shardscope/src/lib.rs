@@ -11,6 +11,8 @@
 //! progress       shows progress during long tasks
 //! ```
 
+#![forbid(unsafe_code)]
+
 #[macro_use(print, println, eprintln)]
 extern crate shardscope_io;
 

@@ -71,8 +71,7 @@ impl Failure {
     /// Writes the page that shows the run. `film` is what it draws.
     pub(crate) fn save_page(&mut self, test: &TestName, name: &str, film: String) {
         let film = Some(film).filter(|film| !film.is_empty());
-        let page =
-            film.and_then(|film| film_page(&format!("Seed {}", self.seed), &[film], self.time));
+        let page = film.map(|film| film_page(&format!("Seed {}", self.seed), &[film], self.time));
         self.page =
             page.and_then(|page| test.write_file(&format!("{name}-{}.html", self.seed), &page));
     }

@@ -2,6 +2,8 @@
 //!
 //! The published page contains the engine. The page of a failed test or of an incident contains the film of its run.
 
+#![forbid(unsafe_code)]
+
 use std::io::Write as _;
 
 use base64::Engine as _;

@@ -3,6 +3,8 @@
 //! This is a separate program because its dependencies take longer to build than all of xtask. `cargo xtask` builds
 //! and calls it. It is empty in a browser.
 
+#![forbid(unsafe_code)]
+
 #[cfg(not(target_arch = "wasm32"))]
 fn main() -> anyhow::Result<()> {
     use anyhow::{Context, bail};

@@ -1,5 +1,7 @@
 //! A small bank on OpenRaft. It keeps its log and its accounts in files.
 
+#![forbid(unsafe_code)]
+
 use std::fmt;
 
 use serde::{Deserialize, Serialize};

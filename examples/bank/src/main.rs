@@ -10,6 +10,8 @@
 //! To break something, kill or freeze a process, write to FOLDER/slow-ID how many milliseconds each append of its log takes, or
 //! write to FOLDER/cut. There, the line `1` cuts node 1 off, and with `1 2` only its messages to node 2 get lost.
 
+#![forbid(unsafe_code)]
+
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::io;

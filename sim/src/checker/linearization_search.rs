@@ -18,7 +18,6 @@
 
 use std::collections::BTreeSet;
 
-use shardscope_core::insertion_sort;
 use shardscope_core::operation::{Answer, Operation, WriteAnswer};
 
 use super::display_value;
@@ -240,8 +239,7 @@ impl LinearizationSearch {
 
     /// The possible values of the key, for violation texts.
     fn describe_values(&self) -> String {
-        let values: BTreeSet<Option<u64>> =
-            insertion_sort::collect(self.configurations.iter().map(|c| c.value));
+        let values: BTreeSet<Option<u64>> = self.configurations.iter().map(|c| c.value).collect();
         let values: Vec<String> = values.into_iter().map(display_value).collect();
         format!("{} (pending operations: {})", values.join(" or "), self.pending.len())
     }

@@ -78,7 +78,7 @@ impl LiveQuorum {
         }
         let voters = config.voters.iter().flatten().filter_map(|voter| config.node_of(*voter));
         let cannot = voters.filter(|node| !can_apply(*node)).map(|node| node.to_string());
-        let cannot: BTreeSet<String> = shardscope_core::insertion_sort::collect(cannot);
+        let cannot: BTreeSet<String> = cannot.collect();
         let cannot = cannot.into_iter().collect::<Vec<_>>().join(" ");
         Err(format!(
             "{shard} is split while {cannot} cannot apply the split: it has no quorum then"

@@ -121,11 +121,7 @@ impl Property for NearestReplicaRead {
                 let voters = shard.members.iter().filter(|member| member.voter);
                 voters.map(|member| member.node).collect()
             };
-            // `collect` would add a copy of the standard sort to the wasm module.
-            self.voters.clear();
-            for shard in &state.shards {
-                self.voters.insert(shard.shard, voters(shard));
-            }
+            self.voters = state.shards.iter().map(|shard| (shard.shard, voters(shard))).collect();
         }
         Ok(())
     }

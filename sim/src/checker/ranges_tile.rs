@@ -10,7 +10,6 @@ use super::{Property, PropertyInfo, Topic};
 use crate::options::Options;
 use shardscope_core::event::{Event, EventKind, Origin};
 use shardscope_core::id::ShardId;
-use shardscope_core::insertion_sort;
 use shardscope_core::key::{Descriptor, KeyRange};
 
 /// The checker for `S1`.
@@ -31,7 +30,7 @@ impl RangesTile {
     /// Checks the initial shards, once the last of them has started.
     fn check_initial(&self, compared: &mut u64) -> Result<(), String> {
         let mut ranges: Vec<KeyRange> = self.shards.values().map(|(range, _)| *range).collect();
-        insertion_sort::by_key(&mut ranges, |range| range.start);
+        ranges.sort_by_key(|range| range.start);
         *compared += ranges.len() as u64;
         let mut next = self.space.start;
         for range in ranges {

@@ -67,10 +67,7 @@ impl Property for SplitKeepsVotes {
                 let votes = disks
                     .written_on(*node)
                     .filter_map(|(replica, rows)| Some(((*node, *replica), rows.vote?)));
-                // `extend` would add a copy of the standard sort to the wasm module.
-                for (replica, vote) in votes {
-                    self.votes.insert(replica, vote);
-                }
+                self.votes.extend(votes);
                 Ok(())
             }
             _ => Ok(()),

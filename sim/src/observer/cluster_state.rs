@@ -11,7 +11,6 @@ use litemap::LiteMap;
 
 use crate::cluster::Cluster;
 use shardscope_core::id::NodeId;
-use shardscope_core::insertion_sort::collect;
 use shardscope_core::node::{Node, NodeStatus, status};
 use shardscope_core::probe::{ClusterState, Fact, ShardFact};
 use shardscope_core::replica::ReplicaStatus;
@@ -72,7 +71,7 @@ impl StateReporter {
         };
         let down = cluster.nodes.iter().filter(is_down);
         let nodes = cluster.nodes.iter().map(Node::id);
-        let sick: BTreeSet<NodeId> = collect(nodes.filter(|node| !healthy.contains(node)));
+        let sick: BTreeSet<NodeId> = nodes.filter(|node| !healthy.contains(node)).collect();
         self.sick_at.extend(sick.iter().map(|node| (*node, at)));
         for node in &cluster.nodes {
             // It may have been down only between two reports.
@@ -85,9 +84,9 @@ impl StateReporter {
         };
         ClusterState {
             at,
-            trusted: collect(healthy.iter().filter(is_trusted).copied()),
+            trusted: healthy.iter().filter(is_trusted).copied().collect(),
             sick,
-            down: collect(down.map(Node::id)),
+            down: down.map(Node::id).collect(),
             has_placement: cluster.placement.is_up(),
             shards: shards.collect(),
             healthy,
@@ -113,7 +112,7 @@ fn healthy_nodes(cluster: &Cluster, replicas: &[ReplicaStatus]) -> BTreeSet<Node
             && is_reached(ExternalPeer::Placement)
             && applies()
     };
-    let mut healthy: BTreeSet<NodeId> = collect(cluster.nodes.iter().filter(works).map(Node::id));
+    let mut healthy: BTreeSet<NodeId> = cluster.nodes.iter().filter(works).map(Node::id).collect();
     // If two nodes do not reach each other, the one that reaches fewer nodes counts as sick.
     let is_linked = |one: NodeId, other: NodeId| {
         one == other || cluster.wire.is_healthy(one, other) && cluster.wire.is_healthy(other, one)

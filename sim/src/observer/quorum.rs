@@ -70,9 +70,7 @@ pub(crate) fn shard_without_quorum(cluster: &Cluster, up: &[NodeId]) -> Option<S
             let now: BTreeSet<NodeId> = voters(membership);
             !has_quorum(membership, is_live)
                 || future_voters(**shard).any(|future_voters| {
-                    let both: BTreeSet<NodeId> = shardscope_core::insertion_sort::collect(
-                        now.union(&future_voters).copied(),
-                    );
+                    let both: BTreeSet<NodeId> = now.union(&future_voters).copied().collect();
                     !is_majority(up, &both) || !is_majority(up, &future_voters)
                 })
         })

@@ -79,7 +79,7 @@ impl CaptionTimes {
             .map(|(caption, own)| {
                 let mut leaders: Vec<u16> =
                     own.leaders.into_iter().filter(|node| *node > 0).collect();
-                shardscope_core::insertion_sort::by_key(&mut leaders, |node| *node);
+                leaders.sort_unstable();
                 leaders.dedup();
                 caption.view_with(own.shown, own.node, &leaders, self.space)
             })

@@ -290,7 +290,7 @@ fn restore_layout(phase: u8, cluster: &Cluster) {
         let (voters, learners) = PhasePlan::nodes_of(descriptor.shard, phase);
         let nodes = |voter| {
             let members = descriptor.members.iter().filter(move |m| m.voter == voter);
-            shardscope_core::insertion_sort::collect(members.map(|m| m.node))
+            members.map(|m| m.node).collect()
         };
         let has_nodes = |nodes: BTreeSet<NodeId>, wanted: &[NodeId]| nodes.iter().eq(wanted);
         let is_there = has_nodes(nodes(true), voters) && has_nodes(nodes(false), learners);

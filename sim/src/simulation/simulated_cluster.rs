@@ -24,7 +24,7 @@ impl RunOptions for Options {
     type Cluster = Simulation;
 
     const LIBRARY: (&'static str, &'static str) =
-        ("shardscope_sim", r#"shardscope-sim = { git = "REPOSITORY_URL" }"#);
+        ("shardscope_sim", r#"shardscope-sim = { path = "../shardscope/sim" }"#);
 
     fn build() -> String {
         version::this_build()

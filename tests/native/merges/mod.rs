@@ -5,7 +5,7 @@ mod faults;
 
 use shardscope_sim::view::InterruptionKind;
 use shardscope_sim::{Answer, Command, EventKind, Options, ReadFrom, ShardId, Simulation};
-use shardscope_tests::sentences::check_sentences;
+use shardscope_tools::sentences::check_sentences;
 
 use crate::user_reports::{continue_with, count, observe, run};
 

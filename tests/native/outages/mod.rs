@@ -8,7 +8,7 @@ use std::time::Duration;
 use shardscope_engine::cluster::SimulatedCluster as _;
 use shardscope_sim::view::{Interruption, InterruptionKind};
 use shardscope_sim::{Options, ReplayFindings, ReplayPlan, Report, ScriptFile, Simulation};
-use shardscope_tests::sentences::{check_interruptions, check_sentences};
+use shardscope_tools::sentences::{check_interruptions, check_sentences};
 
 const MS: u64 = 1_000_000;
 

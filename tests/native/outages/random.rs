@@ -2,7 +2,7 @@
 
 use shardscope_core::runtime::{Rng, Runtime, WakeOrder};
 use shardscope_sim::view::Interruption;
-use shardscope_tests::sentences::check_sentences;
+use shardscope_tools::sentences::check_sentences;
 
 use super::{replays_itself, try_run};
 

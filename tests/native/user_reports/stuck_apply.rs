@@ -1,7 +1,7 @@
 //! A follower whose apply loop is stuck still stores entries and votes, until it needs a snapshot.
 
 use shardscope_sim::{EventKind, OperationOutcome, Options, Simulation};
-use shardscope_tests::sentences::check_sentences;
+use shardscope_tools::sentences::check_sentences;
 
 use super::{continue_with, run};
 use crate::single_client::{events_since, last_seq};

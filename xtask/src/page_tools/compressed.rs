@@ -7,7 +7,7 @@ use anyhow::{Context, Result};
 use xtask::files::{copy_file, files_below};
 use xtask::project::Project;
 
-use crate::dist::gzipped;
+use crate::dist::{gzipped, is_served};
 
 /// Copies the sources of the page to `out`, beside its engine in `pkg`, and compresses all files. This needs no npm
 /// package, so that the page can be built wherever Rust is.
@@ -36,10 +36,4 @@ pub(crate) fn compress(folder: &Path) -> Result<()> {
         fs::remove_file(&file)?;
     }
     Ok(())
-}
-
-/// Whether browsers ask for the file: neither types, nor hidden files, nor notes about the build.
-fn is_served(path: &Path) -> bool {
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    !(name.starts_with('.') || name.ends_with(".d.ts") || name.ends_with(".stamp"))
 }

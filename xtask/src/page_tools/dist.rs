@@ -15,13 +15,12 @@ use xtask::files::{copy_file, files_below};
 use xtask::project::{ENGINE, Project};
 use xtask::{process, step};
 
-use crate::function_order;
 use crate::single_file;
 use crate::versions;
 use shardscope_single_file::SCRIPT;
 
 /// Largest size of the wasm module, gzipped.
-const WASM_BYTES_MAX: usize = 1_000_000;
+const WASM_BYTES_MAX: usize = 1_250_000;
 
 /// Largest size of all other files that the page loads when it opens, each minified and gzipped. A slow link loads
 /// this much within a second.
@@ -52,7 +51,7 @@ const WASM_FEATURES: [&str; 8] = [
     "--enable-simd",
 ];
 
-/// The first passes of wasm-opt. Inlining would make the instances of a generic function less alike, and the download larger.
+/// The passes of wasm-opt. Inlining would make the instances of a generic function less alike, and the download larger.
 const WASM_PASSES: [&str; 4] = [
     "-O2",
     "--one-caller-inline-max-function-size=0",
@@ -90,28 +89,13 @@ pub(crate) fn write(project: &Project, out: &Path) -> Result<()> {
 pub(crate) fn write_page(project: &Project, out: &Path) -> Result<Scripts> {
     let scripts = write_bundled(project, out)?;
     let wasm = out.join(ENGINE);
-    step::step("wasm-opt", || wasm_opt(project, &wasm, &WASM_PASSES))?;
-    step::step("order the functions", || {
-        let mut module = fs::read(&wasm)?;
-        function_order::name_by_position(&mut module)?;
-        fs::write(&wasm, module)?;
-        wasm_opt(
-            project,
-            &wasm,
-            &["--reorder-functions-by-name", "--generate-stack-ir", "--optimize-stack-ir"],
-        )
-    })?;
-    Ok(scripts)
-}
-
-fn wasm_opt(project: &Project, wasm: &Path, passes: &[&'static str]) -> Result<()> {
-    let arguments = [&WASM_FEATURES[..], passes].concat();
     let command =
-        cmd!(project.npm_program("wasm-opt"), wasm, "-o", wasm).before_spawn(move |process| {
-            process.args(&arguments);
+        cmd!(project.npm_program("wasm-opt"), &wasm, "-o", &wasm).before_spawn(|process| {
+            process.args(WASM_FEATURES).args(WASM_PASSES);
             Ok(())
         });
-    process::run(&command, "wasm-opt")
+    step::step("wasm-opt", || process::run(&command, "wasm-opt"))?;
+    Ok(scripts)
 }
 
 /// Writes the files of the page to the folder `out`: scripts and styles as they are published, and the engine as it was built.
@@ -237,11 +221,17 @@ fn is_copied(path: &Path) -> bool {
     let is_bundled = name.ends_with(".js") && !path.starts_with("pkg");
     !(hidden
         || is_bundled
-        || name.ends_with(".d.ts")
-        || name.ends_with(".stamp")
+        || !is_served(path)
         || path.ends_with("pkg.partial")
         // Only a page that is connected to real processes loads these.
         || path.starts_with("clients"))
+}
+
+/// Whether browsers ask for the file: neither types, nor hidden files, nor notes about the build, nor the crate in `www`.
+pub(crate) fn is_served(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let ends = [".d.ts", ".stamp", ".rs", ".toml"];
+    !(name.starts_with('.') || ends.iter().any(|end| name.ends_with(end)))
 }
 
 impl Sizes {

@@ -8,7 +8,6 @@ extern crate shardscope_io;
 
 mod compressed;
 mod dist;
-mod function_order;
 mod single_file;
 mod versions;
 

@@ -155,10 +155,10 @@ impl<O: RunOptions> Recording<O> {
         struct Build {
             build: String,
         }
-        let recording: Self = crate::json::from_str(text).map_err(|damaged| {
+        let recording: Self = serde_json::from_str(text).map_err(|damaged| {
             // In a recording of another build, everything but the build's name may have another
             // format.
-            match crate::json::from_str(text) {
+            match serde_json::from_str(text) {
                 Ok(Build { build }) if build != Self::this_build() => {
                     Error::Version { recorded: shorten(&build), ours: Self::this_build() }
                 }

@@ -8,10 +8,9 @@
 use serde::de::{self, DeserializeOwned, Error as _};
 use serde::ser::{Error as _, SerializeMap};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use serde_json::{Error, Map, Value};
+use serde_json::{Error, Map, Value, from_value};
 
 use super::Command;
-use crate::json::from_value;
 
 /// The field with the command's name.
 const TAG: &str = "type";
@@ -23,8 +22,8 @@ impl Fields {
     /// Takes a required field. An `Option` may be missing.
     pub(super) fn take<T: DeserializeOwned>(&mut self, name: &'static str) -> Result<T, Error> {
         match self.0.remove(name) {
-            Some(value) => parse(name, &value),
-            None => from_value(&Value::Null).map_err(|_| Error::missing_field(name)),
+            Some(value) => parse(name, value),
+            None => from_value(Value::Null).map_err(|_| Error::missing_field(name)),
         }
     }
 
@@ -33,16 +32,16 @@ impl Fields {
         &mut self,
         name: &'static str,
     ) -> Result<T, Error> {
-        self.0.remove(name).map_or_else(|| Ok(T::default()), |value| parse(name, &value))
+        self.0.remove(name).map_or_else(|| Ok(T::default()), |value| parse(name, value))
     }
 
     /// Takes all remaining fields as one value.
     pub(super) fn rest<T: DeserializeOwned>(&mut self) -> Result<T, Error> {
-        from_value(&Value::Object(std::mem::take(&mut self.0)))
+        from_value(Value::Object(std::mem::take(&mut self.0)))
     }
 }
 
-fn parse<T: DeserializeOwned>(name: &str, value: &Value) -> Result<T, Error> {
+fn parse<T: DeserializeOwned>(name: &str, value: Value) -> Result<T, Error> {
     from_value(value).map_err(|error| de::Error::custom(format_args!("{name}: {error}")))
 }
 

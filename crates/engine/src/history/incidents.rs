@@ -390,7 +390,7 @@ impl Incident {
         let worst = Interruption::worst(caused.iter().copied(), 0).filter(|_| is_over);
         let states = caused.iter().filter_map(|outage| outage.explanation);
         let mut elected: Vec<u16> = states.clone().filter_map(|state| state.leader_after).collect();
-        crate::insertion_sort::by_key(&mut elected, |node| *node);
+        elected.sort_unstable();
         elected.dedup();
         IncidentView {
             what: self.what.clone(),

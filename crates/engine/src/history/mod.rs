@@ -25,7 +25,6 @@ pub(crate) use work::WorkCounts;
 
 use crate::event::{Event, EventKind, OperationOutcome};
 use crate::id::{NodeId, ShardId};
-use crate::insertion_sort;
 use crate::key::KeyRange;
 use crate::runtime::Time;
 use crate::view::{
@@ -144,7 +143,7 @@ impl OutageHistory {
     pub fn outages(&self, now: Time) -> Vec<Outage> {
         let mut all: Vec<Outage> =
             self.interruptions(now).iter().map(Interruption::to_outage).collect();
-        insertion_sort::by_key(&mut all, |outage| outage.to_ns.unwrap_or(u64::MAX));
+        all.sort_by_key(|outage| outage.to_ns.unwrap_or(u64::MAX));
         all
     }
 

@@ -177,7 +177,7 @@ impl CauseSearch {
     /// # Errors
     /// If the text is damaged.
     pub fn from_text(text: &str) -> serde_json::Result<Self> {
-        crate::json::from_str(text)
+        serde_json::from_str(text)
     }
 
     /// What the search calls a failure like that of the run.

@@ -196,15 +196,12 @@ impl<O: RunOptions> Change<O> {
     /// Reads a change of these options.
     fn parse(text: &str, options: &O) -> Result<Self, Error> {
         let mut change = Self::default();
-        // Recordings hold options as text. Reading them the same way here keeps the page's module
-        // small.
-        let options = serde_json::to_string(options).expect("options are plain data");
-        let mut fields: Value = serde_json::from_str(&options).expect("it was just written");
+        let mut fields = serde_json::to_value(options).expect("options are plain data");
         for (line, text) in (1..).zip(text.split(['\n', ';']).map(str::trim)) {
             change.add(line, text, &mut fields).map_err(|reason| ScriptError { line, reason })?;
         }
         change.options =
-            crate::json::from_value(&fields).map_err(|e| Error::Options(e.to_string()))?;
+            serde_json::from_value(fields).map_err(|e| Error::Options(e.to_string()))?;
         change.options.validate()?;
         Ok(change)
     }

@@ -9,7 +9,6 @@
 use serde::{Deserialize, Serialize};
 
 use super::{ConfidenceInterval, Question, ReplayOutcome};
-use crate::insertion_sort;
 
 /// Replays of a moment before the search draws a conclusion from it.
 const FIRST_SAMPLE: u32 = 8;
@@ -210,7 +209,7 @@ impl DecisionSearch {
 
     fn add(&mut self, moments: Vec<u64>) {
         self.points.extend(moments.into_iter().map(|at| DecisionPoint::new(Some(at))));
-        insertion_sort::by_key(&mut self.points, |point| point.at_ns);
+        self.points.sort_by_key(|point| point.at_ns);
         self.points.dedup_by_key(|point| point.at_ns);
     }
 }

@@ -38,7 +38,7 @@ impl DecisionSearchView {
     /// # Errors
     /// If the state is damaged.
     pub fn resume(state: &str, replays: &[ReplayFrom]) -> serde_json::Result<Self> {
-        let mut search: DecisionSearch = crate::json::from_str(state)?;
+        let mut search: DecisionSearch = serde_json::from_str(state)?;
         for ReplayFrom { at_ns, outcome } in replays {
             search.record(*at_ns, outcome);
         }

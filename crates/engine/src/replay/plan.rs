@@ -176,7 +176,7 @@ impl<O: RunOptions> ReplayPlan<O> {
     /// # Errors
     /// [`Error::Recording`] says where the text is damaged.
     pub fn from_text(text: &str) -> Result<Self, Error> {
-        crate::json::from_str(text).map_err(|e| Error::Recording(e.to_string()))
+        serde_json::from_str(text).map_err(|e| Error::Recording(e.to_string()))
     }
 
     /// The commands after a moment of the run, as a script that starts there.

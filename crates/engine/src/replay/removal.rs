@@ -111,7 +111,7 @@ impl<O: RunOptions> ReplayPlan<O> {
         };
         let numbered = (1..).zip(commands.chain(faults).chain(options));
         let mut all: Vec<Removal> = numbered.filter_map(removal).collect();
-        crate::insertion_sort::by_key(&mut all, |removal| removal.time_ns);
+        all.sort_by_key(|removal| removal.time_ns);
         all
     }
 

@@ -8,7 +8,6 @@ use super::timeline::Timeline;
 use super::{ReportSection, steps};
 use crate::cluster::{EVENTS_MAX, SimulatedCluster};
 use crate::event::{Event, EventKind, PlacementStep, Role};
-use crate::insertion_sort;
 use crate::runtime::Time;
 use crate::time_text::clock;
 use crate::view::Interruption;
@@ -55,7 +54,7 @@ impl Facts {
             }
         }
         // What happened at the same time stays in this order: a fault comes before its effect.
-        insertion_sort::by_key(&mut events, |event| event.0);
+        events.sort_by_key(|event| event.0);
         let timeline = Timeline::new(self);
         text.extend(left_out(timeline.omitted_rows, "timeline row"));
         let rows = events.iter().map(|(at_ns, _, text)| vec![clock(*at_ns), text.clone()]);

@@ -5,7 +5,6 @@ use super::text::counted;
 use crate::checker::Violation;
 use crate::cluster::{RunOptions as _, SimulatedCluster};
 use crate::history::OperationCounts;
-use crate::insertion_sort;
 use crate::replay::SLOW_OPERATION_NS;
 use crate::statements::{joined, keys_text, number};
 use crate::time_text::{clock, span};
@@ -152,10 +151,10 @@ impl Facts {
                 describe_slowdown(slow),
             ));
         }
-        insertion_sort::by_key(&mut findings, |(severity, ..)| *severity);
+        findings.sort_by_key(|(severity, ..)| *severity);
         // Readers take two sentences for a sequence.
         let mut worst = findings.split_off(findings.len().saturating_sub(2));
-        insertion_sort::by_key(&mut worst, |(_, from_ns, _)| *from_ns);
+        worst.sort_by_key(|(_, from_ns, _)| *from_ns);
         let worst: Vec<String> = worst.into_iter().map(|(.., text)| text).collect();
         match &self.clients {
             _ if !worst.is_empty() => worst.join(". "),
@@ -188,7 +187,7 @@ impl Facts {
         };
         let mut all: Vec<_> = self.failures.iter().map(interruption).collect();
         all.extend(self.slowdowns.iter().map(slowdown));
-        insertion_sort::by_key(&mut all, |(at_ns, _)| *at_ns);
+        all.sort_by_key(|(at_ns, _)| *at_ns);
         all
     }
 }

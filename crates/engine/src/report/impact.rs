@@ -4,7 +4,6 @@ use super::ReportSection;
 use super::facts::{Clients, Facts};
 use super::text::{ROWS_MAX, VIOLATIONS_MAX, counted, left_out, table};
 use crate::history::OperationCounts;
-use crate::insertion_sort;
 use crate::time_text::{clock, span};
 use crate::view::{Interruption, OUTAGE_MIN_NS};
 
@@ -56,7 +55,7 @@ impl Facts {
         let lengths = |all: &[&Interruption]| -> Vec<u64> {
             all.iter().map(|one| one.lasted_ns(self.now_ns)).collect()
         };
-        insertion_sort::by_key(&mut rows, |((_, _, is_measured), all)| {
+        rows.sort_by_key(|((_, _, is_measured), all)| {
             (!is_measured, u64::MAX - lengths(all).into_iter().sum::<u64>())
         });
         let row = |((first, last, is_measured), all): &Row<'_>| {

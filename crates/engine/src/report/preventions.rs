@@ -106,9 +106,7 @@ pub(super) fn section(
         let helps = |one: &Trial| {
             2 * one.after.summary.counted > before.summary.counted && helps(symptom, one)
         };
-        crate::insertion_sort::by_key(&mut sorted, |one| {
-            if helps(one) { harm(symptom, &one.after) } else { u64::MAX }
-        });
+        sorted.sort_by_key(|one| if helps(one) { harm(symptom, &one.after) } else { u64::MAX });
         text = advice(symptom, &sorted[..sorted.partition_point(|one| helps(one))]);
         let unsure = sorted.iter().filter(|one| !helps(one) && seems_to_help(symptom, one));
         let unsure: Vec<String> = unsure.map(|one| format!("\"{}\"", one.measure.name)).collect();

@@ -59,7 +59,7 @@ pub(super) fn describe(outage: &Interruption, facts: &Facts) -> Vec<String> {
     );
     steps.extend([lost, campaign, led].into_iter().flatten());
     steps.retain(|(ns, _)| (from_ns..=to_ns).contains(ns));
-    crate::insertion_sort::by_key(&mut steps, |(ns, _)| *ns);
+    steps.sort_by_key(|(ns, _)| *ns);
     if outage.is_measured() && !outage.is_open() && !outage.is_abandoned {
         let is_early = state.to_ns.is_none_or(|ns| ns > to_ns + OUTAGE_MIN_NS);
         let although = if is_early {

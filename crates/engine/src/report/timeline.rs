@@ -53,8 +53,8 @@ impl<'a> Timeline<'a> {
         };
         let omitted_rows = ranges.len().saturating_sub(ROWS_MAX);
         let mut harms: Vec<_> = ranges.into_iter().map(|range| (harm(range.0), range)).collect();
-        crate::insertion_sort::by_key(&mut harms, |(harm, _)| *harm);
-        crate::insertion_sort::by_key(&mut harms[omitted_rows..], |(_, range)| *range);
+        harms.sort_by_key(|(harm, _)| *harm);
+        harms[omitted_rows..].sort_by_key(|(_, range)| *range);
         let row = |&(_, (first, last)): &(_, (u64, u64))| {
             let name = if facts.has_keys { format!("{first}–{last}") } else { "writes".into() };
             let look = |one: &Interruption| if one.is_measured() { OUTAGE } else { NO_LEADER };

@@ -383,6 +383,6 @@ impl BranchTree {
     /// # Errors
     /// Says where the text is damaged.
     pub fn from_text(text: &str) -> Result<Self, String> {
-        crate::json::from_str(text).map_err(|e| e.to_string())
+        serde_json::from_str(text).map_err(|e| e.to_string())
     }
 }

@@ -195,20 +195,18 @@ pub(crate) fn check_option_name<O: RunOptions>(name: &str) -> Result<(), String>
 
 /// The JSON form of the options, by name. Empty options are left out.
 fn fields_of(options: &impl Serialize) -> Map<String, Value> {
-    // Recordings hold options as text. Reading them the same way here keeps the page's module small.
-    let text = serde_json::to_string(options).expect("options are plain data");
-    crate::json::from_str(&text).expect("it was just written")
+    serde_json::to_value(options).and_then(serde_json::from_value).expect("options are a struct")
 }
 
 fn read_fields<O: DeserializeOwned>(fields: &Map<String, Value>) -> Result<O, String> {
-    crate::json::from_value(&Value::Object(fields.clone())).map_err(|error| error.to_string())
+    serde_json::from_value(Value::Object(fields.clone())).map_err(|error| error.to_string())
 }
 
 /// The names of all options, in their order.
 fn names<O: DeserializeOwned>() -> Vec<String> {
     // Serde lists them in its error for an unknown one.
     let error =
-        crate::json::from_str::<O>("{\"\":0}").map_or_else(|e| e.to_string(), |_| String::new());
+        serde_json::from_str::<O>("{\"\":0}").map_or_else(|e| e.to_string(), |_| String::new());
     error.split('`').skip(3).step_by(2).map(Into::into).collect()
 }
 

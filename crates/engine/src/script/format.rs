@@ -53,7 +53,7 @@ impl ScriptWriter {
     /// The script, in the order of its times. `title` is '' if it has none.
     pub(crate) fn finish(mut self, title: &str) -> String {
         // The commands are in order, so only the few captions of a scenario move.
-        shardscope_runtime::insertion_sort::by_key(&mut self.lines, |(time_ns, _)| *time_ns);
+        self.lines.sort_by_key(|(time_ns, _)| *time_ns);
         let mut text = String::new();
         if !title.is_empty() {
             writeln!(text, "title {}", quoted_text::quote(title)).expect("text");

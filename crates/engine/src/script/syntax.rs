@@ -339,7 +339,7 @@ fn name_fields(words: &[&str], example: &str) -> Vec<String> {
 }
 
 fn from_json(command: Map<String, Value>) -> Result<Command, String> {
-    crate::json::from_value(&Value::Object(command)).map_err(|error| error.to_string())
+    serde_json::from_value(Value::Object(command)).map_err(|error| error.to_string())
 }
 
 /// Adds fields that are written with their names, such as `by_ns=5ms`. Calls `other` with all other words.

@@ -312,7 +312,7 @@ fn is_same_reason(one: &Obstacle, other: &Obstacle) -> bool {
 
 /// Sorts the ranges, and merges adjacent and overlapping ones.
 pub(crate) fn joined(mut ranges: Vec<(u64, u64)>) -> Vec<(u64, u64)> {
-    crate::insertion_sort::by_key(&mut ranges, |range| *range);
+    ranges.sort_unstable();
     ranges.dedup_by(|next, before| {
         let touches = next.0 <= before.1 + 1;
         before.1 = if touches { before.1.max(next.1) } else { before.1 };

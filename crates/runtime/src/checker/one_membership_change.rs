@@ -11,7 +11,6 @@ use litemap::LiteMap;
 use super::{Property, PropertyInfo, Topic};
 use crate::event::{Event, EventKind, Origin};
 use crate::id::{ReplicaId, ShardId};
-use crate::insertion_sort;
 use crate::key::Descriptor;
 
 /// The checker for `S17`.
@@ -34,7 +33,7 @@ impl Membership {
     fn new(index: u64, descriptor: &Descriptor) -> Self {
         let voters = descriptor.members.iter().filter(|m| m.voter).map(|m| m.replica);
         let mut voters: Vec<ReplicaId> = voters.collect();
-        insertion_sort::by_key(&mut voters, |replica| *replica);
+        voters.sort_unstable();
         Self { index, conf_ver: descriptor.epoch.conf_ver, joint: descriptor.joint, voters }
     }
 
@@ -79,7 +78,7 @@ impl Property for OneMembershipChange {
                 let first = Membership { index, conf_ver, joint, voters: Vec::new() };
                 let first = self.newest.entry(*shard).or_insert(first);
                 first.voters.push(*replica);
-                insertion_sort::by_key(&mut first.voters, |replica| *replica);
+                first.voters.sort_unstable();
             }
             EventKind::SplitApplied { child, .. } => {
                 self.newest.entry(child.shard).or_insert_with(|| Membership::new(0, child));

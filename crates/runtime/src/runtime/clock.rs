@@ -1,12 +1,6 @@
-//! Global time, and the clocks of the nodes.
-//!
-//! All times are integer nanoseconds.
+//! The clocks of hosts and of simulated nodes.
 
-use std::fmt;
-use std::ops::Add;
-use std::time::Duration;
-
-use serde::{Deserialize, Serialize};
+use shardscope_types::time::Time;
 
 /// Drift is in millionths.
 const MILLION: i128 = 1_000_000;
@@ -15,67 +9,10 @@ const MILLION: i128 = 1_000_000;
 /// ppm. Up to this limit, every clock still runs forwards.
 pub const DRIFT_PPM_MAX: i32 = 900_000;
 
-/// A duration in whole nanoseconds.
-#[must_use]
-pub fn nanos(duration: Duration) -> u64 {
-    u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
-}
-
-/// A point in global time: nanoseconds since the start of the run.
-#[derive(
-    Copy, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize,
-)]
-#[serde(transparent)]
-pub struct Time(u64);
-
-impl Time {
-    /// The start of the run.
-    pub const ZERO: Time = Time(0);
-
-    /// The greatest time, 584 years after the start.
-    pub const MAX: Time = Time(u64::MAX);
-
-    /// The time `nanos` nanoseconds after the start.
-    pub const fn from_nanos(nanos: u64) -> Time {
-        Time(nanos)
-    }
-
-    /// Nanoseconds since the start.
-    pub const fn as_nanos(self) -> u64 {
-        self.0
-    }
-
-    /// The time that has passed since `earlier`; zero if `earlier` is in the future.
-    pub const fn since(self, earlier: Time) -> Duration {
-        Duration::from_nanos(self.0.saturating_sub(earlier.0))
-    }
-}
-
 /// A host's clock. It must be monotonic.
 pub trait Clock {
     /// The current time.
     fn now(&self) -> Time;
-}
-
-/// Saturates at [`Time::MAX`].
-impl Add<Duration> for Time {
-    type Output = Time;
-
-    fn add(self, duration: Duration) -> Time {
-        Time(self.0.saturating_add(saturating_nanos(duration)))
-    }
-}
-
-/// Seconds with six decimals, such as `12.480431 s`.
-impl fmt::Display for Time {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&crate::time_text::seconds(self.0, 6))
-    }
-}
-
-/// The duration in nanoseconds, at most `u64::MAX`.
-pub(crate) fn saturating_nanos(duration: Duration) -> u64 {
-    u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
 }
 
 /// A node's clock, defined by its value at some global time and its speed since then.
@@ -101,7 +38,7 @@ impl Default for NodeClock {
 impl NodeClock {
     /// What the clock shows at global time `world`.
     pub(crate) fn read(&self, world: Time) -> i64 {
-        let elapsed = world.0.saturating_sub(self.set_at.0);
+        let elapsed = world.as_nanos().saturating_sub(self.set_at.as_nanos());
         if self.drift_ppm == 0 {
             self.set_to.saturating_add_unsigned(elapsed)
         } else {
@@ -122,7 +59,7 @@ impl NodeClock {
             (ahead * MILLION + rate - 1) / rate
         };
         let elapsed = u64::try_from(elapsed).unwrap_or(u64::MAX);
-        Time(self.set_at.0.saturating_add(elapsed))
+        Time::from_nanos(self.set_at.as_nanos().saturating_add(elapsed))
     }
 
     /// Sets the clock to global time plus `offset_ns`, running `drift_ppm` faster from now on.
@@ -134,7 +71,7 @@ impl NodeClock {
             drift_ppm.abs() <= DRIFT_PPM_MAX,
             "a drift of {drift_ppm} ppm is outside of ±{DRIFT_PPM_MAX}: options are checked before"
         );
-        let wanted = saturating_i64(i128::from(world.0) + i128::from(offset_ns));
+        let wanted = saturating_i64(i128::from(world.as_nanos()) + i128::from(offset_ns));
         let set_to = if monotone { wanted.max(self.read(world)) } else { wanted };
         *self = NodeClock { set_at: world, set_to, drift_ppm };
     }
@@ -152,19 +89,6 @@ mod tests {
     const SECOND_NS: u64 = 1_000_000_000;
 
     const SECOND: Time = Time::from_nanos(SECOND_NS);
-
-    #[test]
-    fn time_is_displayed_with_microseconds() {
-        assert_eq!(Time::from_nanos(12_480_431_999).to_string(), "12.480431 s");
-        assert_eq!(Time::ZERO.to_string(), "0.000000 s");
-    }
-
-    #[test]
-    fn time_saturates_at_both_ends() {
-        assert_eq!(Time::MAX + Duration::MAX, Time::MAX);
-        assert_eq!(Time::ZERO.since(SECOND), Duration::ZERO);
-        assert_eq!(SECOND.since(Time::ZERO), Duration::from_secs(1));
-    }
 
     #[test]
     fn a_drifting_clock_reaches_a_reading_at_the_exact_nanosecond() {

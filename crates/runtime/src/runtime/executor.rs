@@ -11,7 +11,6 @@ use super::context::{self, Entered};
 use super::ready::TaskId;
 use super::tasks::{BoxTask, PolledTask};
 use super::{Owner, Runtime};
-use crate::insertion_sort;
 
 /// Maximum number of polls at one instant of virtual time. More mean a livelock. A busy instant of
 /// a large cluster needs a few thousand.
@@ -119,7 +118,7 @@ impl Runtime {
 
     fn describe_livelock(&self, busiest: &BTreeMap<TaskId, u64>) -> String {
         let mut by_polls: Vec<_> = busiest.iter().map(|(&id, &polls)| (polls, id)).collect();
-        insertion_sort::by_key(&mut by_polls, |most| Reverse(*most));
+        by_polls.sort_by_key(|most| Reverse(*most));
         let mut text = format!(
             "livelock at {}: {POLLS_PER_INSTANT_MAX} polls and tasks still wake each other; \
              of the last {POLLS_SAMPLED}",

@@ -49,16 +49,14 @@ use std::rc::Rc;
 use std::task::Waker;
 use std::time::Duration;
 
-pub use clock::Clock;
-pub use clock::DRIFT_PPM_MAX;
-pub use clock::Time;
-pub use clock::nanos;
+pub use clock::{Clock, DRIFT_PPM_MAX};
 pub use context::Owner;
 pub use executor::WakeOrder;
 pub use on_thread::{FutureOnThread, OnThread, on_thread};
 #[cfg(feature = "openraft")]
 pub use raft_runtime::{LocalInstant, RaftRuntime};
 pub use rng::Rng;
+pub use shardscope_types::time::{Time, nanos};
 pub use sleep::Sleep;
 pub use timers::TimerId;
 
@@ -264,7 +262,7 @@ impl Runtime {
     /// Completes after `duration` on the clock of the current node.
     pub fn sleep(&self, duration: Duration) -> Sleep {
         let owner = context::owner();
-        let nanos = clock::saturating_nanos(duration);
+        let nanos = nanos(duration);
         Sleep::new(self.clone(), owner, self.reading(owner.node).saturating_add_unsigned(nanos))
     }
 

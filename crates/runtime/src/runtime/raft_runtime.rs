@@ -20,7 +20,7 @@ use openraft::rt::{
 use openraft::{OptionalSend, OptionalSync};
 
 use super::channel::{Closed, mpsc, mutex, watch};
-use super::clock::saturating_nanos;
+use super::nanos;
 use super::on_thread::{FutureOnThread, OnThread, on_thread};
 use super::select::{FirstOf2, FirstOf3, FirstOf4, SendOutput};
 use super::{Owner, Rng, Runtime, Sleep, Time, WakeOrder, context};
@@ -221,7 +221,7 @@ impl Add<Duration> for LocalInstant {
     type Output = LocalInstant;
 
     fn add(self, duration: Duration) -> LocalInstant {
-        LocalInstant(self.0.saturating_add_unsigned(saturating_nanos(duration)))
+        LocalInstant(self.0.saturating_add_unsigned(nanos(duration)))
     }
 }
 
@@ -229,7 +229,7 @@ impl Sub<Duration> for LocalInstant {
     type Output = LocalInstant;
 
     fn sub(self, duration: Duration) -> LocalInstant {
-        LocalInstant(self.0.saturating_sub_unsigned(saturating_nanos(duration)))
+        LocalInstant(self.0.saturating_sub_unsigned(nanos(duration)))
     }
 }
 

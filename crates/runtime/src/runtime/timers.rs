@@ -8,7 +8,7 @@
 use std::mem;
 use std::task::Waker;
 
-use super::clock::Time;
+use super::Time;
 use super::context::Owner;
 
 /// Children of each heap position. Four entries fit into about one cache line.

@@ -9,7 +9,6 @@ use std::time::Duration;
 use super::{Payload, SimulatedWire};
 use crate::event::{DropReason, EventKind};
 use crate::id::NodeId;
-use crate::insertion_sort;
 use crate::traffic::{Endpoint, ExternalPeer, LinkFaults, Traffic};
 
 /// The faults of a link or of part of its traffic.
@@ -241,7 +240,7 @@ impl<P: Payload> SimulatedWire<P> {
             });
             (faults[at].slow_ns, faults[at].lossy) = (link.slow_ns, link.lossy);
         }
-        insertion_sort::by_key(&mut faults, |fault| fault.traffic);
+        faults.sort_by_key(|fault| fault.traffic);
         faults
     }
 

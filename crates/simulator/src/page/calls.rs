@@ -144,7 +144,6 @@ shardscope_engine::declare_calls! {
         fn page(&mut self) -> String {
             let title = format!("Seed {}", self.simulation().options().seed());
             film_page(&title, &self.parts, self.simulation().log().time())
-                .ok_or("the files of the page are missing")?
         }
     }
 

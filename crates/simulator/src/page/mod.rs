@@ -4,7 +4,6 @@ mod calls;
 mod server;
 
 use std::io::Write as _;
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::mpsc;
 use std::time::Duration;
@@ -21,30 +20,28 @@ use server::Routes;
 /// How long before a failure the page opens.
 const BEFORE_FAILURE: Duration = Duration::from_millis(300);
 
-/// The folder with the page. It is in the same repository as this crate.
-fn page_folder() -> Option<PathBuf> {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../www").canonicalize().ok()
-}
-
-/// A film as a standalone page, which opens shortly before `end`. `None` if the page's files are missing.
-pub(crate) fn film_page(title: &str, parts: &[String], end: Time) -> Option<String> {
-    let files = PageFiles::read(&page_folder()?).ok()?;
+/// A film as a standalone page, which opens shortly before `end`.
+pub(crate) fn film_page(title: &str, parts: &[String], end: Time) -> String {
+    let mut files = PageFiles::default();
+    for (path, text) in shardscope_www::FILES {
+        files.add(path, text.as_bytes());
+    }
     let opens_at = end.as_nanos().saturating_sub(nanos(BEFORE_FAILURE));
     let opens_at = Time::from_nanos(opens_at);
-    files.with_film(&FilmPage { title, parts, opens_at, is_recorded: false, report: None })
+    files
+        .with_film(&FilmPage { title, parts, opens_at, is_recorded: false, report: None })
+        .expect("`shardscope-www` has all files of the page")
 }
 
 /// Shows a run until the process is ended. `failure` is when and how it fails; the page opens shortly before that.
 ///
 /// # Panics
-/// If the page's files are missing, or no port is free.
+/// If the port is not free.
 pub(crate) fn show(
     application: Arc<dyn Application>,
     options: Options,
     failure: Option<(Time, &str)>,
 ) {
-    let folder =
-        page_folder().expect("the page is in the repository of this crate: depend on that");
     let port = std::env::var("SHOW_PORT").ok();
     let read =
         |port: &String| port.parse().unwrap_or_else(|_| panic!("SHOW_PORT={port} is not a port"));
@@ -55,7 +52,7 @@ pub(crate) fn show(
         )
     });
     let (sender, calls) = mpsc::channel();
-    let routes = Routes::new(folder, sender, Arc::clone(&application), options.seed);
+    let routes = Routes::new(sender, Arc::clone(&application), options.seed);
     let server = Server::start(listener, move |request| routes.answer(request));
     let server = server.expect("the system can start a server");
     let url = format!("{}/?seed={}", server.url(), options.seed);

@@ -1,13 +1,12 @@
 //! The addresses of the page's web server. Every request must name this machine as its host.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::mpsc::{self, Sender};
 
 use serde_json::Value;
 use shardscope_page_server::header::HOST;
 use shardscope_page_server::{
-    Folder, Method, Request, Response, Site, StatusCode, content, is_json, media_type,
+    File, Files, Method, Request, Response, Site, StatusCode, content, is_json, media_type,
     names_this_machine, status,
 };
 
@@ -21,22 +20,16 @@ pub(super) type Call = (String, Sender<String>);
 
 /// What all requests share.
 pub(super) struct Routes {
-    site: Site<Folder>,
+    site: Site<Embedded>,
     /// To the thread with the run.
     calls: Sender<Call>,
     application: Arc<dyn Application>,
 }
 
 impl Routes {
-    /// The page in `folder` opens with the run of `seed`.
-    pub(super) fn new(
-        folder: PathBuf,
-        calls: Sender<Call>,
-        application: Arc<dyn Application>,
-        seed: u64,
-    ) -> Self {
-        let site =
-            Site::new(Folder(folder)).with_attribute(&format!("data-application=\"{seed}\""));
+    /// The page opens with the run of `seed`.
+    pub(super) fn new(calls: Sender<Call>, application: Arc<dyn Application>, seed: u64) -> Self {
+        let site = Site::new(Embedded).with_attribute(&format!("data-application=\"{seed}\""));
         Self { site, calls, application }
     }
 
@@ -79,5 +72,15 @@ impl Routes {
         let answer = answer
             .unwrap_or_else(|text| Some(Err(format!("the simulator panicked: {text}").into())));
         Some(written(answer?, ""))
+    }
+}
+
+/// The page's files, which are compiled into the test.
+struct Embedded;
+
+impl Files for Embedded {
+    fn read(&self, path: &str, _accepts_gzip: bool) -> Option<File> {
+        let (_, text) = shardscope_www::FILES.iter().find(|(name, _)| *name == path)?;
+        Some(File { bytes: text.as_bytes().into(), is_gzipped: false })
     }
 }

@@ -94,8 +94,10 @@ const TIMEOUTS_MS: RangeInclusive<u64> = 5..=60_000;
 impl RunOptions for Options {
     type Cluster = Run;
 
-    const LIBRARY: (&'static str, &'static str) =
-        ("openraft_simulator", r#"openraft-simulator = { git = "REPOSITORY_URL" }"#);
+    const LIBRARY: (&'static str, &'static str) = (
+        "openraft_simulator",
+        r#"openraft-simulator = { path = "../shardscope/crates/simulator" }"#,
+    );
 
     /// Each build of the test program can give another run.
     fn build() -> String {

@@ -9,7 +9,6 @@ use crate::view::{
 };
 use shardscope_core::event::{EntryKind, MergeStep, Role};
 use shardscope_core::id::{NodeId, ReplicaAddress, ReplicaId};
-use shardscope_core::insertion_sort;
 use shardscope_core::key::Descriptor;
 use shardscope_core::placement::LEARNER_LAG_MAX;
 use shardscope_core::raft::RaftStatus;
@@ -29,7 +28,7 @@ pub(super) fn replica_views(snapshot: &ClusterSnapshot, votes: &VoteCounts) -> V
         }
     }
     // Sorted before the views are made, because views are far larger.
-    insertion_sort::by_key(&mut shown, |(place, _)| *place);
+    shown.sort_by_key(|(place, _)| *place);
     let view = |(_, shown): (_, Shown<'_>)| match shown {
         Shown::Live(r) => replica_view(r, snapshot, votes),
         Shown::Asleep(r) => r.clone(),
@@ -124,7 +123,7 @@ fn time_left(
 
 /// The end of each log, by shard and node.
 pub(super) fn log_views(mut tails: Vec<LogTail>) -> Vec<LogView> {
-    insertion_sort::by_key(&mut tails, |tail| place(tail.address));
+    tails.sort_by_key(|tail| place(tail.address));
     tails.into_iter().map(log_view).collect()
 }
 

@@ -1,0 +1,403 @@
+//! The events of a run, as plain data with stable names.
+//!
+//! All modules record them through `trace`; the checkers, the page and the tests read them. The
+//! digest of a run covers these values, so they contain only integers of fixed width.
+
+mod merge;
+mod properties;
+mod text;
+
+use serde::{Deserialize, Serialize};
+
+pub use merge::{MergeFailure, MergeStep};
+
+use crate::id::{ClientId, NodeId, ReplicaId, ShardId};
+use crate::key::{Descriptor, Epoch, Key, KeyRange};
+use crate::operation::{Answer, Change, Operation, WriteAnswer};
+use crate::time::Time;
+use crate::traffic::{Endpoint, ExternalPeer, LinkFaults, MessageKind, Traffic};
+
+#[doc(hidden)]
+pub use crate::deprecated::event::*;
+
+/// Something that happened during a run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Event {
+    /// Sequence number, from 1.
+    pub seq: u64,
+    /// When it happened.
+    pub time: Time,
+    /// What happened.
+    pub kind: EventKind,
+}
+
+/// The content of a log entry.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum EntryKind {
+    /// A client's write.
+    Data,
+    /// A membership change.
+    Membership,
+    /// A split.
+    Split,
+    /// The empty first entry of a new leader.
+    Blank,
+    /// A step of a merge.
+    Merge(MergeStep),
+}
+
+/// The raft role of a replica.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Role {
+    /// Leads the shard and serves clients.
+    Leader,
+    /// Follows the leader and votes.
+    Follower,
+    /// Asks for votes.
+    Candidate,
+    /// Follows the leader without voting.
+    Learner,
+}
+
+/// How a replica was created or started.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Origin {
+    /// As part of the initial cluster.
+    Bootstrap,
+    /// By a split.
+    Split,
+    /// By the first message for it, without data.
+    Message,
+    /// From the disk, when its node started or it stepped down.
+    Restart,
+}
+
+/// Why a message was dropped.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum DropReason {
+    /// Its link was cut.
+    LinkCut,
+    /// The receiver is not running.
+    NobodyThere,
+    /// It is a reply, and its caller has stopped waiting.
+    TooLate,
+    /// Its link loses some messages.
+    Lost,
+    /// A command dropped it.
+    Taken,
+}
+
+/// How a client's operation ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum OperationOutcome {
+    /// Applied and acknowledged.
+    Ok,
+    /// Certainly not applied.
+    Failed,
+    /// Possibly applied.
+    Unknown,
+}
+
+/// The kind of an event, with its data.
+///
+/// New kinds come last: the digests of saved runs depend on the order.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(tag = "name", rename_all = "snake_case")]
+#[allow(missing_docs, reason = "the names of the fields say what they hold")]
+pub enum EventKind {
+    /// A phase of the reference scenario started.
+    PhaseStarted { phase: u8 },
+    /// A phase of the reference scenario completed.
+    PhaseCompleted { phase: u8 },
+    /// A node started from its disk.
+    NodeStarted { node: NodeId, replicas: u32 },
+    /// A node crashed.
+    NodeCrashed { node: NodeId, unflushed: u32 },
+    /// A node was paused.
+    NodePaused { node: NodeId },
+    /// A paused node was resumed.
+    NodeResumed { node: NodeId },
+    /// A link was cut, or a part of its traffic.
+    LinkCut { traffic: Traffic },
+    /// A node was cut off from all clients or from placement.
+    NodeCutOff { node: NodeId, from: ExternalPeer },
+    /// A node can reach the clients or placement again.
+    NodeReconnected { node: NodeId, to: ExternalPeer },
+    /// All faults of all links were removed.
+    LinksHealed {},
+    /// A replica was created, or started from disk.
+    ReplicaStarted {
+        node: NodeId,
+        shard: ShardId,
+        replica: ReplicaId,
+        origin: Origin,
+        range: Option<KeyRange>,
+        epoch: Epoch,
+    },
+    /// A replica was destroyed. Its id is never reused.
+    ReplicaDestroyed { node: NodeId, shard: ShardId, replica: ReplicaId, epoch: Epoch },
+    /// A leader restarted as a follower, because it had lost contact with its quorum or could not complete a transfer.
+    SteppedDown { node: NodeId, shard: ShardId, replica: ReplicaId },
+    /// A replica's role or term changed.
+    RoleChanged { node: NodeId, shard: ShardId, replica: ReplicaId, role: Role, term: u64 },
+    /// A replica applied an entry. `digest` covers its data and does not depend on their order.
+    Applied {
+        node: NodeId,
+        shard: ShardId,
+        replica: ReplicaId,
+        index: u64,
+        term: u64,
+        kind: EntryKind,
+        digest: u64,
+    },
+    /// A replica applied a client's write. `version` is the epoch version that the write named.
+    /// `fresh` is false for a retry, which returns the stored answer.
+    WriteApplied {
+        node: NodeId,
+        shard: ShardId,
+        replica: ReplicaId,
+        index: u64,
+        client: ClientId,
+        serial: u64,
+        key: Key,
+        change: Change,
+        answer: WriteAnswer,
+        version: u64,
+        fresh: bool,
+    },
+    /// A replica applied an entry that named a stale epoch, without effect.
+    StaleRefused { node: NodeId, shard: ShardId, index: u64, epoch: Epoch, current: Epoch },
+    /// A leader proposed a split. Until the split is applied, the shard accepts no writes.
+    SplitProposed { node: NodeId, shard: ShardId, key: Key, child: ShardId },
+    /// A leader started to transfer its leadership. Until there is a new leader, the shard accepts
+    /// no writes.
+    TransferStarted { node: NodeId, shard: ShardId, to: NodeId },
+    /// A replica applied a split. `before` is the digest of the parent's data before the split,
+    /// `left` and `right` are the digests of the two halves. `born` is whether the split created
+    /// the child's replica on this node.
+    SplitApplied {
+        node: NodeId,
+        parent: Box<Descriptor>,
+        child: Box<Descriptor>,
+        replica: ReplicaId,
+        index: u64,
+        born: bool,
+        before: u64,
+        left: u64,
+        right: u64,
+    },
+    /// A replica applied a membership change.
+    MembershipApplied { node: NodeId, descriptor: Descriptor, replica: ReplicaId, index: u64 },
+    /// A replica's snapshot became durable.
+    SnapshotTaken { node: NodeId, shard: ShardId, replica: ReplicaId, index: u64 },
+    /// A replica installed a snapshot from its leader, and it became durable.
+    SnapshotInstalled {
+        node: NodeId,
+        shard: ShardId,
+        replica: ReplicaId,
+        index: u64,
+        term: u64,
+        range: KeyRange,
+        epoch: Epoch,
+        keys: u64,
+        digest: u64,
+    },
+    /// A node refused a snapshot because its range overlaps another replica on the node.
+    SnapshotRefused { node: NodeId, shard: ShardId, overlaps: ShardId },
+    /// A message was sent.
+    MessageSent {
+        id: u64,
+        kind: MessageKind,
+        reply: bool,
+        shard: Option<ShardId>,
+        from: Endpoint,
+        to: Endpoint,
+        bytes: u32,
+    },
+    /// A message arrived.
+    MessageDelivered {
+        id: u64,
+        kind: MessageKind,
+        reply: bool,
+        shard: Option<ShardId>,
+        from: Endpoint,
+        to: Endpoint,
+    },
+    /// A message was dropped.
+    MessageDropped { id: u64, reason: DropReason },
+    /// A client started an operation. `key` is the first key of a scan.
+    Invoked { client: ClientId, serial: u64, key: Key, operation: Operation },
+    /// A client received a page of a scan: all pairs from `start` up to, but not including, `next`.
+    Scanned { client: ClientId, serial: u64, start: Key, next: Key, pairs: Vec<(Key, u64)> },
+    /// A client's operation ended. `answer` is set if the operation succeeded.
+    Completed {
+        client: ClientId,
+        serial: u64,
+        key: Key,
+        operation: Operation,
+        outcome: OperationOutcome,
+        answer: Option<Answer>,
+        attempts: u32,
+    },
+    /// A client updated a route from a reply.
+    RouteRepaired { client: ClientId, shard: ShardId, from: u64, to: u64 },
+    /// Placement ordered a step.
+    PlacementStep { shard: ShardId, step: PlacementStep },
+    /// A shard was hot for several reports in a row. A split at `key` would divide the load.
+    ShardHot { shard: ShardId, operations_per_second: u32, key: Key },
+    /// Placement moves a replica, or only the leadership, to balance the nodes.
+    BalanceMoves { shard: ShardId, from: NodeId, to: NodeId, replica: bool },
+    /// A shard has reached its target layout.
+    PlacementReached { shard: ShardId },
+    /// The faults of one link were removed, or of a part of its traffic.
+    LinkHealed { traffic: Traffic },
+    /// The messages on a link are held back, or a part of them.
+    LinkHeld { traffic: Traffic },
+    /// The messages on a link are no longer held back.
+    LinkReleased { traffic: Traffic },
+    /// A link's latency was increased by `by_ns`.
+    LinkSlowed { from: NodeId, to: NodeId, by_ns: u64 },
+    /// A link started to lose, duplicate and reorder messages.
+    LinkSpoiled { from: NodeId, to: NodeId, lossy: LinkFaults },
+    /// A message was delayed by `by_ns`.
+    MessageDelayed { id: u64, by_ns: u64 },
+    /// A message was duplicated. `copy` is the id of the second one.
+    MessageDuplicated { id: u64, copy: u64 },
+    /// A held message was released.
+    MessageReleased { id: u64 },
+    /// The flush latency of a disk was changed.
+    DiskSlowed { node: NodeId, flush_latency_ns: u64 },
+    /// A disk stopped flushing: nothing becomes durable.
+    DiskHeld { node: NodeId },
+    /// A disk flushes again.
+    DiskReleased { node: NodeId },
+    /// A disk is full.
+    DiskFilled { node: NodeId },
+    /// A disk has free space again.
+    DiskFreed { node: NodeId },
+    /// A disk lost all its data.
+    DiskLost { node: NodeId },
+    /// Placement told a node with an empty disk the first replica id that can be on that disk.
+    NodeJoined {
+        node: NodeId,
+        #[serde(rename = "floor")]
+        min_replica_id: ReplicaId,
+    },
+    /// A node's clock was set.
+    ClockSet { node: NodeId, offset_ns: i64, drift_ppm: i32 },
+    /// A command triggered a replica's election timeout.
+    ElectionForced { node: NodeId, shard: ShardId, replica: ReplicaId },
+    /// A replica stopped applying entries. It still appends them to its log.
+    ApplyHeld { node: NodeId, shard: ShardId, replica: ReplicaId },
+    /// A replica applies entries again.
+    ApplyReleased { node: NodeId, shard: ShardId, replica: ReplicaId },
+    /// Placement or a leader refused a step as unsafe.
+    StepRefused { shard: ShardId, step: PlacementStep, why: Refusal },
+    /// Placement crashed.
+    PlacementCrashed { unflushed: u32 },
+    /// Placement restarted from its disk.
+    PlacementRestarted {},
+    /// An idle replica went to sleep: its raft group was stopped.
+    ReplicaSlept { node: NodeId, shard: ShardId, replica: ReplicaId },
+    /// A sleeping replica was woken by a request, or because it lost its leader. It restarts from
+    /// its disk.
+    ReplicaWoke { node: NodeId, shard: ShardId, replica: ReplicaId },
+    /// The node that was to split a shard has not done so: it does not lead, or no quorum has answered it lately.
+    SplitDropped { node: NodeId, shard: ShardId },
+    /// Something that only this application knows, in its words.
+    Noted { text: String },
+    /// The process of a node started. Only a recording of real processes has this event, and the next ones.
+    ProcessStarted { node: NodeId },
+    /// The process of a node ended, whatever ended it. If it never recorded anything again, it may be frozen instead.
+    ProcessEnded { node: NodeId, may_be_frozen: bool },
+    /// A log store does not get on.
+    StoreStuck { node: NodeId },
+    /// It works again.
+    StoreReleased { node: NodeId },
+    /// Placement began to merge two shards.
+    MergeStarted { left: ShardId, right: ShardId },
+    /// A leader proposed a step of a merge with the `other` shard.
+    MergeProposed { node: NodeId, shard: ShardId, step: MergeStep, other: ShardId },
+    /// The node could not commit the step that it had proposed: it does not lead, or no quorum has answered it lately.
+    MergeDropped { node: NodeId, shard: ShardId },
+    /// A replica applied the entry that freezes its shard at `version`. It serves no request from now on.
+    ShardFrozen {
+        node: NodeId,
+        shard: ShardId,
+        replica: ReplicaId,
+        index: u64,
+        version: u64,
+        into: ShardId,
+    },
+    /// A replica applied the entry that absorbs its right neighbour.
+    MergeApplied {
+        node: NodeId,
+        merged: Box<Descriptor>,
+        absorbed: Box<Descriptor>,
+        replica: ReplicaId,
+        index: u64,
+    },
+    /// A replica applied an entry that raises its shard's version, so that a merge can never apply.
+    ShardFenced { node: NodeId, descriptor: Descriptor, replica: ReplicaId, index: u64 },
+    /// A frozen replica applied the entry that thaws its shard. That raises the version too.
+    ShardThawed { node: NodeId, descriptor: Descriptor, replica: ReplicaId, index: u64 },
+    /// Placement learned that the merge is applied.
+    MergeCompleted { left: ShardId, right: ShardId },
+    /// Placement gave up a merge. Both shards remain, and neither is frozen.
+    MergeCancelled { left: ShardId, right: ShardId, why: MergeFailure },
+    /// Placement gave up a transfer of leadership, because no leader answered, or the leader changed meanwhile.
+    TransferDropped { shard: ShardId, to: NodeId },
+}
+
+/// A single change that placement orders.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[allow(missing_docs, reason = "the names of the fields say what they hold")]
+pub enum PlacementStep {
+    /// Split a shard.
+    Split { key: Key, child: ShardId },
+    /// Add a learner.
+    AddLearner { node: NodeId, replica: ReplicaId },
+    /// Turn learners into voters.
+    Promote { nodes: Vec<NodeId> },
+    /// Transfer leadership.
+    Transfer { to: NodeId },
+    /// Remove replicas from the membership.
+    Remove { nodes: Vec<NodeId> },
+    /// Leave a joint configuration that an interrupted change left behind.
+    LeaveJoint {},
+    /// Destroy a replica that is no longer a member.
+    Destroy { node: NodeId, replica: ReplicaId },
+    /// Remove a learner that does not catch up.
+    RollBack { node: NodeId, replica: ReplicaId },
+    /// Take a step of a merge with the `other` shard.
+    Merge { step: MergeStep, other: ShardId },
+}
+
+/// Why a step was refused. Nothing was done.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Refusal {
+    /// Too few voters are live (TiKV: `check_conf_change` in `fsm/peer.rs`).
+    NoQuorum {
+        /// Number of live voters.
+        live: u16,
+        /// Number of all voters.
+        voters: u16,
+    },
+    /// The transfer's target has not answered for too long.
+    Silent,
+    /// The transfer's target did not confirm in time that it can store and apply entries.
+    Stalled,
+    /// The transfer's target is too far behind.
+    Behind {
+        /// Number of missing entries.
+        entries: u64,
+    },
+    /// The transfer's target is a learner.
+    Learner,
+    /// The transfer's target is not a member of the shard.
+    NotAMember,
+    /// Another membership change is in progress.
+    ChangePending,
+}

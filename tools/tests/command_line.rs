@@ -1,0 +1,137 @@
+//! The program `replay`, as people and other programs call it.
+
+use std::io;
+use std::process::{Command, Stdio};
+
+use tempfile::TempDir;
+
+/// A folder with one file, and the command that runs it.
+fn replay(file: &[u8]) -> (TempDir, Command) {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let path = folder.path().join("run.txt");
+    std::fs::write(&path, file).expect("a writable folder");
+    let mut command = Command::new(env!("CARGO_BIN_EXE_replay"));
+    command.arg(path);
+    (folder, command)
+}
+
+/// Runs the program. Returns its exit code, its output and its errors.
+fn run(file: &[u8], options: &[&str]) -> (Option<i32>, String, String) {
+    let (_folder, mut command) = replay(file);
+    let output = command.args(options).output().expect("the program starts");
+    let text = |bytes: Vec<u8>| String::from_utf8(bytes).expect("it prints UTF-8");
+    (output.status.code(), text(output.stdout), text(output.stderr))
+}
+
+/// Given a script as PowerShell saves it, then the program runs it and says what happened.
+#[test]
+fn a_script_runs_from_a_file() {
+    let script = "\u{feff}Phase 1\r\nCrash the leader\r\nWait 3s\r\nrestart n1\r\n";
+    let utf16: Vec<u8> = script.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let (code, output, errors) = run(&utf16, &[]);
+    assert_eq!((code, &*errors), (Some(0), ""), "{output}");
+    assert!(output.contains("n1 crashed"), "{output}");
+    assert!(output.contains("seed 7, digest "), "{output}");
+    assert!(output.contains("phases: 1 of 4 complete"), "{output}");
+    assert!(output.contains("violated properties: 0"), "{output}");
+
+    let (code, other, _) = run(script.as_bytes(), &["--seed", "8", "--quiet"]);
+    assert_eq!(code, Some(0));
+    assert!(other.starts_with("the script has ended at ") && other.contains("seed 8"), "{other}");
+}
+
+#[test]
+fn a_mistake_in_a_script_is_named_with_its_line() {
+    for (script, expected) in [
+        ("phase 1\ncraash n1", "line 2: there is no command \"craash\": did you mean \"crash\"?"),
+        ("phase 1\n\nrestart n1", "line 3: n1 is not down"),
+        ("crash n9", "line 1: there is no n9"),
+        ("# nothing\n", "it has neither a recording nor a command"),
+        ("{\"build\":", "this recording cannot be read"),
+    ] {
+        let (code, output, errors) = run(script.as_bytes(), &[]);
+        assert_eq!((code, &*output), (Some(2), ""), "{errors}");
+        assert!(errors.contains(expected), "{errors}");
+        assert_eq!(errors.lines().count(), 1, "{errors}");
+    }
+}
+
+/// Given a pipe whose reader has left, as after `… | head`, then the program ends without a message.
+#[test]
+fn a_closed_pipe_ends_the_program_quietly() {
+    let (_folder, mut command) = replay(b"phase 1");
+    let (reader, writer) = io::pipe().expect("the system has pipes");
+    drop(reader);
+    let output = command.arg("--all").stdout(writer).stderr(Stdio::piped()).output();
+    let output = output.expect("the program starts");
+    assert_eq!(output.status.code(), Some(shardscope_io::OUTPUT_CLOSED));
+    assert_eq!(String::from_utf8_lossy(&output.stderr), "");
+}
+
+/// Under any of its names.
+#[test]
+fn no_output_replaces_an_input() {
+    let (folder, _) = replay(b"phase 1");
+    let path = |name: &str| folder.path().join(name);
+    std::fs::hard_link(path("run.txt"), path("link.txt")).expect("the folder allows links");
+    for options in [
+        &["--report", "run.txt"][..],
+        &["--keep", "./run.txt"],
+        &["--report", "link.txt"],
+        &["--keep", "new", "--report", "./new"],
+        &["--report", "missing/report.md"],
+    ] {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_replay"));
+        let output = command.current_dir(folder.path()).arg("run.txt").args(options).output();
+        let output = output.expect("the program starts");
+        assert_eq!((output.status.code(), &*output.stdout), (Some(2), &b""[..]), "{options:?}");
+        assert_eq!(std::fs::read(path("run.txt")).expect("it is there"), b"phase 1");
+    }
+}
+
+#[test]
+fn json_counts_all_clients_and_lists_the_outages() {
+    let json = |script: &[u8]| -> serde_json::Value {
+        serde_json::from_str(&run(script, &["--json"]).1).expect("it is JSON")
+    };
+    let busy = json(include_bytes!("../../tests/native/outages/scripts/eighty-clients.txt"));
+    let printed =
+        run(include_bytes!("../../tests/native/outages/scripts/eighty-clients.txt"), &["--all"]).1;
+    assert_eq!(busy["operations"]["succeeded"], printed.matches(": Ok").count());
+    let crashed = json(b"option write_percent = 100\nload on\nafter 1 s crash n1\nwait 5 s");
+    let [outage] = &crashed["outages"].as_array().expect("a list")[..] else { panic!("{crashed}") };
+    assert_eq!((&outage["first"], &outage["last"]), (&1.into(), &200.into()));
+    assert!(outage["lengthNs"].as_u64() > Some(1_500_000_000), "{outage}");
+}
+
+#[test]
+fn a_report_heeds_the_other_options_and_a_violation_fails_it() {
+    let stale = include_bytes!("../../tests/native/outages/scripts/clock-jump.txt");
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let path = folder.path().join("report.md").display().to_string();
+    let (code, output, _) =
+        run(stale, &["--report", &path, "--times", "3", "--what-if", "heartbeat_ms = 77"]);
+    assert_eq!(code, Some(1), "{output}");
+    let report = std::fs::read_to_string(&path).expect("it is written");
+    assert!(
+        report.contains("same 3 seeds") && report.contains("| heartbeat_ms = 77 |"),
+        "{report}"
+    );
+    let (code, output, _) = run(stale, &["--report", &path, "--times", "1", "--json"]);
+    assert!(
+        code == Some(1) && serde_json::from_str::<serde_json::Value>(&output).is_ok(),
+        "{output}"
+    );
+    assert_eq!(run(stale, &["--causes"]).0, Some(1));
+    let (code, output, errors) = run(stale, &["--what-if", "prevote = off"]);
+    assert_eq!((code, &*output), (Some(2), ""), "{errors}");
+    assert!(errors.contains("did you mean \"pre_vote\"?"), "{errors}");
+}
+
+#[test]
+fn the_summary_names_a_cancelled_merge() {
+    let script = b"phase 2\nhold_disk n3\nmerge shard_a shard_b\nwait 6 s";
+    let (_, output, errors) = run(script, &["--quiet"]);
+    let line = output.lines().find(|line| line.contains("last cancelled merge"));
+    assert!(line.is_some_and(|line| line.ends_with("that n3 can take part")), "{output}{errors}");
+}
