@@ -6,7 +6,7 @@ use wasm_bindgen::{JsCast, JsError, JsValue};
 
 pub(crate) const SECOND_NS: u64 = 1_000_000_000;
 
-/// An argument, as the browser's own JSON parser makes it.
+/// Converts an argument with the browser's own JSON parser.
 pub(crate) fn js(value: impl Into<Value>) -> JsValue {
     js_sys::JSON::parse(&value.into().to_string()).expect("it is JSON")
 }

@@ -16,8 +16,8 @@ fn at_keyframe() -> (Driver, Value) {
     (driver, keyframe)
 }
 
-/// Crashes n1 a second after the keyframe, and goes back to before the crash. Returns the engine there, and the digest at
-/// the end of the run.
+/// Crashes n1 a second after the keyframe, and goes back to before the crash. Returns the engine there, and the digest
+/// at the end of the run.
 fn before_a_crash() -> (Driver, String) {
     let (mut driver, keyframe) = at_keyframe();
     driver.wait(1);

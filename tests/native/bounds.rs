@@ -16,9 +16,9 @@ const OTHER_ROWS: u64 = 5;
 /// fastest follower.
 const SLOWER_ROUND_TRIP: u64 = 3;
 
-/// Number of the slowest follower's round trips that the log covers. After a snapshot, it takes two
-/// round trips until that follower is known to have its entries, and as many again for the next
-/// snapshot, which lets the log drop the entries before the first one.
+/// The number of the slowest follower's round trips that the log covers. After a snapshot, the leader needs two round
+/// trips to learn that this follower has its entries. It needs two more for the next snapshot, which lets it purge the
+/// entries before the first one.
 const ROUND_TRIPS: u64 = 4;
 
 /// Maximum number of rows on a leader's disk.

@@ -1,5 +1,16 @@
-//! Moving in time and between branches. Every way to a moment leads to the same state, and a
-//! command in the past opens a new branch.
+//! Seeking in time and switching branches. Every path to a moment leads to the same state, and a command in the past
+//! opens a new branch.
+//!
+//! An event can be traced to the command or timeout that caused it, even if a split, a move or a merge shares its
+//! messages with client writes. An election timeout or a step-down is traced to the fault that stopped the first
+//! missing message. `sim/src/tests/causes.rs` tests the details. The chain is inferred from messages and timers, so it
+//! has limits:
+//!
+//! - Each step has one cause, even if several were needed.
+//! - Where work overlaps, as in one flush or in the orders for two shards, a step can name the wrong message. The page
+//!   says so.
+//! - A chain can stop at a heartbeat, a report, a leader's own decision to hand over, or the command that released a
+//!   delayed event.
 
 use shardscope_sim::{
     BranchView, Budget, Command, Condition, Digest, Key, NodeId, Options, Run, SCENARIOS, Script,
@@ -102,8 +113,7 @@ fn a_command_in_the_past_opens_a_branch_and_keeps_the_old_one() {
     assert!(longest(first) > Some(1_000 * MS) && longest(second) < Some(1_000 * MS), "{first:?}");
 }
 
-/// A script that was started in the middle of a run starts again at the same moment, and gives each
-/// command once.
+/// A script that was started in the middle of a run starts again at the same moment, and submits each command once.
 #[test]
 fn a_step_back_before_a_script_repeats_the_script() {
     let mut session = new_session();
@@ -247,8 +257,8 @@ fn a_step_back_before_a_script_repeats_later_commands_too() {
     assert_eq!(advance_to(&mut session, SeekTarget::Time(later)), digest);
 }
 
-/// Given a run in the middle of a script, on the second of two branches: it is the same after it was saved and
-/// opened again, and its script goes on.
+/// Given a session in the middle of a script, on the second of two branches: saving and reopening it restores the same
+/// state, and the script continues.
 #[test]
 fn a_saved_session_goes_on_where_it_was() {
     let mut session = new_session();

@@ -33,13 +33,13 @@ fn answered(simulation: &Simulation) -> u64 {
     simulation.view().clients.iter().map(|c| c.ok).sum()
 }
 
-/// At most 19 operations wait in the queue: with the one that is being served, they take 200 ms. The other clients get "busy" and
-/// retry. No operation fails.
+/// At most 19 operations wait in the queue: with the one that is being served, they take 200 ms. The other clients get
+/// "busy" and retry. No operation fails.
 #[test]
 fn a_node_serves_its_capacity_and_rejects_requests_that_would_wait_too_long() {
     let mut simulation = under_load(100);
     let (mut busy, mut longest) = (false, 0);
-    // The queue is full at first. Later, some of its places are kept for clients that were turned away.
+    // The queue is full at first. Later, some of its slots are reserved for clients that were rejected.
     for _ in 0..400 {
         wait(&mut simulation, 10);
         let view = simulation.view();

@@ -1,4 +1,8 @@
-//! The commands that caused a failure are found by leaving them out.
+//! The search for causes finds the commands behind a failure by replaying the run without them.
+//!
+//! A cause may lie long before the failure or before many other commands, and an option can be a cause too
+//! (`outages::reports`). The search can be wrong if a replay diverges from the run, for example if a command hits
+//! another node there.
 
 use std::time::Duration;
 
@@ -6,12 +10,12 @@ use shardscope::replay_study::ReplayStudy;
 use shardscope_core::runtime::{Runtime, WakeOrder};
 use shardscope_sim::{CauseSearch, Options, Recording, Script, Simulation, Symptom};
 
-/// The number of random stories. Each takes about a hundred replays. The variable `SEEDS` can set another number.
+/// The number of random scripts, which `SEEDS` overrides. Each takes about a hundred replays.
 fn stories() -> u64 {
     std::env::var("SEEDS").map_or(3, |seeds| seeds.parse().expect("SEEDS is a number"))
 }
 
-/// One client with long pauses: many replays take little time.
+/// Options for one client with long pauses, which keeps the many replays fast.
 fn quiet(seed: u64) -> Options {
     Options { clients: 1, think_ns: 500_000_000, ..Options::seeded(seed) }
 }
@@ -33,8 +37,8 @@ fn causes(recording: &Recording) -> Vec<String> {
     search.causes().into_iter().map(|cause| cause.removal.text.clone()).collect()
 }
 
-/// Given a fault that nobody notices, and a crash more than ten seconds later that it makes fatal, then both are named, and nothing
-/// that happened in between.
+/// Given a harmless fault that makes a crash fatal more than ten seconds later: the search names both, and none of the
+/// commands in between.
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_cause_long_before_its_effect_is_found() {

@@ -1,5 +1,8 @@
 //! Client operations take effect exactly once and get correct answers, on every replica that serves
 //! reads, while shards split and move.
+//!
+//! The tests cover puts, deletes and compare-and-sets that are retried across a split, and reads from followers. A scan
+//! across a split returns each key once, but it is not a snapshot: each of its parts is read at a different time.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

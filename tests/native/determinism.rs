@@ -1,5 +1,27 @@
 //! The same seed, options and commands give the same run: in any process, after any other run, and
 //! from a recording.
+//!
+//! Each source of nondeterminism is excluded and checked:
+//!
+//! - **Wall clock.** Time is virtual, in whole nanoseconds, and OpenRaft runs on our `AsyncRuntime`. A lint (`cargo
+//!   xtask check`) and OpenRaft's runtime suites check this.
+//! - **Threads and wake order.** There is one thread. Ready tasks run in wake order, or optionally in an order drawn
+//!   from the seed. The tests repeat a run, after another seed and in another process.
+//! - **Randomness.** There is one seed, and each decision has a named stream, so an extra draw does not shift the
+//!   others. The unit tests in `crates/runtime/src/runtime/` check this.
+//! - **Hash order.** A lint forbids `HashMap` and `HashSet`.
+//! - **Floating point.** Latencies and probabilities are integers. The digests are compared on every target.
+//! - **`usize` and byte order.** The digest covers structured events in fixed-width little-endian, and is compared on
+//!   64-bit and 32-bit targets.
+//! - **The page's frame rate.** The page passes durations, and many short steps give the same run as a long one.
+//! - **Commands between steps.** A recording stores each command with its time and the number of timers fired. A test
+//!   replays a recording with faults.
+//! - **Another build.** A recording names its source version, and its checkpoints show where another version diverges
+//!   (`sharing`).
+//!
+//! Only the four phases have fixed digests, in `tests/golden/digests.txt`. This module checks them natively, and
+//! `tests/browser/phases.rs` checks them in browsers. For swarm runs, `tests/page/digests.spec.js` compares a native
+//! build with a wasm build of the same sources.
 
 use std::time::Duration;
 
@@ -49,7 +71,7 @@ fn a_run_is_the_same_with_and_without_checkers() {
     assert!(unchecked.property_counts().is_empty());
 }
 
-/// What the test of the reference run's digests prints in another process.
+/// Runs the test of the reference run's digests in another process, and returns its output.
 fn reference_test_in_another_process(extra_draws: &str) -> String {
     let exe = std::env::current_exe().expect("a running test has a file");
     let mut command = std::process::Command::new(exe);

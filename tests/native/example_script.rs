@@ -1,4 +1,4 @@
-//! The example in the page's tab Script works in any run.
+//! The example in the page's Script tab works in any run.
 
 use std::time::Duration;
 
@@ -19,7 +19,7 @@ fn run_example(run: &mut Simulation, when: &str) {
     example().run(run, LIMIT).unwrap_or_else(|error| panic!("{when}: {error}"));
 }
 
-/// Given any phase and two runs of the example, then no command is refused.
+/// After any phase, the example can run twice without a refused command.
 #[test]
 fn the_example_runs_after_each_phase() {
     for seed in [7, 8, 9] {

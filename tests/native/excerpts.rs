@@ -1,4 +1,5 @@
-//! Cuts the code that the page shows for each caption of the four phases and the merge out of the sources of `core`.
+//! Extracts from the sources of `core` the code that the page shows beside each caption of the four phases and the
+//! merge. Planted bugs are left out.
 
 use std::fmt::Write as _;
 
@@ -10,7 +11,8 @@ use crate::golden::compare_with_golden;
 /// An excerpt has about ten to fifteen lines.
 const LINES: std::ops::RangeInclusive<usize> = 8..=16;
 
-/// A caption, its file in `core/src`, and its function. Then the pieces, each by some text of its first and of its last line.
+/// A caption, its file in `core/src`, its function, and the pieces to show. Each piece is identified by some text from
+/// its first and last lines.
 type Excerpt = (&'static str, &'static str, &'static str, &'static [(&'static str, &'static str)]);
 
 #[rustfmt::skip]

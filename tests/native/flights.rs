@@ -1,7 +1,8 @@
 //! Flight recordings of format 1, from five real processes with `shardscope cluster`.
 //!
-//! shard_b was split off and moved to n3, n4 and n5. Then n3, which led, was frozen for 3.2 s, and a write to shard_a took 2,153 ms. Then
-//! its successor n1 was killed, and a write took 1,916 ms. n1 restarted after 10 s. Both shards slept, and a write woke each.
+//! shard_b was split off and moved to n3, n4 and n5. Then n3, which led, was frozen for 3.2 s, and a write to shard_a
+//! took 2,153 ms. Then its successor n1 was killed, and a write took 1,916 ms. n1 restarted after 10 s. Both shards
+//! slept, and a write woke each.
 
 use std::fs::File;
 use std::io::Read as _;
@@ -50,7 +51,7 @@ fn each_outage_is_as_long_as_a_client_waited() {
 #[test]
 fn a_shard_that_moves_and_sleeps_has_no_faults_for_that() {
     let (faults, outages) = read("shard_b", &[1, 2, 3, 4, 5]);
-    // When n1 was killed, it was no member any more.
+    // n1 was no longer a member when it was killed.
     assert_eq!((&faults[..], outages.len()), (&FAULTS[..1], 1), "{outages:?}");
 }
 
@@ -61,8 +62,8 @@ fn a_leader_without_a_recording_still_ends_an_outage() {
     assert!(outages.iter().all(|ms| (1_700..2_500).contains(ms)), "{outages:?}");
 }
 
-/// These recordings are of another cluster. Its first leader, n2, was killed about 200 ms after its election, and nobody led for
-/// about 2.1 s.
+/// These recordings are of another cluster. Its first leader, n2, was killed about 200 ms after its election, and
+/// nobody led for about 2.1 s.
 #[test]
 fn a_leader_that_is_killed_soon_after_the_first_election_causes_an_outage() {
     let (faults, outages) = read("killed_early", &[1, 2, 3]);
@@ -86,7 +87,8 @@ fn no_sentence_contradicts_the_records_whichever_files_are_there() {
     }
 }
 
-/// Damages a file as disks and copies do: single bytes, a block of zeros, or a missing end. `used` are the positions of its records.
+/// Damages a file as disks and copies do: single bytes, a block of zeros, or a missing end. `used` are the positions of
+/// its records.
 fn damage(bytes: &mut Vec<u8>, used: &[usize], mut below: impl FnMut(usize) -> usize) {
     let at = used[below(used.len())];
     match below(3) {
@@ -96,8 +98,8 @@ fn damage(bytes: &mut Vec<u8>, used: &[usize], mut below: impl FnMut(usize) -> u
     }
 }
 
-/// Given one damaged file of three, then faults and outages can be missing, with a note, and none is invented. The variable `DAMAGES`
-/// sets the number of damaged files.
+/// If one of three files is damaged, the analysis may miss faults and outages, and says so, but it invents none.
+/// `DAMAGES` sets the number of rounds.
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_damaged_file_shows_nothing_that_did_not_happen() {
@@ -121,7 +123,7 @@ fn a_damaged_file_shows_nothing_that_did_not_happen() {
         recordings[node] = recording;
         let Ok(shown) = Incident::new(recordings) else { continue };
         let is_same = |shown_ns: u64, true_ns: u64| {
-            // What began earlier is shown from the start.
+            // Anything that began before the shown interval starts with it.
             let true_ns = (truth.start_ns + true_ns).max(shown.start_ns);
             (shown.start_ns + shown_ns).abs_diff(true_ns) < TOLERANCE_NS
         };

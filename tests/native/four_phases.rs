@@ -38,7 +38,7 @@ fn costs(cost: &PhaseCostView) -> String {
     )
 }
 
-/// What clients got in a phase, from its start to the start of the next one, or until now.
+/// Describes the throughput and latency of a phase, from its start to the start of the next one, or until now.
 fn operations_text(cost: &PhaseCostView) -> String {
     let PhaseCostView { operations, operations_per_second, latency_ns, latency_p99_ns, .. } = cost;
     let ms = |ns: &u64| format!("{}.{} ms", ns / 1_000_000, ns / 100_000 % 10);
@@ -112,9 +112,9 @@ fn the_digests_of_the_four_phases_are_up_to_date() {
     assert_eq!(reference::expected_digests().len(), 4);
 }
 
-/// With any of a hundred seeds: no operation fails, no outcome is unknown, and no property is
-/// violated. No key is unwritable for longer than six mean round trips in the split and eight in
-/// the migration. New learners interrupt nothing.
+/// With any of a hundred seeds: no operation fails, no outcome is unknown, and no property is violated. No key is
+/// unwritable for longer than six mean round trips in the split and eight in the migration. New learners interrupt
+/// nothing. The benchmark repeats this with a thousand seeds.
 #[test]
 fn the_four_phases_fail_no_operation_and_interrupt_writes_briefly() {
     for seed in 1..=100 {

@@ -1,4 +1,7 @@
 //! Replays of a recording with other seeds, as `cargo xtask replay` runs them.
+//!
+//! A replay can switch seeds at the start or at any later moment. The delays between commands stay the same, and so do
+//! the random choices before that moment.
 
 use std::time::Duration;
 

@@ -50,8 +50,8 @@ fn assert_outcome(scenario: &Scenario, seed: u64) {
     }
 }
 
-/// After each step or only once: the checkers find the same violation at the same event, after as
-/// many comparisons.
+/// Whether they run after each step or only once, the checkers find the same violation at the same event, after the
+/// same number of comparisons.
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn violations_do_not_depend_on_how_often_the_checkers_run() {

@@ -25,7 +25,7 @@ pub(crate) fn compare_with_golden(name: &str, text: &str) {
     }
 }
 
-/// Whether outdated files are to be written again.
+/// Whether outdated files should be regenerated.
 pub(crate) fn is_renewing() -> bool {
     std::env::var_os("UPDATE_GOLDEN").is_some()
 }

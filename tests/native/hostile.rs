@@ -18,7 +18,7 @@ const TIMERS: u64 = 1_500;
 static RECORDED: LazyLock<String> =
     LazyLock::new(|| run_seed(5, Duration::from_millis(500)).recording.to_text());
 
-/// A value that may cause trouble in the place of another one.
+/// A value that may cause trouble when it replaces another one.
 fn hostile_value() -> impl Strategy<Value = Value> {
     prop_oneof![
         Just(json!(0)),

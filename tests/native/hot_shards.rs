@@ -1,5 +1,7 @@
-//! Placement proposes or makes splits of hot shards, and balances the nodes, also if one crashes
-//! meanwhile.
+//! Placement splits hot shards into halves of similar load, or only proposes the split. It balances leaders and
+//! replicas over the nodes and then stops, even if a node crashes meanwhile.
+//!
+//! The balancer does not know distances, so it may move a leader to a far node.
 
 use std::time::Duration;
 

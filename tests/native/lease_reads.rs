@@ -1,4 +1,8 @@
 //! The risk of lease reads: a lease survives the restart of a follower, but not a jump of its clock.
+//!
+//! Reads that a quorum confirms (ReadIndex, the default) are never stale. Lease reads also stay correct if the leader
+//! is removed (`scenarios::transfer`), but a forced election can make them stale. The page plays a clock jump as
+//! `#scenario=stale-lease-read`.
 
 use std::time::Duration;
 
@@ -11,8 +15,7 @@ const KEY: Key = Key(1);
 /// Much longer than a write and a read take.
 const LIMIT: Duration = Duration::from_secs(60);
 
-/// Three replicas on three nodes, and one client, which reads from another replica than the leader
-/// that it knows.
+/// Three replicas on three nodes, and one client that avoids the leader it knows when it reads.
 fn options(seed: u64, read_policy: ReadPolicy) -> Options {
     let read_from = ReadFrom::Follower;
     Options { nodes: 3, clients: 1, read_policy, read_from, ..Options::seeded(seed) }
@@ -27,8 +30,8 @@ enum Followers {
     SkipTheLease,
 }
 
-/// Isolates a leader that has a lease from both followers. They elect a new leader, which accepts a write. Then the client
-/// reads from the old leader. Returns the violations.
+/// Isolates a leader that has a lease from both followers. They elect a new leader, which accepts a write. Then the
+/// client reads from the old leader. Returns the violations.
 fn run(options: &Options, followers: Followers) -> Vec<Violation> {
     let [n1, n2, n3] = [1, 2, 3].map(NodeId);
     let mut simulation = Simulation::new(options).expect("valid");

@@ -1,6 +1,21 @@
 //! The public paths of earlier versions still exist, and old methods still do what they did.
 //!
 //! Crates that this package does not depend on have an `old_paths.rs` among their own tests.
+//!
+//! A public name that changes stays as a deprecated alias, and these tests fail to compile if an old path is removed.
+//! They and `stable_api` also call some of the old methods. These are the known exceptions:
+//!
+//! - The enums of messages, commands, entries and events, such as `Message`, `EventKind` and `Handover`, gain variants.
+//!   A `match` on them needs a wildcard arm.
+//! - `Options`, `PlacementConfig` and `ShardView` gain fields. Their literals need `..Default::default()`.
+//! - `shardscope-core` uses the types of OpenRaft 0.10.2. `Rpc` and `RaftReply` contain the `VoteRequest` and
+//!   `AppendEntriesResponse` of `raft::message`, which have the fields and variants of those in alpha.37. `Connection`
+//!   implements `RaftNetworkV2` instead of the `GroupRouter` of `openraft-multi`.
+//! - The helper package `shardscope-cli` is named `shardscope-io`, and its `media_type` is in `shardscope-page-server`.
+//! - The server's `node::run` and `placement::run` return `Ok(())` after a stop. Earlier versions never returned `Ok`.
+//! - Code written for the first release may need changes that no alias can avoid. That release has other message
+//!   variants, some other fields and signatures, 16-bit client ids, and other methods on the wasm class. It also
+//!   exposes eleven internals of `shardscope-core` that are gone, such as `replica::Replica`.
 #![allow(deprecated, reason = "the deprecated names are what is tested")]
 
 use std::time::Duration;

@@ -47,9 +47,9 @@ const MARKS: &[(&str, &str, &str)] = &[
 /// What a scenario improves.
 #[derive(Clone, Copy)]
 enum Figure {
-    /// Answers a second.
+    /// Throughput, in operations per second.
     Rate,
-    /// How long one client waits, in milliseconds.
+    /// The latency of one client, in milliseconds.
     Latency { client: u64 },
 }
 

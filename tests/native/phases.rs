@@ -35,7 +35,7 @@ fn unmet(run: &mut Simulation, phase: u8) -> String {
     run.view().phase.waiting_for
 }
 
-/// Given a crashed machine that holds no data, then phase 2 completes, and phase 3 waits until it is back.
+/// If a node without data has crashed, phase 2 completes, and phase 3 waits until the node is back.
 #[test]
 fn no_phase_waits_for_a_node_that_it_does_not_need() {
     for (node, seed) in [(5, 7), (4, 8), (5, 9)].map(|(node, seed)| (NodeId(node), seed)) {
@@ -55,8 +55,7 @@ fn no_phase_waits_for_a_node_that_it_does_not_need() {
     run_next(&mut run, 2);
 }
 
-/// Given options with which the shard never becomes hot, then phase 1 completes all the same, and the others
-/// follow.
+/// If the options keep the shard from becoming hot, phase 1 still completes, and the others follow.
 #[test]
 fn the_first_phase_ends_without_a_hot_shard() {
     let finds = SCENARIOS.iter().find(|scenario| scenario.finds.is_some());
@@ -107,7 +106,7 @@ fn a_phase_that_cannot_end_says_why_and_what_helps() {
     run.run_until(Condition::Phase(2), LIMIT).expect("that is what the phase waited for");
 }
 
-/// Given a shard that a command has split, then the phase that would split it is refused, and changes nothing.
+/// If a command has already split the shard, the phase that would split it is refused and changes nothing.
 #[test]
 fn a_phase_is_refused_if_a_command_has_split_its_shard() {
     for key in [51, 151] {

@@ -34,7 +34,7 @@ fn plan(incident: &str) -> ReplayPlan {
     ReplayPlan::from_run(&run(&script))
 }
 
-/// Another seed of an incident, without a countermeasure and with it.
+/// Replays an incident with another seed, without a countermeasure and with it.
 fn compare(incident: &str, name: &str) -> [MeasuredReplay; 2] {
     let plan = plan(incident);
     let measure = plan.countermeasures().into_iter().find(|measure| measure.name == name);
@@ -63,7 +63,7 @@ fn the_worked_examples_are_up_to_date_and_their_scripts_repeat_them() {
     for name in INCIDENTS {
         let (original, kept) = (run(&read(&format!("{name}.txt"))), read(&format!("{name}.md")));
         let report = Report::of(&original, &ReplayFindings::default(), None);
-        // The rest of a report takes hundreds of replays, so it is only written again with these lines.
+        // The rest of a report takes hundreds of replays, so it is regenerated only when these lines change.
         let text = report.to_markdown();
         if let Some(line) = text.lines().find(|line| !kept.contains(line)) {
             assert!(is_renewing(), "run `cargo xtask renew`: {name}.md lacks {line}");

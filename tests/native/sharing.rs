@@ -32,7 +32,7 @@ fn by_another_build(recording: &Recording) -> Recording {
     Recording { build, ..recording.clone() }
 }
 
-/// The run reports since when it differs, if it does.
+/// If the run diverges, it reports the last checkpoint that still matched.
 #[test]
 fn a_recording_of_another_build_replays_up_to_the_first_difference() {
     let ours = with_a_crash().recording();
@@ -118,8 +118,8 @@ fn the_exported_rust_test_is_up_to_date() {
     compare_with_golden("copied_test.rs", &recording.to_rust_test_with(assertions));
 }
 
-/// `stable_api` compiles and runs this file, which the first version exported. A digest holds for one engine only, so the
-/// last one is that of this engine.
+/// `stable_api` compiles and runs this file, which the first version exported. A digest holds for one engine only, so
+/// the last one is that of this engine.
 #[test]
 fn the_digest_in_the_older_rust_test_is_up_to_date() {
     let file = include_str!("../golden/copied_test_0_1.rs");

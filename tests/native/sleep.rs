@@ -1,4 +1,12 @@
-//! Idle shards sleep and cost nothing. Any request wakes them.
+//! Idle shards sleep, and any request wakes them.
+//!
+//! A shard without requests falls asleep once every replica that its leader can reach has applied the whole log. It
+//! then has no timer, sends no messages and keeps no raft group in memory. A replica with a stuck disk keeps its shard
+//! awake, because a sleeping leader would not send it the missing entries.
+//!
+//! The next request waits until the leader is elected again, and succeeds at the first attempt. The election is needed
+//! because OpenRaft does not let a raft start as a leader. If the leader's node fails, the shard gets a new leader
+//! within 4 s with the default options (property `T2`).
 
 use std::time::Duration;
 
@@ -136,8 +144,8 @@ fn a_read_from_a_follower_wakes_its_leader() {
     assert_safe(&simulation);
 }
 
-/// If the leader's node crashes, is isolated or freezes, a write succeeds as soon as in an awake
-/// shard, whether it comes at once or later.
+/// If the leader's node crashes, is isolated or freezes, a write succeeds as quickly as in an awake shard, whether it
+/// is sent at once or later.
 #[test]
 fn a_sleeping_shard_replaces_a_lost_leader_in_time() {
     let gone =
@@ -172,8 +180,7 @@ fn a_short_restart_of_a_sleeping_leader_does_not_delay_the_election() {
     }
 }
 
-/// The leader's messages still reach the others. They elect a new leader as soon as if the old one had
-/// crashed.
+/// The leader's messages still reach the others. They elect a new leader as quickly as they would after a crash.
 #[test]
 fn a_sleeping_leader_that_hears_nobody_is_replaced() {
     for seed in 1..=6 {

@@ -355,7 +355,7 @@ fn errors_are_values() {
     assert!(Goal::Steps(5).lies_ahead_of(&Moment::default()));
 }
 
-/// The view of a cluster that is not simulated is made of these.
+/// The view of a real cluster is built from these types.
 #[test]
 fn a_view_is_made_of_facts_from_anywhere() {
     let space = KeyRange::inclusive(1, 200);

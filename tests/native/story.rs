@@ -1,4 +1,5 @@
-//! At the moment of each caption of the four phases, the view shows what it says, whatever the seed.
+//! When a caption of the four phases appears, the view shows what the caption says. This is checked for phases 2 to 4,
+//! with eight seeds and without faults.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

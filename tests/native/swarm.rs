@@ -1,4 +1,8 @@
 //! The swarm: its runs pass and check enough, and a seed or a recording determines a run completely.
+//!
+//! Shards split, merge and move under random faults. All properties must hold, and the cluster must recover afterwards.
+//! CI runs 60 seeds. The nightly tests run 200, which together must use every kind of fault, and 500 more with `cargo
+//! xtask swarm`.
 
 use std::time::Duration;
 
@@ -8,7 +12,7 @@ use shardscope_tools::swarm::{BatchConfig, RunSettings, SwarmBatch, run_seed};
 const LENGTH: Duration = Duration::from_secs(2);
 /// Every property must make at least this many comparisons in two hundred runs.
 const COMPARISONS_MIN: u64 = 10;
-/// The sentence checker must compare at least this many claims for each look at a run.
+/// The sentence checker must compare at least this many claims each time it samples a run.
 const CLAIMS_PER_LOOK_MIN: u64 = 30;
 
 /// Runs seeds in all modes, and asserts that they pass. That includes what the page would say about them.

@@ -1,4 +1,4 @@
-//! What the page says is true, also in runs that no scenario has.
+//! The page's statements are true, even in runs that no built-in scenario covers.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ const LIMIT: Duration = Duration::from_secs(30);
 const MS: u64 = 1_000_000;
 const SEEDS: [u64; 3] = [7, 8, 21];
 
-/// A run after a script, whose lines are separated by `;`.
+/// Runs a script whose lines are separated by `;`.
 fn run_with(options: &Options, script: &str) -> Simulation {
     let mut run = Simulation::new(options).expect("valid options");
     let lines: Vec<&str> = script.split(';').map(str::trim).collect();
@@ -26,14 +26,14 @@ fn run(seed: u64, script: &str) -> Simulation {
     run_with(&Options::seeded(seed), script)
 }
 
-/// The headline without its marks, and what it states.
+/// The headline without its markup, and its statement.
 fn headline(view: &View) -> (String, Option<&Statement>) {
     let shown = view.captions.iter().filter(|caption| caption.told_ns.is_some());
     let newest = shown.max_by_key(|caption| caption.told_ns).expect("there is a headline");
     (newest.say.replace("**", ""), newest.statement.as_ref())
 }
 
-/// Why a shard cannot be written, as the inspector says it.
+/// The inspector's explanation of why a shard is not writable.
 fn why(view: &View) -> &str {
     let why = view.whys.iter().find(|why| why.question == "Why is shard_a unavailable for writes?");
     &why.expect("it is asked").answer
@@ -43,8 +43,8 @@ fn outcomes(plan: &ReplayPlan) -> Vec<ReplayOutcome> {
     (7..17).map(|seed| plan.replay(seed).expect("valid options")).collect()
 }
 
-/// Given a link that is cut for five seconds and a leader that steps down after it is healed, then the outage is as long
-/// as keys could not be written, everywhere.
+/// Given a link that is cut for five seconds, and a leader that steps down after the link heals: every panel reports
+/// only the time in which keys were unwritable.
 #[test]
 fn an_outage_is_never_counted_across_a_time_in_which_keys_could_be_written() {
     for seed in SEEDS {
@@ -69,7 +69,7 @@ fn an_outage_is_never_counted_across_a_time_in_which_keys_could_be_written() {
     }
 }
 
-/// Given a stale read long after the last fault, then replays go on until it happens again.
+/// If a stale read comes long after the last fault, replays run long enough to reproduce it.
 #[test]
 fn replays_find_the_violation_of_the_run() {
     let script = "write 42 1; wait 100 ms; set_clock n2 offset_ns=5s drift_ppm=0; set_clock n3 \
@@ -82,7 +82,7 @@ fn replays_find_the_violation_of_the_run() {
     assert_eq!((summary.counted, summary.violated), (10, 10));
 }
 
-/// Given two full disks, then no write is possible to the end, and every place says why.
+/// Two full disks block writes until the end of the run, and every panel gives the reason.
 #[test]
 fn an_outage_that_does_not_end_has_a_cause_and_no_length() {
     for seed in SEEDS {
@@ -105,8 +105,8 @@ fn an_outage_that_does_not_end_has_a_cause_and_no_length() {
     }
 }
 
-/// Given a rolling restart during a split, when each leader hands over before it stops, then no outage takes as long
-/// as an election.
+/// Given a rolling restart during a split, when each leader hands over before it stops, then no outage lasts as long as
+/// an election.
 #[test]
 fn handing_over_before_each_stop_avoids_the_outage() {
     let script = "phase 1; wait 500 ms; crash n3; after 300 ms split shard_a 101; after 300 ms restart n3; \
@@ -129,7 +129,7 @@ fn handing_over_before_each_stop_avoids_the_outage() {
     assert!(compared.after.median_ns < Some(500 * MS), "{compared:?}");
 }
 
-/// Given a leader whose disk is stuck, then it hands over, and its replica keeps its keys on the page.
+/// A leader whose disk is stuck hands over, and the page still shows the keys of its replica.
 #[test]
 fn a_replica_on_a_stuck_disk_keeps_its_data() {
     // With some seeds the handover takes so long that the headline is about that outage.
@@ -142,7 +142,7 @@ fn a_replica_on_a_stuck_disk_keeps_its_data() {
     assert_eq!(headline(&view).0, "The disk of n1 is stuck. Writes still succeed.");
 }
 
-/// Given a shard whose nodes are all down, then the page still shows it, and says that its keys cannot be written.
+/// If all nodes of a shard are down, the page still shows the shard, and says that its keys are unwritable.
 #[test]
 fn a_shard_does_not_vanish_with_its_nodes() {
     let view =
@@ -156,7 +156,7 @@ fn a_shard_does_not_vanish_with_its_nodes() {
     assert_eq!(said, "Keys 101–200 cannot be written: n4 and n5 are down.");
 }
 
-/// Given faults that nobody notices, then the headline names them and who leads is not "cut off".
+/// The headline names faults that affect no client, and does not describe the leader as "cut off".
 #[test]
 fn a_harmless_fault_is_named_for_what_it_is() {
     let said =
@@ -200,8 +200,8 @@ fn a_harmless_fault_is_named_for_what_it_is() {
     );
 }
 
-/// Given a crash that stops one of two shards, then a client that was served before it counts neither for the latency
-/// nor for the load of the other one.
+/// Given a crash that stops one of two shards: a client that was served before the crash counts towards neither the
+/// latency nor the load of the other shard.
 #[test]
 fn one_latency_is_measured_everywhere() {
     let script = "phase 1; phase 2; phase 3; phase 4; wait 2 s";
@@ -226,7 +226,7 @@ fn an_outage_has_one_definition() {
     check_sentences(&recording, 20).assert_passed(600, "a crash");
 }
 
-/// Given faults at the same moment, then an outage belongs only to those that can have caused it.
+/// Of several simultaneous faults, only those that could have caused an outage are blamed for it.
 #[test]
 fn an_outage_is_blamed_on_a_fault_that_can_have_caused_it() {
     let hit = |script: &str| -> Vec<(String, Option<(u64, u64)>)> {
@@ -237,7 +237,7 @@ fn an_outage_is_blamed_on_a_fault_that_can_have_caused_it() {
         panic!("two faults");
     };
     assert_eq!((placement.1, n1.1), (None, Some((1, 200))));
-    // n1 leads shard_a, and only n4 and n5 have copies of shard_b.
+    // n1 leads shard_a, and only n4 and n5 have replicas of shard_b.
     let [n1, n4] = &hit("phase 4; crash n1; crash n4; wait 3 s")[..] else { panic!("two faults") };
     assert_eq!((n1.1, n4.1), (Some((1, 100)), Some((101, 200))));
     let [disk, clients, pause] = &hit(
@@ -248,7 +248,7 @@ fn an_outage_is_blamed_on_a_fault_that_can_have_caused_it() {
     assert_eq!((disk.1, clients.1, pause.1), (None, None, Some((1, 200))));
 }
 
-/// Given links so bad that no request succeeds, then the headline does not call that harmless.
+/// If links are so lossy that no request succeeds, the headline does not call the fault harmless.
 #[test]
 fn a_shard_that_answers_nobody_is_not_called_writable() {
     let lossy =
@@ -260,8 +260,7 @@ fn a_shard_that_answers_nobody_is_not_called_writable() {
     assert!(said.contains("cannot be written"), "{said}");
 }
 
-/// Given an election that somebody orders while a clock is wrong, or after another fault is over, then its short pause is
-/// the effect of neither.
+/// The short pause of a forced election is blamed neither on a wrong clock nor on a fault that has ended.
 #[test]
 fn an_ordered_election_is_nobodys_fault() {
     for fault in
@@ -280,8 +279,8 @@ fn an_ordered_election_is_nobodys_fault() {
     }
 }
 
-/// Given faults that leave no majority only together, then each of them has its part in the outage, also if the last one
-/// came when keys could not be written already.
+/// If several faults together cost the quorum, each is blamed for the outage, even one that began when the keys were
+/// already unwritable.
 #[test]
 fn an_outage_belongs_to_all_faults_that_left_no_majority() {
     for script in [
@@ -297,8 +296,8 @@ fn an_outage_belongs_to_all_faults_that_left_no_majority() {
     }
 }
 
-/// Given a leader that freezes, and then its successor, then a quorum is up all the time, but no client is late: each of
-/// the two elections takes its time.
+/// If a leader freezes and then its successor does, a quorum is up throughout. No client counts as late, because each
+/// of the two elections gets the full time limit.
 #[test]
 fn two_elections_in_a_row_are_no_violation() {
     let script = "phase 1; wait 500 ms; pause n1; after 2 s resume n1; after 100 ms pause n2; after 2 s \
@@ -308,7 +307,7 @@ fn two_elections_in_a_row_are_no_violation() {
     }
 }
 
-/// Given a fault at the very end of a phase, then replays wait for that end once, and all of them count.
+/// If a fault comes at the very end of a phase, replays wait for the end of the phase only once, and all of them count.
 #[test]
 fn replays_of_a_fault_at_the_end_of_a_phase_count() {
     let run = run(
@@ -319,7 +318,7 @@ fn replays_of_a_fault_at_the_end_of_a_phase_count() {
     assert_eq!((summary.counted, summary.refused), (10, 0));
 }
 
-/// Given a leader that crashes in the moment of a split, then the outage that follows is the effect of the crash.
+/// If the leader crashes at the moment of a split, the outage that follows is blamed on the crash.
 #[test]
 fn a_crash_during_a_split_has_an_outage() {
     let scenario = Scenario::named("crash-in-split").expect("it is built in");
@@ -334,7 +333,7 @@ fn a_crash_during_a_split_has_an_outage() {
     }
 }
 
-/// Given a raft that waits for its disk while its state machine goes on, then the page shows what it has applied.
+/// If a raft waits for its disk while its state machine keeps applying, the page shows the current applied index.
 #[test]
 fn the_applied_index_is_shown_while_a_raft_waits_for_its_disk() {
     let script = "phase 1; hold_apply n3 shard_a; wait 300 ms; hold_disk n3; elect n3 shard_a; wait 10 ms; release_apply n3 shard_a; wait 10 ms";
@@ -348,7 +347,7 @@ fn the_applied_index_is_shown_while_a_raft_waits_for_its_disk() {
     assert_eq!(shown, last);
 }
 
-/// Given a leader that loses a split in a crash and restarts at once, then it lacks the new shard, but has no fault.
+/// A leader that loses a split in a crash and restarts at once lacks the new shard, but is not shown as faulty.
 #[test]
 fn a_node_that_has_yet_to_apply_a_split_is_not_called_faulty() {
     let run = run(

@@ -24,7 +24,7 @@ fn undo(session: &mut Session) -> Option<Vec<String>> {
     Some(commands.iter().map(|timed| Script::format_command(&timed.command)).collect())
 }
 
-/// Given several commands, then each undo takes one back, until only the start of the run is left.
+/// Each undo reverts one command, until only the start of the run is left.
 #[test]
 fn each_undo_takes_one_command_back() {
     for seed in [7, 8] {

@@ -103,7 +103,8 @@ impl World {
     }
 
     /// Triggers `node`'s election timeout until it leads. The other replicas refuse to vote until the old leader's
-    /// lease has expired. If a campaign leaves its log behind, it waits until another leader has repaired that.
+    /// lease has expired. If there is no leader and the node's log is behind, it waits for another leader to bring the
+    /// log up to date.
     pub(crate) fn elect(&mut self, shard: ShardId, node: NodeId) {
         for _ in 0..100 {
             let last_log = |node| self.replica(node, shard).map(|replica| replica.last_log);

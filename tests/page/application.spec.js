@@ -1,4 +1,4 @@
-// An application of one's own in the page: a small one of the crate openraft-simulator, whose test runs with SHOW.
+// A user's application in the page. The tests use a small one from the crate openraft-simulator, run with SHOW.
 
 import { execFile, spawn } from 'node:child_process';
 import { mkdtemp } from 'node:fs/promises';
@@ -24,7 +24,7 @@ const TEST = [
   '--exact',
 ];
 
-/** What ends the processes of a test, and the errors of its pages. */
+/** The functions that end a test's processes, and the errors of its pages. */
 /** @type {(() => unknown)[]} */
 let ends = [];
 /** @type {string[]} */
@@ -200,7 +200,7 @@ test('a failure opens from a file, without its test', async ({ browser }) => {
   await expect(page.locator('#violation')).toContainText(
     /fails here.* forgot its vote in a restart/,
   );
-  // A failure is no event, so the causes of the last event before it are not its causes.
+  // A failure is not an event, so it does not inherit the causes of the event before it.
   await button(page, 'Show the event').click();
   const failure = page.locator('#events .violation');
   await failure.getByRole('button').click();

@@ -3,7 +3,7 @@
 import { expect, test } from '@playwright/test';
 
 const LONGEST = 200;
-/** Memory around what is copied. */
+/** The number of guard bytes around the copied range. */
 const AROUND = 8;
 
 test('memcpy copies any length at any alignment, and nothing else', async ({ request }) => {

@@ -1,4 +1,5 @@
-// The page's engine repeats native runs of the same sources exactly: swarm runs with every fault, and replays with other seeds.
+// The page's engine repeats native runs of the same sources exactly: swarm runs with every fault, and replays with
+// other seeds.
 
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';

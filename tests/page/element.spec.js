@@ -1,5 +1,5 @@
-// The npm package with the element `<shard-scope>`: packed, installed into an empty folder, and used by a page with a strict content policy.
-// `cargo xtask test page` builds the page as one file and sets SHARDSCOPE_SINGLE.
+// The npm package with the element `<shard-scope>`: packed, installed into an empty folder, and used by a page with a
+// strict content policy. `cargo xtask test page` builds the page as one file and sets SHARDSCOPE_SINGLE.
 
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,7 +15,7 @@ import { expect, test } from '@playwright/test';
 /** @import { ShardScopeElement } from '../../web/element/types.d.ts' */
 
 const PACKAGE = fileURLToPath(new URL('../../web/element', import.meta.url));
-/** What slides would do with the element's events. */
+/** Handles the element's events as a slide deck would. */
 const SCRIPT = `import './node_modules/shardscope/shard-scope.js';
 const [element] = document.getElementsByTagName('shard-scope');
 for (const type of ['phase', 'violation', 'time'])
@@ -141,7 +141,7 @@ test('slides go through a scenario caption by caption', async ({ page, baseURL }
   await call(page, 'seek', '2s');
   await showsNext('elect a new leader');
   await showsNext('find the new leader');
-  // It goes on from the caption that is shown, also if the run has been further.
+  // It continues from the caption that is shown, even if the run has been further.
   await call(page, 'seek', '2s');
   await expect(inside.getByTestId('time')).toHaveText(/^(2\.0|1\.9)\d+\ss$/);
   await showsNext('elect a new leader');
@@ -197,7 +197,7 @@ test('the page ignores messages of others', async ({ page, baseURL }) => {
     for (const target of [window, ...Array.from(window.frames)])
       target.postMessage({ shardscope: 'play' }, '*');
   };
-  // A frame that was told another origin.
+  // A frame that is configured with a different origin.
   await page.locator('shard-scope').evaluate((element) => {
     const frame = element.shadowRoot?.querySelector('iframe');
     if (frame) frame.src = frame.src.replace(/embed=[^&]*/, 'embed=https://example.org');

@@ -16,11 +16,11 @@ import {
 
 /** @import { Page } from '@playwright/test' */
 
-/** At how many moments, 40 ms apart, tests look at the notes. */
+/** The number of moments, 40 ms apart, at which tests read the notes. */
 const MOMENTS = 25;
 
 /**
- * The notes about clients, and whether each has its place for itself.
+ * The notes about clients, and whether each fits in the picture without covering a client.
  * @param {Page} page
  */
 function notesIn(page) {
@@ -180,7 +180,7 @@ for (const width of [1440, 375]) {
 }
 
 test('notes stay inside the scene and beside the clients, wherever they wait', async ({ page }) => {
-  // Clients do not glide, so that they can be measured.
+  // Turns off the clients' animation, so that their positions can be measured.
   await page.emulateMedia({ reducedMotion: 'reduce' });
   await open(page);
   await runPhases(page, 4);

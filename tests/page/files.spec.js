@@ -50,11 +50,11 @@ async function openFile(page, text) {
 
 /** The margin of an exported picture, and the size of the squares that are compared, in pixels of the page. */
 const [MARGIN, SQUARE] = [16, 4];
-/** How much the mean colour of a square may differ, of 255: letters are smoothed differently in a picture. */
+/** How much the mean colour of a square may differ, out of 255. Text is antialiased differently in a picture. */
 const TOLERANCE = 24;
 
 /**
- * In how many squares an exported picture differs from the page.
+ * The number of squares in which an exported picture differs from the page.
  * @param {Page} page
  * @param {string} name
  * @param {string} shown what the picture shows
@@ -222,7 +222,7 @@ test('one chooses what must hold in the Rust test', async ({ page }) => {
   await button(page, 'Share').click();
   await page.getByText('What must hold in the Rust test').click();
   const choice = (/** @type {string} */ name) => page.getByRole('checkbox', { name });
-  // What held in this run is chosen already.
+  // The assertions that held in this run are preselected.
   await expect(choice('no property is violated')).toBeChecked();
   await expect(choice('no shard is unavailable for more than')).toBeChecked();
   await expect(choice('no operation fails')).toBeChecked();

@@ -1,4 +1,4 @@
-// The signs in the scene and the timeline explain themselves where they are.
+// The symbols in the scene and the timeline have hints that explain them in place.
 
 import { button, expect, open, select, test } from './scope.js';
 

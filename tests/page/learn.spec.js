@@ -199,7 +199,7 @@ test('on a phone, the gallery has one column', async ({ page }) => {
 });
 
 /**
- * Goes back through all captions: none moves the button under it.
+ * Steps back through all captions, and checks that the button below them never moves.
  * @param {import('@playwright/test').Page} page
  */
 async function expectButtonStays(page) {

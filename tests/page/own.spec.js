@@ -1,4 +1,4 @@
-// Scripts of one's own: captions, saved scenarios, links and files; and what a reload keeps.
+// The user's own scripts: captions, saved scenarios, links and files; and what survives a reload.
 
 import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
@@ -295,7 +295,7 @@ test('what one does by hand becomes a script with short times, which can be chan
   await openTab(page, 'Script');
   await button(page, 'This run so far').click();
   await expect(editor).toHaveValue('phase 1\n');
-  // It is written on while nobody changes it.
+  // The script keeps following the run until the user edits it.
   await button(page, 'Crash n3').click();
   await expect(editor).toHaveValue(/^phase 1\nat \d\.\d{1,3} s crash n3\n$/);
   await page.getByLabel('Commands, each with an example').selectOption('restart n1');

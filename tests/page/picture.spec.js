@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { button, expect, open, openTab, runPhases, test } from './scope.js';
 import { animation, frameOf } from './webp.js';
 
-/** The greatest size of the animation, so that the README loads quickly. */
+/** The maximum size of the animation, so that the README loads quickly. */
 const BYTES_MAX = 400_000;
 const QUALITY = 0.4;
 /** The stops of the story that it shows, and for how many milliseconds. */

@@ -1,4 +1,4 @@
-// The Report panel: what users felt, what caused it, and what would have helped; on the page and as files.
+// The Report panel: the impact of an outage, its cause, and what would have helped; on the page and as files.
 
 import { readFile } from 'node:fs/promises';
 import { pathToFileURL } from 'node:url';

@@ -49,12 +49,12 @@ export async function open(page, address = '?speed=100') {
   await expect(page.locator('body')).toHaveAttribute('data-ready', 'true');
 }
 
-/** The names of the one button: they are followed by what it will do. */
+/** The labels of the main button. Each is followed by a description of its effect. */
 const PREFIXES = ['Next phase', 'Break something', 'Fix it', 'What else can happen?'];
 
 /**
  * @param {Page} page
- * @param {string} name its whole accessible name; for the one button, how it begins
+ * @param {string} name its whole accessible name; for the main button, its prefix
  */
 export function button(page, name) {
   return PREFIXES.includes(name)

@@ -1,4 +1,4 @@
-// The user's actions in quick succession: each one acts on what those before it have left.
+// User actions in quick succession: each one acts on the result of those before it.
 
 import { expect, test } from '@playwright/test';
 

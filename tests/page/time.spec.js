@@ -207,7 +207,7 @@ test('a run is compared with another seed', async ({ page }) => {
 test('a comparison says of each run only what happened in it', async ({ page }) => {
   const rows = page.locator('#panel-compare tbody tr');
   const successors = rows.filter({ hasText: /n[23] leads/ });
-  // Looks for a seed with which another node takes over than with the next one.
+  // Looks for two consecutive seeds with which different nodes take over.
   for (let seed = 7; seed < 27 && (await successors.count()) !== 2; seed += 1) {
     await open(page, `?speed=100&seed=${seed}`);
     await select(page, 'node:1');
@@ -395,7 +395,7 @@ test('the run as a script does the same again, at rounded times', async ({ page 
   await expect(page.locator('#script-text')).toHaveValue(
     new RegExp(`^phase 1\\nat [\\d.]+ s phase 2\\nat ${crashedMs / 1000} s crash n3\\n$`),
   );
-  // An edited script is not written again. The reset keeps the old run from passing for the new one.
+  // An edited script is not overwritten. The reset keeps the old run from being mistaken for the new one.
   await page.locator('#script-text').press('End');
   await page.locator('#script-text').press('Enter');
   await button(page, 'Reset').click();

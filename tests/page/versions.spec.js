@@ -1,4 +1,5 @@
-// Links of earlier versions: they replay exactly only on the engine that made them, which a published page keeps in `v/…/`.
+// Links of earlier versions: they replay exactly only on the engine that made them, which a published page keeps in
+// `v/…/`.
 
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';

@@ -1,7 +1,10 @@
 //! The checkers find every planted bug, in a short script that provokes it.
 //!
-//! A script says what happens and leaves the timing to the seed, so a change of behaviour needs no new script. To see a run:
-//! add `option plant = NAME` to its file, and give that to `cargo xtask replay --planted`.
+//! A script says what happens and leaves the timing to the seed, so a change of behaviour needs no new script. To see a
+//! run: add `option plant = NAME` to its file, and give that to `cargo xtask replay --planted`.
+//!
+//! Each bug must be found within 100 seeds, no script may violate a property without its bug, and every property must
+//! find at least one bug. `cargo xtask verify` checks that the swarm finds the bugs too.
 #![cfg(not(target_arch = "wasm32"))]
 // The test runner captures what the standard macros print.
 #![allow(clippy::print_stdout)]
@@ -14,9 +17,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use cases::CASES;
 use shardscope_sim::{Options, Plant, Run, ScriptFile, SeekTarget, Simulation, StopConditions};
 
-/// In place of a property: the script waits for something that does not happen.
+/// Used in place of a property id if the script waits for something that never happens.
 const NEVER_ENDS: &str = "the script never ends";
-/// In place of a property: the run does not start.
+/// Used in place of a property id if the run does not start.
 const REFUSED: &str = "the options are refused";
 
 /// A bug must be found within this many seeds. The test prints how many it took.
@@ -28,7 +31,8 @@ const SLICE_NS: u64 = 100_000_000;
 /// Every script ends earlier, unless it waits for something that does not happen.
 const LIMIT_NS: u64 = 90_000_000_000;
 
-/// What is wrong with a run: the ids of violated properties, or a sentence. Stops as soon as that includes `wanted`.
+/// Runs a script, and returns its failures: the ids of violated properties, or a message. Stops as soon as they include
+/// `wanted`.
 fn failures(script: &str, plant: Option<Plant>, seed: u64, wanted: &str) -> BTreeSet<String> {
     let path = format!("{}/plants/scripts/{script}.txt", env!("CARGO_MANIFEST_DIR"));
     let text = std::fs::read_to_string(path).expect(script);
@@ -72,7 +76,7 @@ fn assert_found(plant: Plant, script: &str, found_by: &[&str]) {
     }
 }
 
-/// So it is the bug that fails a run, and not its script.
+/// This shows that the bug fails a run, and not the script.
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn the_scripts_pass_without_a_bug() {
@@ -97,7 +101,7 @@ fn every_planted_bug_has_a_script() {
     assert_eq!(Plant::ALL.iter().find(has_none), None, "add it to tests/plants/cases.rs");
 }
 
-/// A checker that has never failed may be unable to.
+/// A checker that has never reported a violation may be unable to detect one.
 #[test]
 fn every_property_has_a_planted_bug() {
     let properties = Simulation::new(&Options::default()).expect("valid").property_counts();

@@ -1,4 +1,4 @@
-//! OpenRaft's own suites, run on the core's runtime and storage: natively, and in browsers.
+//! Runs OpenRaft's own suites on the core's runtime and storage: natively, in Chrome, and nightly in Firefox.
 
 use openraft::testing::log::{StoreBuilder, Suite};
 use openraft::{AsyncRuntime, StorageError};

@@ -77,8 +77,8 @@ fn data_survive_a_split_a_move_a_killed_leader_and_a_full_restart() {
     assert_eq!(cluster.run(&["get", "150"]), "none");
 }
 
-/// Given processes that are stopped as a system stops them: they close their files, and need not check them when they
-/// start again.
+/// Processes that are stopped gracefully close their files, and skip the check of those files when they start again. A
+/// killed node skips it too if its file has 64 MiB or more.
 #[test]
 fn a_stopped_process_closes_its_file() {
     let mut cluster = Cluster::start();
@@ -176,8 +176,8 @@ fn a_large_shard_moves_over_a_slow_link_while_another_one_keeps_its_leader() {
     move_over_slow_link(500_000, 1_250_000);
 }
 
-/// The same with a shard of the maximum size, 64 MB, and 20 Mbit/s. No node ever needs more than twice the memory of the
-/// shard's keys, which have 24 bytes each.
+/// The same with a shard of the maximum size, 64 MB, and 20 Mbit/s. No node ever needs more than twice the memory of
+/// the shard's keys, at 24 bytes each.
 #[test]
 #[ignore = "longest: runs with `cargo xtask test --all`"]
 fn a_shard_of_maximum_size_needs_at_most_twice_its_memory_to_move() {
@@ -189,8 +189,8 @@ fn a_shard_of_maximum_size_needs_at_most_twice_its_memory_to_move() {
     assert!(memory.values().all(|bytes| *bytes < 2 * 24 * keys), "{memory:?}");
 }
 
-/// Moves a shard with so many keys to n4, over a link with that speed. Returns the largest amount of memory that each node
-/// has had, where the system says so.
+/// Moves a shard with `keys` keys to n4, over a link of the given speed. Returns the peak memory use of each node,
+/// where the system reports it.
 fn move_over_slow_link(keys: u64, bytes_per_second: u64) -> BTreeMap<u16, u64> {
     let mut cluster = Cluster::start();
     cluster.wait_until("shard_a has a leader", |status| status.leader("shard_a").is_some());
@@ -238,7 +238,7 @@ fn move_over_slow_link(keys: u64, bytes_per_second: u64) -> BTreeMap<u16, u64> {
     (1..=5).filter_map(|id| Some((id, memory(id)?))).collect()
 }
 
-/// Given a pipe whose reader has left, as after `scan | head`: the command ends without a message.
+/// If the reader of its pipe has exited, as in `scan | head`, the command ends without a message.
 #[test]
 fn a_scan_that_nobody_reads_ends_quietly() {
     let cluster = Cluster::start();
@@ -320,8 +320,9 @@ fn change_snapshot(folder: &Path, replica: ReplicaId, change: impl FnOnce(&[u8])
     transaction.commit().expect("the file is writable");
 }
 
-/// Given two shards on three nodes, and a node with a damaged replica of one of them: the node starts, serves the other
-/// shard, and gets a new replica in place of the damaged one.
+/// Given two shards on three nodes, and a node with a replica of one of them that cannot be decoded: the node starts,
+/// serves the other shard, and gets a new replica in place of the damaged one. Damage that still decodes, such as a
+/// flipped bit in a value, goes unnoticed.
 #[test]
 fn a_damaged_replica_is_replaced_while_its_node_serves_other_shards() {
     let mut cluster = Cluster::start();
@@ -331,7 +332,7 @@ fn a_damaged_replica_is_replaced_while_its_node_serves_other_shards() {
     cluster.run(&["split", "101"]);
     cluster.wait_until("shard_b exists", |s| s.shard("shard_b").is_some() && s.is_idle());
     cluster.processes.kill(node(2));
-    // A byte that means nothing.
+    // This byte is not a valid snapshot.
     change_snapshot(&cluster.processes.data_folder(node(2)), ReplicaId(2), |_| vec![0xff]);
     cluster.processes.start(node(2)).expect("the process starts");
 

@@ -3,12 +3,27 @@
 //! follows from the options (the liveness phase of TigerBeetle's simulator; CockroachDB's roachtest
 //! `failover`, which bounds how long a range is unavailable).
 //!
-//! Availability follows from the true state of the cluster (`servable_keys`), not from who leads or
-//! whom the client asks. If the quorum is lost while an operation waits, the bound starts again
-//! when the quorum is back. It also starts again when a fault hits the leader, because the shard may
-//! need another election. Elections that an operator has forced wait for a stuck disk, so the bound grows by the time that
-//! they take. Each part of a scan gets the full bound. Only operations that had a quorum
-//! all the time count as compared.
+//! Availability is derived from the true state of the cluster (`servable_keys`), not from which replica leads or which
+//! one the client asks. At least one replica of the quorum must be able to lead and to apply entries. A replica whose
+//! apply loop is stuck stops counting once it is sent a snapshot. The keys of a frozen shard count only while its left
+//! neighbour can serve too, because that shard's log decides the merge.
+//!
+//! The bound is 5 s with the default options, and each part of a scan gets the full bound. It grows with slower links
+//! and disks, and if there are more clients than a node can queue. It also grows with each forced election that is
+//! still pending, because such elections queue up behind a stuck disk.
+//!
+//! The bound restarts when a lost quorum returns, and after anything that may require another election:
+//!
+//! - a fault of the leader's node,
+//! - a forced election,
+//! - a clock change on one of the shard's nodes,
+//! - a delayed message of the shard.
+//!
+//! Only operations that had a quorum throughout count as compared. A full swarm batch fails unless at least half of its
+//! operations do.
+//!
+//! One violation is known: with reads from the nearest replica and a one-way partition, a scan can exceed the bound
+//! (swarm seed 3141592690).
 
 use std::time::Duration;
 
@@ -24,18 +39,18 @@ use shardscope_core::key::Key;
 use shardscope_core::probe::Fact;
 use shardscope_core::runtime::Time;
 
-/// How many of the longest election timeouts a failover may take: one until the followers miss the
-/// leader, up to two for split votes, and one for clients that back off before they retry.
+/// The number of maximum election timeouts that a failover may take: one until the followers miss the leader, up to two
+/// for split votes, and one for clients that back off before they retry.
 const ELECTION_TIMEOUTS: u32 = 4;
-/// Everything else that a client waits for when links and disks are fast: its back-off and the response.
+/// The allowance for the client's backoff and the response when links and disks are fast.
 const SLACK: Duration = Duration::from_millis(200);
-/// How often messages cross the longest link meanwhile: a round trip each for the pre-vote, the
-/// vote, the new leader's first entry, the operation's entry and the client's request, and one more
-/// if the request is redirected.
+/// The number of one-way trips over the slowest link during a failover: a round trip each for the pre-vote, the vote,
+/// the new leader's first entry, the operation's entry and the client's request, and one more if the request is
+/// redirected.
 const LINK_CROSSINGS: u32 = 12;
 
-/// How many flushes follow each other meanwhile: four for the election, and two each for the new leader's first entry
-/// and the operation's entry.
+/// The number of sequential flushes during a failover: four for the election, and two each for the new leader's first
+/// entry and the operation's entry.
 const FLUSHES: u32 = 8;
 /// A candidate waits for a flush in progress, and then flushes its vote.
 const FLUSHES_PER_CAMPAIGN: u32 = 2;

@@ -3,11 +3,10 @@
 //! "version oracle" of Elle and of TigerBeetle's auditor: when the order of writes is known, one
 //! lookup for each response is enough).
 //!
-//! The order of a key's writes is the order in which any replica applies them first. Within a shard
-//! that is log order. A split hands it on to the child, whose log starts after the split. A read,
-//! from any replica, must return a value at least as new as every value that a client had observed
-//! before the read began, from a write or another read. Each part of a scan reads every key in its
-//! range, absent ones included, and the parts leave no gap.
+//! The order of a key's writes is the order in which any replica applies them first. Within a shard that is log order.
+//! A split passes the order on to the child, whose log starts after the split. A read, from any replica, must return a
+//! value at least as new as every value that a client had observed before the read began, from a write or another read.
+//! Each part of a scan reads every key in its range, absent ones included, and the parts leave no gap.
 //!
 //! Writes obey these rules:
 //!

@@ -30,7 +30,7 @@ trait ClientSteps {
     /// The write is applied at `index` and acknowledged.
     fn acknowledged(&mut self, index: u64, client: u64, serial: u64, value: u64);
 
-    /// The client calls the change, which is applied at `index` and acknowledged.
+    /// The client submits the change, which is applied at `index` and acknowledged.
     fn changes(&mut self, index: u64, client: u64, serial: u64, key: u64, change: Change);
 }
 

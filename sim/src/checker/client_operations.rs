@@ -125,7 +125,7 @@ impl ClientOperations {
     }
 }
 
-/// What a write returned, for violation texts.
+/// Describes what a write returned, for violation messages.
 pub(super) fn describe_answer(answer: WriteAnswer) -> String {
     match answer {
         WriteAnswer::Done => "succeeded".to_owned(),

@@ -15,7 +15,7 @@ use shardscope_core::probe::{Fact, RowFact};
 /// The checker for `S11`.
 pub(crate) struct DestroyedStaysDestroyed {
     tombstones: Tombstones,
-    /// The newest replica of each shard with a durable tombstone, by node. One small row each.
+    /// The newest replica with a durable tombstone, by node and shard.
     durable: LiteMap<(NodeId, ShardId), ReplicaId>,
 }
 

@@ -1,9 +1,8 @@
 //! S8, epochs only increase and shard ids are never reused (TiKV: `RegionEpoch`, "strictly
 //! increasing" in `metapb.proto`; ids are PD's `alloc_id`).
 //!
-//! A replica's epoch increases with each entry that changes its shard, until a crash sets it back
-//! to a snapshot. Over all replicas, a shard's epochs form one chain: of any two, one is at least
-//! as high in both numbers.
+//! A replica's epoch increases with each entry that changes its shard, until a crash resets it to that of a snapshot.
+//! Across all replicas, a shard's epochs form one chain: of any two, one is at least as high in both numbers.
 
 use litemap::LiteMap;
 

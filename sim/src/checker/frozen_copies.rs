@@ -1,6 +1,6 @@
-//! S25, every replica can absorb: when a merge is first applied, all replicas of the right shard are durably frozen. A node
-//! keeps its copy until its replica of the left shard has passed the merge, or is gone (CockroachDB: a merge waits until every
-//! replica has applied the subsume request).
+//! S25, every replica can absorb: when a merge is first applied, all replicas of the right shard are durably frozen. A
+//! node keeps its copy until its replica of the left shard has passed the merge, or is gone (CockroachDB: a merge waits
+//! until every replica has applied the subsume request).
 
 use litemap::LiteMap;
 

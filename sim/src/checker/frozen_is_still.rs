@@ -1,5 +1,5 @@
-//! S24, a frozen shard does nothing: between its freeze and its thaw, no write, split or membership change takes effect, and a
-//! replica that has applied the freeze answers no read (CockroachDB: the subsumed range of a merge).
+//! S24, a frozen shard does nothing: between its freeze and its thaw, no write, split or membership change takes
+//! effect, and a replica that has applied the freeze answers no read (CockroachDB: the subsumed range of a merge).
 
 use litemap::LiteMap;
 

@@ -1,6 +1,8 @@
 //! T7, hot shards are split: if placement may split shards, and clients use many keys of one shard far more often
 //! than its threshold allows, placement splits that shard within a bound. It does not matter which replicas serve
 //! the reads, or whether the shard waits for a node that is down (tikv#15539; redpanda#5330).
+//!
+//! A shard with twice the threshold's load must be split within 15 s.
 
 use std::time::Duration;
 
@@ -18,8 +20,8 @@ use shardscope_core::runtime::Time;
 /// How long a shard may be far above the threshold. This covers the time until placement notices, and the
 /// split.
 const BOUND: Duration = Duration::from_secs(15);
-/// A shard is far above the threshold if its load is this many times as high. Placement counts slightly fewer
-/// operations than clients do.
+/// A shard is far above the threshold if its load exceeds it by this factor. Placement counts slightly fewer operations
+/// than clients do.
 const FAR_ABOVE: u64 = 2;
 /// Minimum share of the operations on each side of the middle key. With less, there may be no good split key.
 const SIDE_PERCENT_MIN: usize = 44;
@@ -45,7 +47,7 @@ impl HotShardsSplit {
         Self { splits, keys, since, hot }
     }
 
-    /// Whether the operations on the shard, in `elapsed`, are far too many and can be divided.
+    /// Whether the shard's load during `elapsed` is far above the threshold, and a split could divide it evenly.
     fn is_hot(&self, shard: &ShardFact, elapsed: Duration) -> bool {
         let mut keys: Vec<Key> =
             self.keys.iter().copied().filter(|key| shard.range.contains(*key)).collect();
@@ -86,7 +88,7 @@ impl Property for HotShardsSplit {
             return Ok(());
         }
         let elapsed = state.at.since(self.since);
-        // A shard that is on its way to healthy nodes is split when it has arrived.
+        // A shard that is moving to healthy nodes is split only after the move.
         let can_be_split = |shard: &&ShardFact| {
             let moves = shard.target.as_ref().is_some_and(|t| t.is_subset(&state.healthy));
             state.has_placement && !moves && has_healthy_quorum(shard, state)

@@ -1,6 +1,9 @@
 //! T6, healthy nodes share the work: if placement balances the nodes, no healthy node stays empty for long
 //! while another one has several replicas that can move (YugabyteDB balanced nothing while one move could not
 //! finish, yugabyte-db#2590).
+//!
+//! An empty node must get a replica within 25 s. As in `T4`, a node counts as a healthy target only 75 s after its last
+//! restart.
 
 use std::time::Duration;
 
@@ -43,7 +46,7 @@ impl Property for IdleNodesGetWork {
         if !self.is_balanced {
             return Ok(());
         }
-        // While a member is down, its shard needs the others where they are.
+        // While a member is down, the shard's other replicas must stay where they are.
         let can_move = |shard: &&ShardFact| {
             let runs = |node| !state.down.contains(&node);
             shard.target.is_none()

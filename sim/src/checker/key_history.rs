@@ -40,7 +40,7 @@ impl Default for KeyHistory {
 }
 
 impl KeyHistory {
-    /// Adds the value that a write has left. Returns its position.
+    /// Appends the key's value after a write, and returns its position.
     pub(super) fn push(&mut self, value: Option<u64>) -> u64 {
         self.values.push_back(value);
         while self.values.len() > VALUES_MAX {

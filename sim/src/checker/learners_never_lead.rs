@@ -9,11 +9,11 @@
 //! **Votes** are collected when they become durable. When a replica writes that it has won, the
 //! votes for it are compared with the newest membership in its log.
 //!
-//! **Leaders** are compared with the applied membership. A membership takes effect when it is
-//! appended, so a replica may rightly lead before any replica has applied the membership that made
-//! it a voter. But all entries that a leader had at its election are applied before the first entry
-//! of its own term. So the checker waits for that entry, and then knows the membership of the
-//! election. A learner that claims to lead but never commits an entry has no effect.
+//! **Leaders** are compared with the applied membership. A membership takes effect when it is appended, so a replica
+//! may legitimately lead before any replica has applied the membership that made it a voter. But all entries that a
+//! leader had at its election are applied before the first entry of its own term. So the checker waits for that entry,
+//! and then knows the membership of the election. A learner that claims to lead but never commits an entry has no
+//! effect.
 //!
 //! A voter whose removal is in its log but not applied there may lead once more, to complete the
 //! removal; its own vote does not count then (openraft's `is_voter_in_effective_or_committed`;

@@ -2,8 +2,8 @@
 //! leader of a newer term has committed an entry (Ongaro's thesis, section 6.4.1; TiKV: `Lease` in
 //! `components/raftstore/src/store/util.rs`).
 //!
-//! A lease is valid only while the replicas that granted it keep their promise and clocks run at
-//! the same rate. So leases are not checked for two of the longest election timeouts after a clock change.
+//! A lease is valid only while the replicas that granted it keep their promise and clocks run at the same rate. So
+//! leases are not checked for twice the maximum election timeout after a clock change.
 
 use std::time::Duration;
 

@@ -1,9 +1,9 @@
 //! S16, client histories are linearizable, checked by search: for each key, some order of its
 //! operations explains every response (Wing and Gong; Lowe; see `linearization_search`).
 //!
-//! Uses nothing but what clients called and received. Unlike `client_histories`, it does not assume
-//! that the order in which replicas apply writes is the right one. It cannot tell which operation
-//! went wrong first. Scans are left to `client_histories`.
+//! Uses only the calls and responses that clients saw. Unlike `client_histories`, it does not assume that the order in
+//! which replicas apply writes is the right one. It cannot tell which operation went wrong first. Scans are left to
+//! `client_histories`.
 
 use std::collections::BTreeMap;
 
@@ -81,8 +81,7 @@ pub struct LinearizabilityChecker {
 impl LinearizabilityChecker {
     /// Checks the next client event, in the order of calls and responses.
     ///
-    /// # Errors
-    /// The response that no order of the operations explains.
+    /// # Errors Fails at the first response that no order of the operations can explain.
     pub fn check(&mut self, event: &Event) -> Result<(), String> {
         self.property.check_event(event, &mut self.compared)
     }

@@ -1,16 +1,15 @@
 //! Searches for an order of one key's operations that explains all responses: each operation takes
 //! effect at one instant between its call and its response (Herlihy and Wing).
 //!
-//! The search of Wing and Gong with the cache of Lowe (*Testing for linearizability*, 2017), as in
-//! Porcupine and Knossos, but breadth-first and along the history as it happens (Lowe's
-//! "just-in-time linearization"). A configuration is a possible value of the key, with the pending
-//! writes that have taken effect. A response keeps the configurations that allow it; if there is
-//! none, no order explains the response. The set of configurations replaces the history, so no
-//! history is stored.
+//! This is Wing and Gong's search with Lowe's cache (*Testing for linearizability*, 2017), as in Porcupine and Knossos,
+//! but it runs breadth-first and online, as the history unfolds (Lowe's "just-in-time linearization"). A configuration
+//! is a possible value of the key, with the pending writes that have taken effect. A response keeps the configurations
+//! that allow it; if there is none, no order explains the response. The set of configurations replaces the history, so
+//! no history is stored.
 //!
-//! Only writes are ordered. An operation that changes nothing, a read or a failed comparison, does
-//! not constrain the others. Instead, each configuration holds the answers that such operations may
-//! have got on the way to it.
+//! Only writes are ordered. An operation that changes nothing, a read or a failed comparison, does not constrain the
+//! others. Instead, each configuration holds the answers that such operations could have received before it was
+//! reached.
 //!
 //! An operation of unknown outcome stays pending forever: it may take effect late, or never.
 //!
@@ -25,8 +24,8 @@ use super::display_value;
 /// Maximum number of pending operations on a key, including those of unknown outcome. The search tries their
 /// orders, so many more would take too long.
 const PENDING_MAX: usize = 64;
-/// Maximum number of configurations in one search: some milliseconds. The search gives up on a key that needs
-/// more. `client_histories` still checks it: it knows the order of writes and needs no search.
+/// Maximum number of configurations in one search, which then takes a few milliseconds. The search gives up on a key
+/// that needs more. `client_histories` still checks it: it knows the order of writes and needs no search.
 const CONFIGURATIONS_MAX: usize = 1_024;
 
 /// Identifies an operation: client and serial.
@@ -61,8 +60,8 @@ struct Configuration {
     value: Option<u64>,
     /// The pending writes that have taken effect.
     applied: Bits,
-    /// The answers that other pending operations may have got on the way here, without changing the
-    /// value. Answers that follow from the current `value` are not listed.
+    /// The answers that other pending operations could have received earlier, without changing the value. Answers that
+    /// follow from the current `value` are not listed.
     past_answers: Vec<(Bits, Answer)>,
 }
 
@@ -237,7 +236,7 @@ impl LinearizationSearch {
         self.configurations.clear();
     }
 
-    /// The possible values of the key, for violation texts.
+    /// Describes the possible values of the key, for violation messages.
     fn describe_values(&self) -> String {
         let values: BTreeSet<Option<u64>> = self.configurations.iter().map(|c| c.value).collect();
         let values: Vec<String> = values.into_iter().map(display_value).collect();
@@ -281,9 +280,9 @@ impl Configuration {
         Some(after)
     }
 
-    /// Whether everything that can follow from `other` can also follow from this configuration.
-    /// Both have the same value, only abandoned writes have taken effect there and not here, and
-    /// every past answer there is possible here.
+    /// Whether everything that can follow from `other` can also follow from this configuration. That is so if both have
+    /// the same value, `other` differs only by abandoned writes that have taken effect, and each of its past answers is
+    /// possible here too.
     fn subsumes(&self, other: &Self, awaited: Bits) -> bool {
         self.value == other.value
             && self.applied & !other.applied == 0

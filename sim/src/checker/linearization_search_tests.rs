@@ -313,7 +313,7 @@ proptest! {
     }
 }
 
-/// The random histories include linearizable ones and others.
+/// The random histories include both linearizable and non-linearizable ones.
 #[test]
 fn random_histories_have_both_verdicts() {
     use proptest::strategy::ValueTree;

@@ -1,8 +1,8 @@
-//! S22, shard changes keep a live quorum: if the current voters have a live majority, a leader
-//! proposes no membership without one, and it splits its shard only if most voters can apply the split. Live replicas
-//! are on nodes that run, can write, and have the shard's data (TiKV: `check_conf_change` in `components/raftstore/src/store/peer.rs` refuses a
-//! change after which too few peers are healthy; CockroachDB: the allocator does not remove a
-//! replica if that would leave no live quorum).
+//! S22, shard changes keep a live quorum: if the current voters have a live majority, a leader proposes no membership
+//! without one, and it splits its shard only if most voters can apply the split. Live replicas are on nodes that run,
+//! can write, and have the shard's data (TiKV: `check_conf_change` in `components/raftstore/src/store/peer.rs` refuses
+//! a change after which too few peers are healthy; CockroachDB: the allocator does not remove a replica if that would
+//! leave no live quorum).
 //!
 //! Placement notices a crash only after a while, and a node may crash while an order is in flight.
 //! So a node counts as gone only after it has been down for that long. A leader itself checks that
@@ -34,16 +34,16 @@ pub(crate) struct LiveQuorum {
     stuck_after: Duration,
     /// When each node that is down went down.
     down: LiteMap<NodeId, Time>,
-    /// When each disk that is stuck got stuck.
+    /// When each stuck disk became stuck.
     stuck: LiteMap<NodeId, Time>,
     /// When the first replica of each shard got its data.
     created: LiteMap<ShardId, Time>,
-    /// When each replica that applies nothing stopped applying.
+    /// When each stuck apply loop became stuck.
     held: LiteMap<(NodeId, ShardId), Time>,
     /// The newest membership of each shard, with its log index.
     memberships: LiteMap<ShardId, (u64, Rc<Config>)>,
-    /// A split without a quorum that was just proposed. It counts unless raft drops it at once, as it does after a leader
-    /// was paused between its health check and its proposal.
+    /// A split that was just proposed without a quorum. It is a violation unless raft drops it at once, as it does
+    /// after a leader was paused between its health check and its proposal.
     bad_split: Option<(ShardId, Time, String)>,
 }
 
@@ -85,7 +85,7 @@ impl LiveQuorum {
         ))
     }
 
-    /// Whether the replica can take entries.
+    /// Whether the replica can accept entries.
     fn is_live(&self, shard: ShardId, (replica, node): (ReplicaId, NodeId), disks: &Disks) -> bool {
         let over = |since: Option<&Time>, after| since.is_some_and(|at| *at + after <= disks.now);
         let has_data = || {
@@ -149,7 +149,7 @@ impl Property for LiveQuorum {
             EventKind::ApplyHeld { node, shard, .. } => {
                 self.held.insert((node, shard), event.time);
             }
-            // A replica that starts again applies entries.
+            // A restart releases a stuck apply loop.
             EventKind::ApplyReleased { node, shard, .. }
             | EventKind::ReplicaStarted { node, shard, .. } => _ = self.held.remove(&(node, shard)),
             EventKind::NodeCrashed { node, .. } => _ = self.down.insert(node, event.time),

@@ -1,4 +1,4 @@
-//! What several liveness properties need: how long conditions have held, and which shards are healthy.
+//! Helpers for the liveness properties: how long conditions have held, and which shards are healthy.
 
 use std::time::Duration;
 
@@ -28,7 +28,7 @@ impl<K: Ord + Clone> ConditionTimers<K> {
         ended.filter(|condition| !self.0.contains_key(condition)).collect()
     }
 
-    /// Returns a condition that has held for longer than `bound`, and restarts its time.
+    /// Returns a condition that has held for longer than `bound`, and restarts its timer.
     pub(super) fn take_overdue(&mut self, now: Time, bound: Duration) -> Option<K> {
         let (condition, since) = self.0.iter_mut().find(|(_, since)| now.since(**since) > bound)?;
         *since = now;
@@ -36,7 +36,7 @@ impl<K: Ord + Clone> ConditionTimers<K> {
     }
 }
 
-/// Whether most voters of the shard are on healthy nodes.
+/// Whether a majority of the shard's voters are on healthy nodes.
 pub(super) fn has_healthy_quorum(shard: &ShardFact, state: &ClusterState) -> bool {
     let voters = shard.members.iter().filter(|member| member.voter);
     let (all, healthy) = voters.fold((0, 0), |(all, healthy), member| {

@@ -1,6 +1,9 @@
 //! T5, lost replicas are replaced: if a node is down or cut off from placement for longer than the options
 //! allow, and another healthy node is free, its replicas are replaced within a bound (PD:
 //! `replica_checker.go`; CockroachDB replaces the replicas of dead stores).
+//!
+//! A replacement is due after `replace_after_ms`, and must then complete within 25 s. As in `T4`, a node counts as a
+//! healthy target only 75 s after its last restart.
 
 use std::time::Duration;
 

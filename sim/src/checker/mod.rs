@@ -1,5 +1,5 @@
-//! Checkers of the sharding layer: one safety or liveness property a file, with its source. Raft's own
-//! properties are in `openraft-simulator-base`. `observer` feeds all of them.
+//! The checkers of the sharding layer. Each file checks one safety or liveness property, and cites its source. Raft's
+//! own properties are in `crates/runtime/src/checker`. `observer` feeds all of them.
 
 mod answered_in_time;
 mod client_histories;
@@ -58,8 +58,8 @@ use shardscope_core::client::Client;
 
 pub use linearizability::LinearizabilityChecker;
 
-/// A key's value as text. A value that a client generated names its operation: `c3·17` is what
-/// client 3 wrote with its 17th operation.
+/// Formats a key's value. A generated value names the operation that wrote it: client 3 wrote `c3·17` with its 17th
+/// operation.
 pub(crate) fn display_value(value: Option<u64>) -> String {
     match (value, value.and_then(Client::author_of)) {
         (_, Some((client, serial))) => format!("{client}·{serial}"),

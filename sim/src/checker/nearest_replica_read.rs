@@ -1,8 +1,11 @@
 //! T10, clients read from near replicas: if clients may read from any replica, and the leader of a shard and most
 //! voters are in the site of a client, the client soon stops to read from the other site (tidb#45297).
 //!
-//! With most voters in the other site, the leader has to ask there before it answers. Each read then takes about as
-//! long, wherever the client sends it.
+//! If most voters are in the remote site, the leader must contact that site before it answers, so a read takes about
+//! the same time wherever the client sends it.
+//!
+//! After a move, a client must find the near replicas within 8 s or eight reads, whichever takes longer. It still sends
+//! occasional reads to a far replica that it has used, to measure it again. Nothing is checked while a node is sick.
 
 use std::time::Duration;
 
@@ -18,11 +21,11 @@ use shardscope_core::probe::{Fact, ShardFact};
 use shardscope_core::runtime::Time;
 use shardscope_core::traffic::{Endpoint, MessageKind};
 
-/// How long a client may read from the other site after a change.
+/// How long a client may keep reading from the remote site after a change.
 const BOUND: Duration = Duration::from_secs(8);
 /// How many reads it may send there meanwhile. It needs a few to learn of the change, and to measure distances.
 const READS_MAX: u32 = 8;
-/// The other site is far away if this many messages over the longest link near a client take less time.
+/// A site counts as remote if its latency exceeds that of the slowest local link by this factor.
 const FAR: u64 = 3;
 
 /// The checker for `T10`.
@@ -32,7 +35,7 @@ pub(crate) struct NearestReplicaRead {
     client_homes: Vec<NodeId>,
     leaders: LiteMap<ShardId, NodeId>,
     voters: LiteMap<ShardId, Vec<NodeId>>,
-    /// For each client and shard: since when it has read only from the other site, and how often.
+    /// For each client and shard: when its run of remote reads began, and how many reads it has.
     distant: LiteMap<(ClientId, ShardId), (Time, u32)>,
     /// Whether a node is sick. Clients may then avoid near nodes.
     has_sick_node: bool,

@@ -20,7 +20,7 @@ pub(crate) struct NoOverlap {
     nodes: LiteMap<NodeId, NodeRanges>,
 }
 
-/// The ranges on one node. One small row for each live replica that has a range.
+/// The ranges of the live replicas on one node.
 #[derive(Default)]
 struct NodeRanges {
     replicas: LiteMap<ShardId, (ReplicaId, KeyRange)>,

@@ -2,6 +2,9 @@
 //! to are healthy, placement finishes its move, split or merge within a bound, even if other nodes are not healthy
 //! (Redpanda moved no partition while another one was stuck, redpanda#5330; a CockroachDB replica never
 //! caught up under load, cockroach#8629).
+//!
+//! A change must finish within 20 s plus 100 round trips. A node counts as a healthy target only 75 s after its last
+//! restart, however short the outage was, because the balancer avoids nodes that keep crashing.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -15,7 +18,7 @@ use shardscope_core::probe::{Fact, ShardFact};
 
 /// How long a change may take: a few elections, and snapshots that are sent again.
 const BOUND: Duration = Duration::from_secs(20);
-/// How many round trips over the longest link a change may take in addition.
+/// The number of round trips over the slowest link that a change may take in addition.
 const ROUND_TRIPS: u32 = 100;
 
 /// The checker for `T4`.
@@ -81,7 +84,7 @@ mod tests {
         checker.accepts_fact(&moving(0, &[3]));
         checker.accepts_fact(&moving(20, &[3]));
         checker.rejects_fact(&moving(22, &[3]), "shard_a has not been on its way to n1 n2 n4");
-        // Done.
+        // The change is complete.
         checker.accepts_fact(&cluster_state(23, &[3], |_| ()));
         assert_eq!(checker.compared, 1);
     }

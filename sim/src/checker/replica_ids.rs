@@ -22,9 +22,9 @@ const IDS_MAX: usize = 1 << 14;
 
 /// The checker for `S9`.
 pub(crate) struct ReplicaIds {
-    /// The highest replica id that each node has had of each shard.
+    /// The highest replica id so far, by node and shard.
     highest: BTreeMap<(NodeId, ShardId), ReplicaId>,
-    /// The highest replica id that each node had of each shard when it lost its disk.
+    /// The highest replica id at the time the node lost its disk, by node and shard.
     lost: BTreeMap<(NodeId, ShardId), ReplicaId>,
     /// The last replica of each shard that was added to a node's catalog. It starts later; on a
     /// slow disk, much later.

@@ -1,5 +1,8 @@
 //! T8, replicas are in place: once placement has nothing to do for a shard, it has all replicas of its target and
 //! no others, whether it is awake or asleep (tikv#9022, pd#2422).
+//!
+//! The bound is 20 s, and only healthy nodes are checked. It also holds if a node missed a split, or if the shard was
+//! split while it moved.
 
 use std::time::Duration;
 

@@ -2,9 +2,9 @@
 //! step of a shard again only after a pause that grows (Redpanda retried leadership transfers
 //! without a pause, redpanda#2092).
 //!
-//! Every event other than placement's own orders and refusals may be a reason to try again, so it
-//! restarts the count. So may the silence of a node, which placement notices a while after its cause and without an event.
-//! Until then only fast repetitions count, and then the count starts again.
+//! Any event other than placement's own orders and refusals may be a reason to retry, so it resets the count. A node
+//! that falls silent is also a reason, but placement notices that late and records no event. For 2.5 s after an event,
+//! the checker therefore reports only fast retries, and then it resets the count once more.
 
 use std::time::Duration;
 
@@ -15,16 +15,17 @@ use shardscope_core::event::{Event, EventKind, PlacementStep};
 use shardscope_core::id::ShardId;
 use shardscope_core::runtime::Time;
 
-/// The first order that is checked. People may repeat a command quickly too.
+/// The number of the first attempt that is checked. An operator may also repeat a command a few times in quick
+/// succession.
 const FIRST_CHECKED: u32 = 5;
 /// Minimum time from the first order to the first checked one. It doubles with each further order. A correct
 /// retry delay, which starts at 5 ms and doubles, takes four times as long.
 const DURATION_MIN: Duration = Duration::from_millis(20);
-/// How often the time doubles. The retry delay has a maximum too.
+/// How often the minimum time doubles. The retry delay has a maximum too.
 const DOUBLINGS_MAX: u32 = 8;
 /// How long after an event placement may notice that a node is silent.
 const NOTICED_WITHIN: Duration = Duration::from_millis(2_500);
-/// How often the time doubles until then.
+/// How often the minimum time doubles within `NOTICED_WITHIN` of an event.
 const EARLY_DOUBLINGS_MAX: u32 = 4;
 
 /// The checker for `T3`.
@@ -32,11 +33,11 @@ const EARLY_DOUBLINGS_MAX: u32 = 4;
 pub(crate) struct RetriesBackOff {
     /// The last order for each shard.
     orders: LiteMap<ShardId, Repeated>,
-    /// When the last event happened that was no order.
+    /// The time of the last event other than an order.
     changed_at: Time,
 }
 
-/// A step that was ordered again and again.
+/// A step that was ordered repeatedly.
 struct Repeated {
     step: PlacementStep,
     since: Time,

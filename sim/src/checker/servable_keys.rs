@@ -1,6 +1,6 @@
-//! Which keys could be served, and since when without interruption. The liveness properties use it.
+//! Tracks which keys can be served, and for how long that has been so. The liveness properties use it.
 //!
-//! `observer::servable_ranges` derives this from the true state of the cluster, not from who leads.
+//! `observer::servable_ranges` derives this from the true state of the cluster, not from which replica leads.
 
 use shardscope_core::key::{Key, KeyRange};
 use shardscope_core::probe::Fact;
@@ -9,12 +9,12 @@ use shardscope_core::runtime::Time;
 /// The keys that can be served now.
 #[derive(Default)]
 pub(super) struct ServableKeys {
-    /// The servable ranges, each with the time since when.
+    /// The servable ranges, each with the time at which it became servable.
     ranges: Vec<(KeyRange, Time)>,
 }
 
 impl ServableKeys {
-    /// Since when `key` can be served; `None` if it cannot.
+    /// When `key` became servable; `None` if it is not.
     pub(super) fn since(&self, key: Key) -> Option<Time> {
         self.ranges.iter().find(|(range, _)| range.contains(key)).map(|(_, since)| *since)
     }

@@ -25,7 +25,7 @@ use shardscope_core::raft::state::{Value, pair_digest};
 /// The checker for `S5`.
 #[derive(Default)]
 pub(crate) struct ShardContents {
-    /// The model of each shard. As large as one replica's data.
+    /// The model of each shard. It is as large as one replica's data.
     shards: BTreeMap<ShardId, Model>,
     /// The size and digest of each shard's data after each index.
     sums: LogHistory<Sum>,

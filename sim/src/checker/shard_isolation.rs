@@ -2,7 +2,7 @@
 //! replica of the same shard, and the tasks of a replica write only that replica's rows (TiKV: one
 //! peer an fsm, and `PeerMsg` routed by region id; CockroachDB: a store's `raftMu` a replica).
 //!
-//! A batch may write two replicas where one is created or destroyed: a split's child, a tombstone.
+//! A batch may touch a second replica only to create or destroy it, as with the child of a split or a tombstone.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -35,7 +35,7 @@ impl ShardIsolation {
     }
 }
 
-/// Finds a replica whose rows `by` must not write.
+/// Finds a replica that has rows in the batch although `by` must not write them.
 fn foreign_replica(by: Owner, rows: &[RowFact]) -> Option<ReplicaId> {
     let others = || rows.iter().filter(|row| row.replica().0 != by.scope);
     others().next()?;

@@ -4,6 +4,8 @@
 //! hibernated regions; CockroachDB: a quiesced range follows the liveness of its leader's node).
 //!
 //! `T1` does not cover this: it measures client operations, and a sleeping shard has none.
+//!
+//! With the default options, a failover takes at most 4 s.
 
 use std::time::Duration;
 
@@ -19,13 +21,13 @@ use shardscope_core::key::Key;
 use shardscope_core::probe::Fact;
 use shardscope_core::runtime::Time;
 
-/// How many of the longest election timeouts a failover may take: one until the followers miss the
-/// leader, and two for split votes.
+/// The number of maximum election timeouts that a failover may take: one until the followers miss the leader, and two
+/// for split votes.
 const ELECTION_TIMEOUTS: u32 = 3;
-/// Everything else that takes time when links are short and disks fast: the votes, and the interval
-/// at which a node checks its sleeping shards.
+/// The allowance for the votes, and for the interval at which a node checks its sleeping shards, when links and disks
+/// are fast.
 const SLACK: Duration = Duration::from_millis(300);
-/// How often messages cross the longest link meanwhile: a round trip each for the pre-vote and the
+/// The number of one-way trips over the slowest link during a failover: a round trip each for the pre-vote and the
 /// vote, and one crossing for messages already in flight.
 const LINK_CROSSINGS: u32 = 5;
 
@@ -34,7 +36,7 @@ pub(crate) struct SleepingShardFailover {
     bound: Duration,
     servable: ServableKeys,
     shards: LiteMap<ShardId, Leadership>,
-    /// No shard has been without a leader for too long before this time.
+    /// No failover is overdue before this time.
     next_deadline: Time,
 }
 

@@ -18,8 +18,8 @@ use shardscope_core::probe::{Fact, RowFact};
 /// The checker for `S13`.
 #[derive(Default)]
 pub(crate) struct SplitCreatesChild {
-    /// The expected children, by node, parent and index of the split. One small row for each split
-    /// that a live replica has applied.
+    /// The expected children, by node, parent and index of the split. There is one for each split that a live replica
+    /// has applied.
     expected: BTreeMap<(NodeId, ReplicaId, u64), Child>,
 }
 

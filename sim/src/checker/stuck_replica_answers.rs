@@ -1,7 +1,10 @@
 //! T9, a stuck replica answers: while a replica applies no entries, but its node runs and can write, it answers the
 //! raft messages of other replicas. Its shard may need its log and its vote.
 //!
-//! Only a leader's heartbeats count. The notice that wakes a sleeping shard is of the same kind, but has no reply.
+//! A heartbeat needs a reply only if a leader sent it. The notice that wakes a sleeping shard is of the same kind, but
+//! has no reply.
+//!
+//! A stuck replica that has been sent a snapshot is not checked, because OpenRaft then stores no entry and no vote.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -15,8 +18,8 @@ use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::runtime::Time;
 use shardscope_core::traffic::{Endpoint, MessageKind};
 
-/// How many of the longest election timeouts a reply may take. With a slow disk, a vote and some entries may have to be
-/// stored first.
+/// The number of maximum election timeouts that a reply may take. With a slow disk, a vote and some entries may have to
+/// be stored first.
 const ELECTION_TIMEOUTS: u32 = 3;
 
 /// The checker for `T9`.
@@ -46,7 +49,7 @@ impl StuckReplicaAnswers {
         }
     }
 
-    /// Records that a node has recovered or got sick. Either way, replies may take longer.
+    /// Records that a node has recovered or become sick. Either way, replies may take longer.
     fn set_sick(&mut self, node: NodeId, is_sick: bool) {
         if is_sick {
             self.sick.insert(node);
@@ -104,7 +107,7 @@ impl Property for StuckReplicaAnswers {
                 {
                     return self.check_delivery((node, shard), event.time);
                 }
-                // A snapshot cannot be installed before the entries in front of it are applied.
+                // A snapshot cannot be installed until the entries queued before it are applied.
                 if let (MessageKind::Snapshot, Some(shard)) = (kind, shard) {
                     self.stuck.remove(&(node, shard));
                 }

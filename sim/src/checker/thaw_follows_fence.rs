@@ -1,5 +1,5 @@
-//! S26, a merge has one outcome: a shard thaws only after its left neighbour was fenced, and a freeze never ends both in a
-//! thaw and in a merge. Otherwise two shards would serve the same keys (TiKV: `RollbackMerge`).
+//! S26, a merge has one outcome: a shard thaws only after its left neighbour was fenced, and a freeze never ends both
+//! in a thaw and in a merge. Otherwise two shards would serve the same keys (TiKV: `RollbackMerge`).
 
 use litemap::LiteMap;
 
@@ -19,7 +19,7 @@ struct Attempt {
     left: ShardId,
     is_fenced: bool,
     is_absorbed: bool,
-    /// The right shard's version after its newest thaw, also of an earlier merge.
+    /// The right shard's version after its newest thaw, which may belong to an earlier merge.
     thawed_version: u64,
 }
 

@@ -1,4 +1,4 @@
-//! Which replicas are destroyed for good, according to events. Used by `S10` and `S11`.
+//! Tracks from events which replicas are permanently destroyed. Used by `S10` and `S11`.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use shardscope_core::id::{NodeId, ReplicaId};
 /// been answered.
 const TOMBSTONES_MAX: usize = 1 << 14;
 
-/// The replicas that are destroyed for good.
+/// The replicas that are permanently destroyed.
 pub(super) struct Tombstones {
     destroyed: BTreeSet<(ReplicaId, NodeId)>,
     unflushed: UnflushedWrites<ReplicaId>,

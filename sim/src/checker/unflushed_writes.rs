@@ -79,7 +79,7 @@ impl<T> UnflushedWrites<T> {
 }
 
 impl<T> Recent<T> {
-    /// When a write made now is durable at the latest.
+    /// The latest time at which a write made now becomes durable.
     fn durable_at(&self, now: Time) -> Time {
         if self.paused || self.held || self.full { Time::MAX } else { now + self.flush * 2 }
     }

@@ -130,7 +130,7 @@ fn a_single_message_can_be_dropped_delayed_or_duplicated() {
     world.assert_all_succeed();
 }
 
-/// During the partition, a side with three of five nodes goes on under one leader.
+/// During the partition, a side with three of five nodes keeps serving under one leader.
 #[test]
 fn the_cluster_recovers_from_partitions_of_every_shape() {
     let shapes = [

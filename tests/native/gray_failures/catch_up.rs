@@ -1,4 +1,7 @@
 //! A new replica is promoted although its shard is under constant write load.
+//!
+//! Entries in flight to the replica do not count as missing if they are at most 400 ms old. That allowance grows with
+//! the configured latency, but not with a link fault.
 
 use shardscope_sim::{Command, NodeId, Options};
 

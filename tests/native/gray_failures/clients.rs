@@ -31,8 +31,8 @@ fn a_write_whose_copy_may_arrive_late_has_an_unknown_outcome() {
     world.assert_recovers();
 }
 
-/// Given a follower that cannot store its vote, so that its raft answers nothing, and no leader: the client does not take
-/// the follower for a leader that is slow, and asks the other replica as often.
+/// Given no leader, and a follower whose raft answers nothing because it cannot store its vote: the client does not
+/// mistake that follower for a slow leader, and tries the other replica just as often.
 #[test]
 fn clients_do_not_wait_for_a_follower_with_a_stuck_disk() {
     let mut world = World::idle();

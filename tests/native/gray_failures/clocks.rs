@@ -54,7 +54,7 @@ fn unused_shards_sleep_although_a_node_is_dead() {
     world.assert_safe();
 }
 
-/// Given many sleeping shards: if a machine crashes and no other one can replace it, the shards
+/// Given many sleeping shards: if a node crashes and no other one can replace it, the shards
 /// that it led get a new leader and fall asleep again.
 #[test]
 fn shards_sleep_again_although_a_machine_is_dead() {

@@ -1,4 +1,14 @@
 //! A voter that stays down is replaced, so that the next failure does not cost the quorum.
+//!
+//! Placement replaces the replicas of a node that is down, or that it cannot reach, after `replace_after_ms`. The
+//! default is 30 s in the simulator and five minutes on real processes. It needs a healthy node without a replica of
+//! the shard. If that node fails too, or is too slow to catch up, placement tries the next one.
+//!
+//! There are three known gaps:
+//!
+//! - A replica on a full or hung disk is not replaced.
+//! - A voter that placement cannot reach counts as dead, so repair stalls if a second voter of three is down.
+//! - A move that the balancer has already begun can remove a healthy replica and keep a dead one.
 
 use shardscope_sim::{Command, EventKind, Key, NodeId, Options};
 
@@ -77,7 +87,7 @@ fn a_dead_voter_stays_a_member_if_there_is_no_spare_node() {
     world.assert_safe();
 }
 
-/// Given a voter that was replaced: after its machine restarts, the next phase completes.
+/// Given a voter that was replaced: after its node restarts, the next phase completes.
 #[test]
 fn the_next_phase_completes_after_a_voter_was_replaced() {
     let mut world = World::under_load(&Options::seeded(7));
@@ -92,7 +102,7 @@ fn the_next_phase_completes_after_a_voter_was_replaced() {
     world.assert_safe();
 }
 
-/// Given a dead voter, and a move to a machine that has just stopped: another machine takes its place.
+/// Given a dead voter, and a move to a node that has just stopped: another node takes its place.
 #[test]
 fn a_dead_machine_that_was_to_get_a_replica_is_replaced_too() {
     let mut world = World::idle();

@@ -62,8 +62,8 @@ fn a_leader_whose_disk_is_stuck_hands_over() {
     world.assert_recovers();
 }
 
-/// Given a leader that cannot apply entries, when the shard is moved away from it, then it hands over although its own
-/// change of the membership is not applied there, and the move ends.
+/// Given a leader that cannot apply entries, when its shard is moved off its node, then it hands over without having
+/// applied its own membership change, and the move completes.
 #[test]
 fn a_shard_moves_away_from_a_leader_that_cannot_apply_entries() {
     let mut world = World::under_load(&Options::seeded(7));
@@ -77,7 +77,7 @@ fn a_shard_moves_away_from_a_leader_that_cannot_apply_entries() {
     world.assert_safe();
 }
 
-/// An operator who orders the same transfer again and again causes one.
+/// Repeating the order for a transfer causes only one transfer.
 #[test]
 fn repeated_orders_for_one_transfer_are_one() {
     let mut world = World::under_load(&Options::seeded(7));
@@ -91,8 +91,8 @@ fn repeated_orders_for_one_transfer_are_one() {
     assert_eq!(world.leader(A), Some(N3));
 }
 
-/// Given a follower whose disk needs 350 ms for a flush, when the leadership is to move there, then it stays where it is.
-/// The shard would have no leader while that candidate stores its vote, and others would campaign meanwhile.
+/// A follower whose disk needs 350 ms for a flush does not get the leadership. The shard would have no leader while
+/// that candidate stores its vote, and others would campaign meanwhile.
 #[test]
 fn a_machine_with_a_slow_disk_gets_no_leadership() {
     let mut world = World::idle();

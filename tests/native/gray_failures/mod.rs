@@ -1,6 +1,18 @@
-//! Gray failures: a machine is up but does not do its job. Its disk is stuck, it applies nothing,
-//! or its peers do not hear it. The other machines must take over, and no client may wait for it.
+//! Gray failures: a node is up but does not do its job. Its disk is stuck, it applies nothing,
+//! or its peers do not hear it. The other nodes must take over, and no client may wait for it.
 //! (Huang et al., *Gray Failure: The Achilles' Heel of Cloud-Scale Systems*, HotOS 2017.)
+//!
+//! Besides the time limits of properties `T1` to `T7`, these rules hold with the default options:
+//!
+//! - A leader hands over to a working replica if it has entries to store or apply, and finishes none for the maximum
+//!   election timeout.
+//! - No leadership is transferred to a node whose disk is too slow for an election.
+//! - A shard is split only if a quorum of its replicas stores and applies entries, because each replica creates its own
+//!   part of the new shard.
+//! - A move that cannot complete, or a node that accepts no replica, blocks neither balancing nor the split of a hot
+//!   shard.
+//!
+//! The tests in `user_reports` cover slow links, stuck apply loops and nodes that placement cannot reach.
 
 mod balancing;
 mod catch_up;
@@ -18,7 +30,7 @@ use shardscope_sim::{Command, EventKind, NodeId, OperationOutcome, ShardId};
 
 use crate::world::World;
 
-/// Longest time to an answer from a shard that has enough healthy machines, with the default
+/// Longest time to an answer from a shard that has enough healthy nodes, with the default
 /// options.
 const ANSWER_MS: u64 = 5_000;
 

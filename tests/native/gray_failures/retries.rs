@@ -1,4 +1,7 @@
 //! A step that fails is retried less and less often: the pause between two attempts grows.
+//!
+//! Placement retries a node that failed to take a replica or a leadership after 2 s. The pause doubles with each
+//! failure, up to a minute.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,8 @@
 //! Placement merges cold neighbours by itself.
+//!
+//! With `auto_merge`, 200 idle shards become one within three minutes, and nothing changes in the following minute.
+//! Placement does not merge a shard that is serving load, or one that was just split. It sees only the load that
+//! reaches a shard, so busy shards look cold while all clients wait for a shard that is down.
 
 use shardscope_sim::{AutoSplit, EventKind, Key, Options};
 

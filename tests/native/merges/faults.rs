@@ -1,4 +1,12 @@
 //! Merges with a fault between their steps.
+//!
+//! A merge is either applied or cancelled, and keeps all data and client sessions. This holds if nodes or placement
+//! crash at any step, and if a replica misses both the merge and the next split. `cargo xtask swarm --merges` checks
+//! the same with properties `S1`, `S5`, `S16` and `S24` to `S26`.
+//!
+//! A frozen shard serves nothing, and thaws without placement. The time limit of `T1` holds for its keys only while the
+//! left shard can serve too, because that shard's log decides the merge. A merge that cannot succeed may freeze the
+//! shard repeatedly, and a slow learner prolongs the freeze.
 
 use shardscope_sim::view::Handover;
 use shardscope_sim::{
@@ -43,7 +51,7 @@ fn nothing_is_frozen_while_a_replica_does_not_follow_its_leader() {
     }
 }
 
-/// Under load, it always lacks the entries that are on their way.
+/// Under load, the replica always lacks the entries that are in flight.
 #[test]
 fn a_distant_replica_does_not_prevent_a_merge() {
     let far = "slow_link n1 n3 by_ns=130ms\nslow_link n2 n3 by_ns=130ms\nwait 1 s";
@@ -161,7 +169,7 @@ fn placement_can_restart_at_each_step_of_a_cancellation() {
     }
 }
 
-/// n3 confirms the freeze and crashes. After the merge comes `then`, and the log is purged.
+/// n3 confirms the freeze and crashes. The script `then` runs after the merge, and the log is purged.
 fn miss_the_merge(then: &str) -> Simulation {
     let mut run = under_load(&Options { snapshot_every: 8, log_kept: 0, ..two_shards(7) });
     let script = format!(

@@ -1,4 +1,8 @@
-//! Merges without faults. Unless a test says otherwise, two shards are on n1 to n3; n1 leads shard_a, and n2 leads shard_b.
+//! Merges without faults. Unless a test says otherwise, two shards are on n1 to n3; n1 leads shard_a, and n2 leads
+//! shard_b.
+//!
+//! Without faults or overload, a merge fails no operation. It pauses the left shard for at most three mean round trips,
+//! and the right one for at most eight. Shards on the same nodes need no snapshot. This is tested with a hundred seeds.
 
 mod cold;
 mod faults;
@@ -26,7 +30,8 @@ fn ranges(run: &Simulation) -> Vec<(u64, u64)> {
     run.descriptors().iter().map(|d| (d.range.start.0, d.range.last().0)).collect()
 }
 
-/// Asserts that these shards exist and can be written, that no operation has failed, and that the page has told the truth.
+/// Asserts that these shards exist and can be written, that no operation has failed, and that the page's statements
+/// agree with the events.
 fn assert_serves(run: &Simulation, expected: &[(u64, u64)]) {
     let name = format!("{:?}, seed {}", run.recording().commands, run.options().seed);
     assert_eq!(ranges(run), expected, "{name}");
@@ -57,7 +62,7 @@ fn a_merge_pauses_the_left_shard_for_three_round_trips_and_the_right_one_for_eig
     assert!(left <= 3.0 && right <= 8.0);
 }
 
-/// The client's routes are stale afterwards, and its scan crosses the old border.
+/// The client's routes are stale afterwards, and its scan crosses the old boundary.
 #[test]
 fn the_right_shard_moves_to_the_left_one_and_keeps_its_keys() {
     let mut run = run(&Options::default(), "phase 4\nload off\nwait 300 ms");

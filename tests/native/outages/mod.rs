@@ -24,21 +24,22 @@ fn try_run(script: &str) -> Option<Simulation> {
     file.script.run(&mut run, Duration::from_secs(30)).ok().map(|()| run)
 }
 
-/// Runs a script, and compares all that is said about it with the oracle.
+/// Runs a script, and checks every statement about the run against the oracle.
 fn run(script: &str) -> Simulation {
     let run = try_run(script).expect("no command is refused");
     check_sentences(&run.recording(), 20).assert_passed(200, script);
     run
 }
 
-/// The script with the first seed whose run `is_wanted`.
+/// Returns the script with the first seed whose run satisfies `is_wanted`.
 fn with_seed_where(script: &str, is_wanted: impl Fn(&Simulation) -> bool) -> String {
     let mut scripts = (1..=30).map(|seed| format!("option seed = {seed}\n{script}"));
     let found = scripts.find(|script| try_run(script).is_some_and(|run| is_wanted(&run)));
     found.unwrap_or_else(|| panic!("no seed gives the wanted run of\n{script}"))
 }
 
-/// Whether a replay with the run's own seed gives the same commands. Otherwise, a search for causes would be about another run.
+/// Whether a replay with the run's own seed submits the same commands. Otherwise, the search for causes would analyse a
+/// different run.
 fn replays_itself(run: &Simulation) -> bool {
     let (options, script) = ReplayPlan::from_run(run).for_seed(run.options().seed);
     let mut replay = Simulation::new(&options).expect("they are in range");
@@ -76,7 +77,7 @@ fn outages_that_roles_and_links_do_not_show_are_measured() {
     }
 }
 
-/// The oracle tells the inferred state from the outages.
+/// The oracle distinguishes measured outages from those inferred from the cluster's state.
 #[test]
 fn the_oracle_rejects_inferred_outages() {
     for name in ["lossy-link-and-stuck-disk", "no-commit-for-six-seconds", "isolated-and-frozen"] {
@@ -107,7 +108,8 @@ fn a_leader_that_returns_in_vain_does_not_divide_an_outage() {
     );
 }
 
-/// Given a leader that commits but applies nothing, when followers answer the clients' retries, then only outages are listed.
+/// Given a leader that commits but applies nothing, when followers answer the clients' retries, then the run lists
+/// outages but no leaderless interval.
 #[test]
 fn a_write_that_succeeds_refutes_an_inferred_interruption() {
     let run = run("option write_percent = 100\nload on\nafter 1 s hold_apply n1 shard_a\nwait 6 s");
@@ -116,7 +118,7 @@ fn a_write_that_succeeds_refutes_an_inferred_interruption() {
     assert_eq!(lengths_ms(&run, InterruptionKind::NoLeader), [0; 0]);
 }
 
-/// Given writes that a restarted node answers from its log, when the shard still has no leader, then that is listed.
+/// A leaderless interval stays listed although a restarted node answers some writes from its log.
 #[test]
 fn a_time_without_a_leader_goes_on_after_a_write_that_succeeded() {
     let holds = "hold_apply n1 shard_a\nhold_apply n2 shard_a\nhold_apply n3 shard_a";
@@ -160,7 +162,7 @@ fn a_leader_that_wakes_in_time_costs_no_election() {
     }
 }
 
-/// All clients wait for the upper keys, so the lower ones lose their leader unobserved.
+/// All clients wait for the upper keys, so no client notices that the lower keys lose their leader.
 #[test]
 fn each_range_has_its_own_interruption_and_every_replay_recovers() {
     let run = run(&script("two-ranges"));

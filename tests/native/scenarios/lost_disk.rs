@@ -30,9 +30,9 @@ fn joined(on: NodeId) -> impl Fn(&EventKind) -> bool {
     move |kind| matches!(kind, EventKind::NodeJoined { node, .. } if *node == on)
 }
 
-/// If one of three nodes restarts without its disk, placement tells it that all existing replica
-/// ids are lost. Its replica is removed and replaced by one with a new id, by ordinary membership
-/// changes. The shard stays available, and its data are on three disks again.
+/// If one of three nodes restarts without its disk, placement tells it that all existing replica ids are lost. Its
+/// replica is removed and replaced by one with a new id, by ordinary membership changes. The shard stays available, and
+/// its data is on three disks again.
 #[test]
 fn a_node_that_lost_its_disk_gets_replicas_with_new_ids() {
     let mut world = World::idle();

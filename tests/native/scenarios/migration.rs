@@ -139,9 +139,9 @@ fn a_node_that_missed_a_move_destroys_its_old_replica() {
     world.assert_recovers();
 }
 
-/// Given a node that misses several moves: other keys are served all the time, the moving shard is
-/// served on its new nodes before the whole move ends, and its data are deleted from the old ones.
-/// (MadRaft: `miss_change_4b`, `challenge2_unaffected_4b`)
+/// Given a node that misses several moves: other keys are served all the time, the moving shard is served on its new
+/// nodes before the whole move ends, and its data is deleted from the old ones. (MadRaft: `miss_change_4b`,
+/// `challenge2_unaffected_4b`)
 #[test]
 fn other_keys_stay_available_while_nodes_miss_several_changes() {
     let mut world = World::under_load(&Options::seeded(13));

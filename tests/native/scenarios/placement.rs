@@ -1,4 +1,7 @@
 //! Placement crashes, changes several shards at once, and gives up steps that do not succeed.
+//!
+//! After a crash, placement continues from its disk. It allocates no id twice and leaves no joint configuration behind,
+//! provided that its disk is intact and current.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -57,8 +60,8 @@ fn a_move_completes_although_placement_crashes_at_any_step() {
     }
 }
 
-/// Given a removal that placement ordered before it crashed, and that the leader has not carried
-/// out: the check which nodes suffice for a quorum still takes the removal into account.
+/// Given a removal that placement ordered before it crashed, and that the leader has not carried out:
+/// `shard_without_quorum` still takes the removal into account.
 #[test]
 fn a_removal_that_placement_ordered_counts_after_its_crash() {
     let mut world = World::idle();

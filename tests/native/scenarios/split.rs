@@ -338,7 +338,7 @@ fn placement_reports_a_new_replica_whose_node_is_down() {
     world.assert_recovers();
 }
 
-/// Also if the learner is down during the split. (CockroachDB: `TestSplitWithLearnerOrJointConfig`)
+/// This holds even if the learner is down during the split. (CockroachDB: `TestSplitWithLearnerOrJointConfig`)
 #[test]
 fn both_halves_of_a_split_keep_the_learner() {
     for away in [false, true] {

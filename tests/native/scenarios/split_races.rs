@@ -118,8 +118,8 @@ fn a_vote_request_that_arrives_before_the_split_is_answered_after_it() {
     world.assert_recovers();
 }
 
-/// Given a follower that applies the split while its empty replica of the child answers the first append: the leader does
-/// not have to wait for a timeout.
+/// Given a follower that applies the split while its empty replica of the child answers the first append: the leader
+/// does not have to wait for a timeout.
 #[test]
 fn an_append_that_arrives_before_the_split_is_answered_after_it() {
     let mut world = World::idle();

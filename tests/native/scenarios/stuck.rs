@@ -1,5 +1,7 @@
 //! While a quorum of a shard is up, connected and able to store entries, and a client reaches it,
 //! the client gets an answer in time, whatever else is broken.
+//!
+//! The checker of property `T1`, in `sim/src/checker/answered_in_time.rs`, lists when the time limit grows or restarts.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

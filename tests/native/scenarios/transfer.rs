@@ -1,4 +1,7 @@
 //! Leadership transfers: successful, lost and refused ones.
+//!
+//! A transfer to a node that is dead, far behind or removed is refused without interrupting writes. A transfer to a
+//! voter that is being removed does not block the shard.
 
 use std::time::Duration;
 
@@ -212,7 +215,7 @@ fn a_transfer_to_a_replica_that_was_removed_is_refused() {
     world.assert_recovers();
 }
 
-/// The leader waits in vain for the lost replica, while its successor on the same node answers.
+/// The leader gets no reply from the lost replica, while its successor on the same node does answer.
 #[test]
 fn a_transfer_to_a_replica_that_is_replaced_meanwhile_does_not_blame_the_node() {
     let mut world = World::idle();
@@ -223,7 +226,7 @@ fn a_transfer_to_a_replica_that_is_replaced_meanwhile_does_not_blame_the_node() 
     world.assert_recovers();
 }
 
-/// Given a committed change that the leader cannot apply, then it still hands over, and the next leader completes it.
+/// A leader that cannot apply a committed change still hands over, and the next leader completes the change.
 #[test]
 fn a_leader_that_cannot_apply_a_membership_change_hands_over() {
     let mut world = World::idle();
@@ -253,8 +256,7 @@ fn a_transfer_works_while_a_learner_gets_its_snapshot() {
     world.assert_recovers();
 }
 
-/// At whichever moment of the removal the transfer is ordered, the leader does not wait for that
-/// node for ever.
+/// Whenever the transfer is ordered during the removal, the leader does not wait for that node forever.
 #[test]
 fn a_transfer_to_a_voter_that_is_being_removed_does_not_block_the_shard() {
     for micros in (0..40_000).step_by(1_000) {

@@ -1,4 +1,16 @@
 //! The balancer moves nothing without a reason.
+//!
+//! It stops once the nodes are balanced, even under a varying load. Restarting placement moves nothing in a balanced,
+//! sleeping cluster.
+//!
+//! After a node's second outage within two minutes, the balancer gives it no leader and no replica for a minute. A move
+//! that has begun still completes, but leaves the leadership to another voter if one is ready. Outages are counted as
+//! follows:
+//!
+//! - An outage is a restart, or 2 s in which placement hears nothing from the node.
+//! - Two outages that end within a second count as one, because a restart also ends a silence.
+//! - Outages before the node's first heartbeat do not count, because the node may be new.
+//! - Placement forgets all outages when it restarts.
 
 use shardscope_sim::{EventKind, NodeId, Options};
 

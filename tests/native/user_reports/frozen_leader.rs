@@ -1,4 +1,7 @@
-//! A leader that wakes before its followers have campaigned goes on.
+//! A paused leader keeps its leadership if it resumes before its followers campaign.
+//!
+//! With the default options, this holds for pauses of up to 1.5 s, provided that a quorum has answered the leader since
+//! its previous pause.
 
 use shardscope_sim::{EventKind, Options};
 
@@ -50,8 +53,8 @@ fn clients_stay_with_a_leader_that_has_served_them_again() {
     }
 }
 
-/// Given a leader that is paused while it checks its quorum, and whose disk got stuck after it had checked it: when a follower's
-/// reply arrives during the pause, then the leader does not act on it. Property `S22` judges the runs.
+/// Given a leader that is paused while it checks its quorum, and whose disk got stuck after it had checked it: when a
+/// follower's reply arrives during the pause, then the leader does not act on it. Property `S22` checks these runs.
 #[test]
 fn a_check_of_the_quorum_does_not_outlast_a_pause() {
     let script = "wait 1 s\nhold_disk n2\nhold_disk n3\nsplit shard_a 101\nafter 50 ms hold_disk n1\n\

@@ -26,8 +26,8 @@ fn orders(simulation: &mut Simulation, node: u16) -> usize {
     events_since(simulation, from).iter().filter(|event| is_order(&event.kind)).count()
 }
 
-/// Given a dead machine whose replicas were replaced: placement leaves it alone until it returns. Then it destroys the
-/// old replicas.
+/// Given a dead node whose replicas were replaced: placement sends it at most ten orders in 10 s. When the node
+/// returns, placement destroys the old replicas.
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn placement_sends_no_orders_to_a_dead_machine() {
@@ -38,7 +38,7 @@ fn placement_sends_no_orders_to_a_dead_machine() {
     assert_complete(&simulation);
 }
 
-/// Given 200 shards, many of them without a quorum because two machines are dead: placement does not ask for their
+/// Given 200 shards, many of them without a quorum because two nodes are dead: placement does not ask for their
 /// leaders all the time.
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
@@ -50,8 +50,8 @@ fn placement_asks_ever_more_rarely_for_leaders_that_are_gone() {
     assert_complete(&simulation);
 }
 
-/// Given 40 shards, of which a few have most of the load: the machines soon serve about the same number of operations.
-/// Balancing needs ten moves for that, and makes one in about 1.3 s.
+/// Given 40 shards, of which a few have most of the load: the busiest node soon serves at most 1.5 times as many
+/// operations as the least busy one. Balancing needs ten moves for that, and makes one in about 1.3 s.
 #[test]
 fn many_shards_are_balanced() {
     let options = Options {

@@ -1,5 +1,5 @@
-//! Bug reports of users of TiKV, CockroachDB and others, tried as scripts. Most of them are about a cluster that
-//! serves its clients, but never comes to rest where it should.
+//! Bug reports from users of TiKV, CockroachDB and other systems, reproduced as scripts. Most describe a cluster that
+//! serves its clients, but never converges to the intended layout.
 
 mod balancer;
 mod frozen_leader;

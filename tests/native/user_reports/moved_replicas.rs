@@ -1,4 +1,10 @@
-//! Once nothing changes, each shard has all its replicas and no others, awake or asleep.
+//! Once the cluster has settled, each shard has exactly its intended replicas, whether it is awake or asleep.
+//!
+//! A learner that has not answered its leader for the minimum election timeout is not promoted. One that failed more
+//! recently can be, if a quorum remains.
+//!
+//! A move waits for its nodes, until a spare node replaces a dead one or the operator orders another move. Meanwhile
+//! the operator cannot split or merge that shard, and its other dead replicas are not replaced.
 
 use shardscope_sim::{AutoSplit, NodeId, Options};
 
@@ -9,7 +15,7 @@ fn one_hot_shard(seed: u64) -> Options {
     Options { clients: 12, node_capacity: 0, auto_split: AutoSplit::Split, ..Options::seeded(seed) }
 }
 
-/// Given a machine that missed a split and returns when the new shard is asleep: it gets its replica (tikv#9022).
+/// Given a node that missed a split and returns when the new shard is asleep: it gets its replica (tikv#9022).
 #[test]
 fn a_replica_that_missed_a_split_is_made_while_its_shard_sleeps() {
     let end_of_fault =
@@ -29,7 +35,7 @@ fn a_replica_that_missed_a_split_is_made_while_its_shard_sleeps() {
     }
 }
 
-/// Given a move that waits for a machine, and a split meanwhile: both halves end with three voters (pd#2422).
+/// Given a move that waits for a node, and a split meanwhile: both halves end with three voters (pd#2422).
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_split_during_a_stuck_move_leaves_no_learner_behind() {
@@ -42,7 +48,7 @@ fn a_split_during_a_stuck_move_leaves_no_learner_behind() {
     }
 }
 
-/// The machine stays down, so another one takes its place.
+/// The node stays down, so another one takes its place.
 #[test]
 fn a_split_during_a_move_to_a_lost_machine_ends_on_others() {
     for seed in 1..=6 {
@@ -52,7 +58,7 @@ fn a_split_during_a_move_to_a_lost_machine_ends_on_others() {
     }
 }
 
-/// Given a lost machine, and a spare one whose disk is too slow to become a voter: the other spare one takes its place.
+/// Given a lost node, and a spare one whose disk is too slow to become a voter: the other spare one takes its place.
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_learner_that_is_too_slow_to_vote_makes_room_for_another() {
@@ -71,8 +77,8 @@ fn a_learner_that_is_too_slow_to_vote_makes_room_for_another() {
     }
 }
 
-/// Given a learner whose entry was never committed, and which nobody wants any more: placement destroys it, also after
-/// its own crash.
+/// Given a learner whose entry was never committed, and which is no longer in the target: placement destroys it, even
+/// if placement crashes meanwhile.
 #[test]
 fn a_learner_that_never_became_a_member_is_destroyed() {
     let script = "wait 1 s\nseparate groups=1,4/2,3 one_way=false\nmove shard_a voters n1 n2 n3 n4\nwait 200 ms\n\

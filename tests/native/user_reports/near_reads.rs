@@ -1,4 +1,4 @@
-//! Clients read from the nearest replica, also after a move.
+//! Clients read from the nearest replica, even after a move. The checker of property `T10` has the bounds.
 
 use shardscope_sim::{
     Endpoint, Event, EventKind, MessageKind, NodeId, Options, ReadFrom, ShardId, Simulation,
@@ -63,8 +63,8 @@ fn a_client_that_only_reads_finds_them_too() {
     }
 }
 
-/// Given clients beside `n1`, which leads one of three shards: they read that shard from it, also soon after it was
-/// frozen for a moment.
+/// Given clients beside `n1`, which leads one of three shards: they read that shard from `n1`, even shortly after it
+/// was briefly frozen.
 #[test]
 fn clients_read_each_shard_from_where_it_is_fastest() {
     for seed in 1..=5 {

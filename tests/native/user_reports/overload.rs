@@ -1,4 +1,17 @@
-//! An overloaded node serves its clients in turn.
+//! An overloaded node admits the clients that it has rejected in turn, oldest operation first.
+//!
+//! No client waits longer than 1.5 times the time that the node needs to serve every client once, plus the time of its
+//! own write. This is tested with capacities from 1 to 150, and with link or flush latencies of up to 60 ms.
+//!
+//! The bound does not hold if a client has to queue a second time, which happens in these cases:
+//!
+//! - A node fails.
+//! - A shard or its leader changes.
+//! - A write takes more than 200 ms to commit, or more than five times the sum of the longest latency and a flush, if
+//!   that is longer.
+//!
+//! Nor does it hold for a client that cannot reach the leader. Such a client retries the direct route after 2 s, and
+//! loses a timeout each time.
 
 use std::time::Duration;
 
@@ -20,7 +33,7 @@ fn no_client_waits_much_longer_than_the_others() {
     }
 }
 
-/// Given a node so slow that a single operation takes half of the time for which a client waits for a reply.
+/// Given a node so slow that a single operation takes half of a client's request timeout.
 #[test]
 fn the_clients_of_a_very_slow_node_are_served_in_turn_too() {
     for node_capacity in [1, 2, 5, 8, 10, 12, 15] {
@@ -35,7 +48,7 @@ fn the_clients_of_a_very_slow_node_are_served_in_turn_too() {
     }
 }
 
-/// Its queue has one place, which the first client can miss while it pauses.
+/// The node's queue has one slot, which the first client can miss while it pauses.
 #[test]
 fn new_operations_do_not_take_over_a_node_that_is_often_idle() {
     for seed in 1..=30 {
@@ -66,7 +79,7 @@ fn clients_are_served_in_turn_on_slow_links_and_disks_too() {
     }
 }
 
-/// The former leader must not go on turning its old clients away: they would lose their turns at the new one.
+/// The former leader must stop rejecting its old clients as busy, or they would lose their turns at the new leader.
 #[test]
 fn clients_are_served_in_turn_again_after_their_shard_has_changed() {
     for change in [
@@ -84,7 +97,8 @@ fn clients_are_served_in_turn_again_after_their_shard_has_changed() {
     }
 }
 
-/// Clients reach the leader only through its followers, or wait for placement now and then. `T1` judges the runs.
+/// Clients reach the leader only through its followers, or wait for placement now and then. Property `T1` checks these
+/// runs.
 #[test]
 fn no_client_starves_while_something_is_unreachable() {
     for (seed, latency_ms, write_percent, fault) in [
@@ -106,7 +120,7 @@ fn no_client_starves_while_something_is_unreachable() {
     }
 }
 
-/// Property `T1` fails if a client goes to the end of the line at each new leader.
+/// Property `T1` fails if a client goes to the back of the queue at each new leader.
 #[test]
 fn clients_keep_their_turns_while_the_leader_keeps_changing() {
     let round: String =

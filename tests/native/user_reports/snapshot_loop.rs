@@ -1,4 +1,12 @@
-//! A leader keeps its log while a snapshot is on its way, so that the follower needs no other one (consul#9609).
+//! A leader keeps its log while a snapshot is in flight, so that the follower does not need another one (consul#9609).
+//!
+//! A replica that needs purged entries catches up with at most two snapshots, if a round trip takes less than 1.5 s.
+//! Beyond that, every snapshot offer times out, and the replica stays behind until the link recovers or the operator
+//! moves it. A learner on a slow link follows the log, but is not promoted under load while entries take more than 400
+//! ms to reach it.
+//!
+//! The leader keeps its log until the replica stores entries again. It keeps at most 65,536 entries, and for at most 64
+//! s after the replica has accepted a snapshot.
 
 use shardscope_sim::{EventKind, Options};
 
@@ -26,7 +34,7 @@ fn a_replica_needs_at_most_two_snapshots() {
     }
 }
 
-/// The first appends after the snapshot time out. Its offer would only after 1.5 s.
+/// The first appends after the snapshot time out. The snapshot offer does not, because its timeout is 1.5 s.
 #[test]
 fn a_replica_catches_up_over_a_link_with_a_round_trip_of_more_than_a_second() {
     let script = "load on\nwait 1 s\nslow_link n1 n3 by_ns=725ms\nslow_link n3 n1 by_ns=725ms\ncrash n3\nwait 3 s";

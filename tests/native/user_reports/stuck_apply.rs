@@ -1,4 +1,9 @@
 //! A follower whose apply loop is stuck still stores entries and votes, until it needs a snapshot.
+//!
+//! A shard with three voters therefore stays available with one node down and one apply loop stuck. That ends if the
+//! stuck replica has missed purged entries and is sent a snapshot. OpenRaft installs a snapshot only after the entries
+//! that wait to be applied, and stores no entry and no vote meanwhile. The page names that reason, and neither `T1` nor
+//! `T9` counts on such a replica.
 
 use shardscope_sim::{EventKind, OperationOutcome, Options, Simulation};
 use shardscope_tools::sentences::check_sentences;
@@ -16,7 +21,7 @@ fn completed(simulation: &mut Simulation) -> usize {
     events_since(simulation, from).iter().filter(|event| is_ok(&event.kind)).count()
 }
 
-/// Given three machines, one of them down and one with a stuck apply loop: the shard serves clients, also after
+/// Given three nodes, one of them down and one with a stuck apply loop: the shard serves clients, even after
 /// thousands of entries.
 #[test]
 fn a_stuck_apply_loop_does_not_stop_the_shard() {
@@ -30,7 +35,7 @@ fn a_stuck_apply_loop_does_not_stop_the_shard() {
     }
 }
 
-/// The other machine then gets the whole log from it.
+/// The other node then gets the whole log from it.
 #[test]
 fn a_stuck_replica_passes_its_log_on() {
     for seed in [7, 8, 9] {
@@ -47,8 +52,8 @@ fn a_stuck_replica_passes_its_log_on() {
     }
 }
 
-/// Given a stuck replica that has missed purged entries, when another machine fails: then the shard has no quorum until the
-/// replica applies entries again, and the page says so.
+/// Given a stuck replica that has missed purged entries, when another node fails: then the shard has no quorum until
+/// the replica applies entries again, and the page says so.
 #[test]
 fn a_stuck_replica_that_needs_a_snapshot_is_missing_from_the_quorum() {
     let stuck = "load on\nwait 1 s\nhold_apply n3 shard_a\nwait 200 ms\nisolate n3 for 3 s";
@@ -64,7 +69,8 @@ fn a_stuck_replica_that_needs_a_snapshot_is_missing_from_the_quorum() {
     }
 }
 
-/// The swarm always leaves a quorum of healthy machines, so it never needs a stuck replica for long. `T1` judges these runs.
+/// The swarm always leaves a quorum of healthy nodes, so it never needs a stuck replica for long. Property `T1`
+/// checks these runs.
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_stuck_replica_with_another_fault_is_counted_only_while_it_stores_entries() {

@@ -33,8 +33,8 @@ fn clients_leave_a_leader_that_cannot_wake() {
     assert_eq!(checked, 3, "with most seeds, the disk stops just before that flush");
 }
 
-/// Given a leader of five voters that reaches two followers, one of them with a stuck disk: it can commit nothing. The other
-/// follower is a quorum with the two that the leader cannot reach.
+/// Given a leader of five voters that reaches only two followers, one of them with a stuck disk: it can commit nothing,
+/// and steps down. The other follower forms a quorum with the two that the leader cannot reach.
 #[test]
 fn a_leader_steps_down_if_its_quorum_needs_a_stuck_disk() {
     let script = "load on\nwait 1 s\nhold_disk n3\ncut n1 n4\ncut n1 n5\nwait 6 s";
@@ -45,7 +45,8 @@ fn a_leader_steps_down_if_its_quorum_needs_a_stuck_disk() {
     }
 }
 
-/// Given a sleeping leader that cannot store its vote when it wakes: the operator learns that the transfer did not happen.
+/// Given a sleeping leader that cannot store its vote when it wakes: the operator learns that the transfer did not
+/// happen.
 #[test]
 fn a_transfer_that_reaches_no_leader_is_reported() {
     let options = Options { sleep_after_ms: 1_500, ..Options::seeded(1) };
@@ -55,8 +56,8 @@ fn a_transfer_that_reaches_no_leader_is_reported() {
     assert_eq!(count(&events, |e| matches!(e, EventKind::TransferDropped { .. })), 1);
 }
 
-/// Given a follower that cannot store its vote for the new leader, and so keeps naming the old one: clients still try the
-/// other voters in time, as property `T1` checks.
+/// Given a follower that cannot store its vote for the new leader, and so keeps naming the old one: clients still try
+/// the other voters in time, as property `T1` checks.
 #[test]
 fn clients_get_past_a_follower_that_names_the_old_leader() {
     for fault in ["hold_disk n1", "hold_apply n1 shard_a", "isolate n1", "crash n1"] {

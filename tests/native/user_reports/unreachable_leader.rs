@@ -1,4 +1,11 @@
 //! Placement cannot reach a leader that serves its clients (tikv#9003). It still reaches the followers.
+//!
+//! Placement asks the followers in turn, about every 4 s, until one takes over and keeps the leadership. The shard is
+//! then moved, split and repaired like any other, provided that placement reaches a quorum of healthy voters. If it
+//! does not, it asks again only once a minute.
+//!
+//! When placement checks the quorum for a step, it counts only the nodes that it can reach. If another voter of three
+//! is down, it therefore cannot repair the shard.
 
 use shardscope_sim::{AutoSplit, EventKind, Options, Simulation};
 
@@ -89,7 +96,8 @@ fn a_slow_follower_without_a_quorum_is_asked_once_a_minute() {
     assert_eq!(count(&events, |kind| matches!(kind, EventKind::PlacementStep { .. })), 2);
 }
 
-/// Given a leader that misses one order, and four dead learners: placement does not wait for each of them before it asks again.
+/// Given a leader that misses one order, and four dead learners: placement does not wait for each of them before it
+/// asks again.
 #[test]
 fn dead_members_do_not_delay_the_search_for_a_leader() {
     let script = "move shard_a n1 learners=n2,n3,n4,n5\nwait 2 s\ncrash n2\ncrash n3\ncrash n4\ncrash n5\nwait 1 s\n\

@@ -14,10 +14,10 @@ use super::ledger::{Answered, Ledger, NodeFacts};
 /// Load and latency are those of the last second.
 const SECOND_NS: u64 = 1_000_000_000;
 
-/// Words after the names of nodes, and whether they are true of a node.
+/// A phrase that follows the names of nodes, and a test of whether it is true of a node.
 type Phrase = (&'static str, fn(&Ledger, u16) -> bool);
 
-/// What the page says, and what the events say instead.
+/// Compares the claims of one view with the ledger.
 pub(super) struct Claims<'a> {
     view: &'a View,
     ledger: &'a Ledger,
@@ -29,7 +29,7 @@ pub(super) fn compare(view: &View, ledger: &Ledger, check: &mut SentenceCheck) {
     let mut claims = Claims { view, ledger, check };
     claims.check_nodes();
     claims.check_leaders();
-    // A recording knows nothing of clients.
+    // A flight recording has no data about clients.
     if view.has_keys() {
         claims.check_load();
     }
@@ -70,8 +70,8 @@ impl Claims<'_> {
         }
         let held = self.view.replicas.iter().filter(|r| r.keys == 0 && r.range.is_some());
         for replica in held {
-            // Replicas that have applied the same entries have the same keys. One that has applied none may lack the first
-            // data, and a learner may be installing a newer snapshot.
+            // Replicas that have applied the same entries have the same keys. One that has applied none may lack the
+            // first data, and a learner may be installing a newer snapshot.
             let has_keys = |r: &&ReplicaView| {
                 r.shard == replica.shard
                     && r.role != RoleView::Learner
@@ -134,13 +134,13 @@ impl Claims<'_> {
     fn check_answers(&mut self, shard: &ShardView) {
         let (first, last) = (shard.first, shard.last);
         let from = Time::from_nanos(self.view.time_ns - shard.since_ns);
-        // If the leader stores entries and applies none, a follower may confirm a write that is tried again.
+        // If the leader stores entries and applies none, a follower may acknowledge a retried write.
         let is_stuck = self.ledger.last_stuck_apply(shard.id).is_some_and(|at| at >= from);
         if shard.availability == Availability::Writable || is_stuck {
             return;
         }
         let answered = self.ledger.answered.iter().rev().take_while(|a| a.to > from);
-        // A write that was on its way when something failed may still be confirmed.
+        // A write that was in flight when a fault began may still be acknowledged.
         let is_late = |a: &&Answered| a.is_write && a.from > from && !a.is_disturbed;
         let mut late = answered.filter(is_late).filter(|a| (first..=last).contains(&a.key));
         let confirmed = late.next();
@@ -300,7 +300,7 @@ impl Claims<'_> {
         }
     }
 
-    /// Whether a voter and a majority that it reaches in both directions can all store entries.
+    /// Whether a voter and a majority that it can exchange messages with can all store entries.
     fn reaches_quorum(&self, node: u16, shard: &ShardView) -> bool {
         let works = |node: u16| {
             let facts = NodeFacts { is_hidden: false, ..self.ledger.facts(node) };

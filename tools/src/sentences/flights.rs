@@ -6,7 +6,7 @@ use shardscope_incident::Incident;
 use super::ledger::Ledger;
 use super::{SLICE_NS, SentenceCheck, claims};
 
-/// Compares what the page would say with the records. It looks after each major event, and every 20 ms.
+/// Compares the page's statements with the records, after each major event and every 20 ms.
 #[must_use]
 pub fn check_flights(recordings: Vec<Recording>) -> SentenceCheck {
     let mut ledger = Ledger::default();

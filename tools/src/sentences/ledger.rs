@@ -1,5 +1,5 @@
-//! What the events of a run say about its cluster. It shares no code with what makes the page's sentences, so that one
-//! can check the other.
+//! Derives the state of a cluster from its events. It shares no code with the module that writes the page's sentences,
+//! so that each can check the other.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,13 +20,13 @@ pub(super) struct Ledger {
     held: BTreeSet<Traffic>,
     /// Role and term of each replica.
     roles: BTreeMap<(NodeId, ShardId), (Role, u64)>,
-    /// When a replica of each shard last stopped to apply entries.
+    /// When a replica of each shard last stopped applying entries.
     stuck_apply: BTreeMap<ShardId, Time>,
     /// The replicas that apply no entries.
     held_apply: BTreeSet<(NodeId, ShardId)>,
     /// The replicas that have been sent or offered a snapshot since they last installed one.
     sent_snapshot: BTreeSet<(NodeId, ShardId)>,
-    /// When a command last broke or mended something.
+    /// When a command last started or ended a fault.
     disturbed: Time,
     pending: BTreeMap<ClientId, (Time, u64, bool)>,
     /// The operations that succeeded, in the order of their answers.
@@ -41,7 +41,7 @@ pub(super) struct Ledger {
     merges: Vec<(ShardId, Time, Time)>,
 }
 
-/// What is wrong with a node.
+/// The faults of a node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct NodeFacts {
     pub(super) is_down: bool,
@@ -58,12 +58,12 @@ pub(super) struct Answered {
     pub(super) to: Time,
     pub(super) key: u64,
     pub(super) is_write: bool,
-    /// Whether a command broke or mended something meanwhile.
+    /// Whether a command started or ended a fault during the operation.
     pub(super) is_disturbed: bool,
 }
 
 impl Ledger {
-    /// Whether a shard was frozen at that time, or could still become so.
+    /// Whether a merge was in progress at that time, so that a shard was frozen or about to be.
     pub(super) fn awaited_placement(&self, at: Time) -> bool {
         self.merges.iter().any(|(_, from, to)| (*from..=*to).contains(&at))
     }
@@ -229,7 +229,7 @@ impl Ledger {
         self.cut.iter().chain(&self.held).filter(is_between)
     }
 
-    /// Whether a node that is up leads a shard, as far as it knows.
+    /// Whether a running node believes that it leads a shard.
     pub(super) fn leads(&self, node: u16, shard: Option<u64>) -> bool {
         !self.facts(node).is_down
             && self.roles.iter().any(|((on, of), (role, _))| {
@@ -246,7 +246,7 @@ impl Ledger {
     }
 }
 
-/// Whether a command broke or mended something.
+/// Whether the event starts or ends a fault.
 fn is_disturbance(event: &EventKind) -> bool {
     matches!(
         event,

@@ -1,5 +1,30 @@
-//! Checks that everything the page says about a run is true: each sentence and each number is compared with the events of
-//! the run.
+//! Checks the page's statements about a run against the run's events.
+//!
+//! It compares the state of nodes, leaders, loads, median latencies, unavailable keys, and the faults and leaders that
+//! the headline and the explanations name. The tests sample 25 moments of each swarm run, and `cargo xtask swarm`
+//! samples 50.
+//!
+//! At the same moments, `oracle` derives the keys, start and end of each outage from the clients' operations alone. The
+//! lengths and counts in the headline, the timeline, Numbers, Compare, Futures, the report and `--json` must match. The
+//! check reads the engine's data for these, not the page.
+//!
+//! It does not check:
+//!
+//! - sentences that the JavaScript composes,
+//! - the other phrases of captions and explanations,
+//! - p99 latencies,
+//! - that every slowdown is found, although it checks the numbers of those that are.
+//!
+//! It applies these rules:
+//!
+//! - A node that is cut off from clients is a valid suspect in an outage, because outages are measured at the clients.
+//! - A fault of placement is a valid suspect only between the order to freeze a shard and the end of that merge.
+//! - A link fault rules a node out as the next candidate only if it stops votes or pre-votes, because other messages
+//!   are not needed for an election.
+//! - A merged shard must be shown as unavailable only since the merge, because one half may have been writable before.
+//! - A node that is down may be shown with "no data" only if it has lost its disk.
+//! - A replica that applies no entries and has been sent a snapshot does not count towards a quorum, because it stores
+//!   nothing.
 
 mod claims;
 mod flights;
@@ -23,7 +48,7 @@ const SLICE_NS: u64 = 20_000_000;
 pub struct SentenceCheck {
     /// The number of claims that were compared with the events.
     pub compared: u64,
-    /// What the page would say and the events contradict, and why a run could not be checked to its end.
+    /// The statements that the events contradict, and any reason why the run could not be checked to its end.
     pub failures: Vec<String>,
 }
 
@@ -73,7 +98,7 @@ fn check_changed_views(recording: &Recording, looks: u64, change: fn(&mut View))
     check
 }
 
-/// Calls `look` at equal distances, with the run and all events up to it.
+/// Calls `look` at regular intervals, with the run and its events so far.
 fn replay(
     recording: &Recording,
     looks: u64,

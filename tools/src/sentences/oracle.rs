@@ -1,5 +1,6 @@
-//! Finds the outages of a run in its operations. It shares no code with the engine, and reads no role, link or fault: only when
-//! operations began and ended, and when keys became or ceased to be the border of a shard.
+//! Derives the outages of a run from its operations. It shares no code with the engine, and reads no roles, links or
+//! faults. It uses only the start and end of each operation, and the times at which shard boundaries appeared and
+//! disappeared.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -42,9 +43,9 @@ struct Operation {
 pub(super) struct Oracle {
     operations: Vec<Operation>,
     positions: BTreeMap<(ClientId, u64), usize>,
-    /// Each key that has been the first one of a range, and when it was.
+    /// Each key that has been the first key of a range, and the intervals in which it was.
     borders: BTreeMap<u64, Vec<Range<u64>>>,
-    /// The borders inside merged shards that still divide ranges, with the time of the merge.
+    /// The boundaries inside merged shards that still divide ranges, each with the time of its merge.
     merged: BTreeMap<u64, u64>,
     /// When two ranges became one, with its first and last key.
     joins: Vec<(u64, (u64, u64))>,
@@ -112,12 +113,12 @@ impl Oracle {
         (first.map_or(0, |(key, _)| *key), next.map_or(self.last_key, |(key, _)| key - 1))
     }
 
-    /// The time of the last merge whose border is still among these keys; 0 without one.
+    /// The time of the last merge whose boundary still lies among these keys; 0 if there is none.
     pub(super) fn merged_ns(&self, first: u64, last: u64) -> u64 {
         self.merged.range(first..=last).map(|(_, ns)| *ns).max().unwrap_or(0)
     }
 
-    /// Removes a border if it is inside a merged shard. Returns whether it did.
+    /// Removes a boundary if it is inside a merged shard. Returns whether it did.
     fn remove_border(&mut self, border: u64, now_ns: u64) -> bool {
         if self.merged.remove(&border).is_none() {
             return false;
@@ -128,13 +129,13 @@ impl Oracle {
         true
     }
 
-    /// First and last key of each piece that no border has ever divided.
+    /// The first and last key of each piece that no boundary has ever divided.
     pub(super) fn ranges(&self) -> Vec<(u64, u64)> {
         let lasts = self.borders.keys().skip(1).map(|next| next - 1).chain([self.last_key]);
         self.borders.keys().copied().zip(lasts).collect()
     }
 
-    /// How many operations ended in this way between two times.
+    /// The number of operations that ended with `outcome` between two times.
     pub(super) fn count(&self, outcome: OperationOutcome, from_ns: u64, to_ns: u64) -> u64 {
         let ends = self.operations.iter().filter_map(|operation| operation.end);
         ends.filter(|(ns, how)| *how == outcome && (from_ns..to_ns).contains(ns)).count() as u64
@@ -147,7 +148,7 @@ impl Oracle {
         own.map(|o| (o.from_ns, o.end.filter(|end| end.1 == OperationOutcome::Ok).map(|end| end.0)))
     }
 
-    /// The outages of each piece, also from the times when it was part of a larger range.
+    /// The outages of each piece, including those from when it was part of a larger range.
     pub(super) fn gaps(&self, now_ns: u64) -> Vec<Gap> {
         self.ranges()
             .into_iter()
@@ -194,7 +195,7 @@ impl Oracle {
             for pair in times.windows(2) {
                 let to_ns = Some(pair[1]).filter(|ns| *ns < u64::MAX);
                 let gap = Gap { first, last, from_ns: pair[0], to_ns };
-                // Its clients gave up, and came back at once.
+                // Its clients gave up and retried at once.
                 let continues = |ns: u64| {
                     let is_between = |(at_ns, keys): &(u64, (u64, u64))| {
                         (ns..=gap.from_ns).contains(at_ns) && (keys.0..=keys.1).contains(&first)
@@ -214,7 +215,7 @@ impl Oracle {
     }
 }
 
-/// Whether the last of these times has not ended.
+/// Whether the last of these intervals is still open.
 fn lasts(times: &[Range<u64>]) -> bool {
     times.last().is_some_and(|time| time.end == u64::MAX)
 }

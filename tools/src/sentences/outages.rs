@@ -1,4 +1,4 @@
-//! Compares every outage, range and count that is said about a run with those of the oracle.
+//! Checks every outage, range and count that the engine reports against the oracle.
 
 use shardscope_engine::cluster::SimulatedCluster as _;
 use shardscope_engine::history::OperationCounts;
@@ -41,7 +41,7 @@ impl<'a> Outages<'a> {
         gaps.iter().map(|gap| gap.length_ns(self.now_ns)).max()
     }
 
-    /// The list that the timeline draws, and that `--json` prints.
+    /// Checks the list that the timeline draws and that `--json` prints.
     pub(super) fn check_list(&mut self, all: &[Interruption]) {
         let mut said = Vec::new();
         for (first, last) in self.oracle.ranges() {
@@ -50,7 +50,7 @@ impl<'a> Outages<'a> {
         }
         self.expect(said == self.gaps, || format!("the list has {said:?}"));
         for one in all.iter().filter(|one| !one.is_measured()) {
-            // A write that was on its way may still be acknowledged, and a new leader acknowledges one at the very end.
+            // A write in flight may still be acknowledged, and a new leader acknowledges one at the very end.
             let during = one.from_ns + SHORTEST_NS..one.to_ns.unwrap_or(self.now_ns);
             let mut writes = self.oracle.writes(one.first, one.last);
             let write = writes
@@ -59,7 +59,7 @@ impl<'a> Outages<'a> {
         }
     }
 
-    /// The lengths that the Numbers panel gives to faults.
+    /// Checks the outage lengths that the Numbers panel attributes to faults.
     pub(super) fn check_faults(&mut self, view: &View, all: &[Interruption]) {
         for incident in &view.incidents {
             let is_it = |one: &Interruption| {
@@ -71,7 +71,7 @@ impl<'a> Outages<'a> {
         }
     }
 
-    /// The Numbers panel and the headline.
+    /// Checks the Numbers panel and the headline.
     pub(super) fn check_view(&mut self, view: &View) {
         for shard in &view.shards {
             let own = self.of(shard.first, shard.last);
@@ -105,7 +105,7 @@ impl<'a> Outages<'a> {
                 self.expect(open.iter().all(is_named), || say.clone());
             }
             Some(Statement::AllDown | Statement::NoClients { .. }) => {}
-            // The author of a script tells its story.
+            // The script's author wrote this headline.
             None if headline.phase == 0 => {}
             _ => self.expect(open.is_empty(), || say.clone()),
         }
@@ -139,7 +139,7 @@ impl<'a> Outages<'a> {
         self.expect(self.gaps.iter().any(fits), || say.into());
     }
 
-    /// Branches, comparisons, Futures, the counts of operations, and the report.
+    /// Checks the branches, comparisons, Futures, operation counts and the report.
     pub(super) fn check_run(&mut self, run: &Simulation) {
         let count = |outcome| self.oracle.count(outcome, 0, u64::MAX);
         let counts = OperationCounts {
@@ -174,7 +174,8 @@ impl<'a> Outages<'a> {
         let is_right = (ended_ns.is_none() || result.longest_outage_ns == ended_ns)
             && (since_ns.is_none() || result.unwritable_since_ns == since_ns);
         self.expect(is_right, || format!("{result:?}"));
-        // In a replay, a longer time without a leader takes its place. `check_list` has checked that no write succeeded in it.
+        // In a replay, a longer time without a leader takes its place. `check_list` has checked that no write succeeded
+        // in it.
         let at_least = |ns: u64, is_open: bool| {
             let all = run.interruptions().into_iter();
             let inferred = all.filter(|one| !one.is_measured() && one.is_open() == is_open);
@@ -193,7 +194,7 @@ impl<'a> Outages<'a> {
             };
             self.expect(summary.outages.iter().any(has), || format!("Compare lacks {gap:?}"));
         }
-        // Only a violation, or two findings that still last or cost more, can take its place.
+        // Only a violation, or two findings that are ongoing or more costly, can displace the outage from the title.
         let title = &report.title;
         let is_named =
             since_ns.map_or(title.contains(&span(longest_ns)), |ns| title.contains(&clock(ns)));

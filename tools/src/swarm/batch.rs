@@ -70,12 +70,12 @@ struct Cli {
     /// runs from seed 1001 on
     #[arg(long)]
     races: bool,
-    /// Let some machines be alive and useless for most of a minute, while placement and an operator go on, in every run. By
-    /// default this happens in one of four runs from seed 5001 on
+    /// Let some machines be alive and useless for most of a minute, while placement and an operator go on, in every
+    /// run. By default this happens in one of four runs from seed 5001 on
     #[arg(long)]
     sick: bool,
-    /// End the faults early, and then change nothing for most of a minute, in every run. By default this happens in one of
-    /// four runs from seed 9001 on
+    /// End the faults early, and then change nothing for most of a minute, in every run. By default this happens in one
+    /// of four runs from seed 9001 on
     #[arg(long)]
     rest: bool,
     /// Merge shards, with faults between the steps, in every run. By default this happens in one of three runs
@@ -139,7 +139,7 @@ pub struct SwarmBatch {
     pub passed: u64,
     /// The seeds and the verdicts of the other runs.
     pub failed: Vec<(u64, Verdict)>,
-    /// What all runs together have reached.
+    /// The combined coverage of all runs.
     pub coverage: Coverage,
     /// The total virtual time of all runs.
     pub virtual_ns: u64,
@@ -156,11 +156,11 @@ pub struct BatchConfig {
     pub limit: Option<Duration>,
     /// The maximum number of runs for reducing a failing run.
     pub minimise: u32,
-    /// How often to look at what the page would say of a run.
+    /// The number of moments in each run at which the page's statements are checked.
     pub looks: u64,
 }
 
-/// Fails a run that passed if the page would say something about it that its events contradict.
+/// Fails a run that has passed if its events contradict one of the page's statements.
 fn look_at(mut run: SwarmRun, looks: u64) -> SwarmRun {
     if run.verdict != Verdict::Passed || looks == 0 {
         return run;
@@ -228,8 +228,8 @@ impl SwarmBatch {
         batch
     }
 
-    /// Runs `seeds` seeds, a quarter of them without special conditions and equally many in each other mode. Passes each failing run
-    /// to `on_failure`.
+    /// Runs `seeds` seeds, a quarter of them without special conditions and equally many in each other mode. Passes
+    /// each failing run to `on_failure`.
     pub fn run_all_modes(
         seeds: u64,
         config: &BatchConfig,
@@ -322,7 +322,7 @@ pub fn main() -> ExitCode {
     for what in &missing {
         println!("not reached: {what}");
     }
-    // Anything not reached counts as one failed run.
+    // Missing coverage counts as one failed run.
     let failed = batch.failed.len() + usize::from(!missing.is_empty());
     let (timed, ended) = (batch.coverage.timed_percent(), batch.coverage.ended());
     println!("{} claims of the page were compared with events", batch.coverage.claims());
@@ -386,7 +386,7 @@ fn write_report(path: &Path, verdict: &Verdict, recording: &Recording) -> Result
     let run = Run::replay(recording).map_err(|e| e.to_string())?;
     let page = recording.options.plant.is_none().then_some(LOCAL_PAGE);
     let mut report = Report::of(run.simulation(), &ReplayFindings::default(), page);
-    // Only the swarm knows of other failures.
+    // The report finds violations by itself, but not the other kinds of failure.
     if !matches!(verdict, Verdict::Safety { .. }) {
         report.title = verdict.to_string();
     }

@@ -1,4 +1,4 @@
-//! Counts what runs have reached. A batch in which an important event never happened must not pass.
+//! Counts the events, faults and checks that runs have covered. A batch must fail if an important event never happened.
 
 use std::collections::BTreeMap;
 
@@ -36,7 +36,7 @@ pub struct Coverage {
     /// The number of successful operations, and of all that have ended.
     operations: u64,
     ended: u64,
-    /// The number of claims of the page that were compared with events.
+    /// The number of the page's claims that were compared with events.
     claims: u64,
 }
 
@@ -79,7 +79,7 @@ impl Coverage {
         self.ended += simulation.operations_ended();
     }
 
-    /// Counts claims of the page that were compared with events.
+    /// Counts the page's claims that were compared with events.
     pub(super) fn record_claims(&mut self, compared: u64) {
         self.claims += compared;
     }
@@ -104,7 +104,7 @@ impl Coverage {
         (all - self.missing().len(), all)
     }
 
-    /// What was required and not reached, as messages for the user.
+    /// The required coverage that is missing, as messages for the user.
     #[must_use]
     pub fn missing(&self) -> Vec<String> {
         let events = EVENTS.iter().filter(|e| !self.events.contains_key(*e));
@@ -147,7 +147,7 @@ impl Coverage {
         self.properties.iter().map(|(id, compared)| (*id, *compared))
     }
 
-    /// The number of claims of the page that were compared with events.
+    /// The number of the page's claims that were compared with events.
     #[must_use]
     pub fn claims(&self) -> u64 {
         self.claims

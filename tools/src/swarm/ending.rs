@@ -53,7 +53,7 @@ pub enum LastingFault {
 
 /// The flush latency of a [slow disk](LastingFault::SlowDisk).
 const SLOW_NS: u64 = 350_000_000;
-/// How many times slower a [slow machine](LastingFault::SlowMachine) is.
+/// The factor by which a [slow machine](LastingFault::SlowMachine) is slower.
 const SLOWNESS: u64 = 10;
 /// The flush latency of slow shared storage. A write then takes longer than a node waits for it.
 pub(super) const SLOW_STORAGE_NS: u64 = 250_000_000;
@@ -91,7 +91,7 @@ impl Ending {
         Self { healthy, lasting, ..Self::default() }
     }
 
-    /// Whether nodes outside of the healthy ones are inactive, so that the whole cluster can settle.
+    /// Whether the unhealthy nodes are inactive, so that the whole cluster can settle.
     pub(super) fn can_settle(&self) -> bool {
         let dead = self.lasting.iter().all(|(_, fault)| *fault == LastingFault::Dead);
         dead && !self.placement_down && !self.slow_storage

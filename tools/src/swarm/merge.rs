@@ -23,7 +23,8 @@ const RECOVERY_NS: u64 = 3_000_000_000;
 const ABANDONED_NS: u64 = 7_000_000_000;
 
 impl Runner {
-    /// Merges two neighbours, and often splits them again at the same key. Splits the only shard.
+    /// Merges two neighbours, and often splits them again at the same key. If there is only one shard, splits it
+    /// instead.
     pub(super) fn merge_shards(&mut self) -> Option<Verdict> {
         let Some(pair) = self.draw_neighbours() else {
             let key = Key(2 + self.rng.below(self.plan.options.last_key - 1));
@@ -48,8 +49,8 @@ impl Runner {
         })
     }
 
-    /// Ends all faults, and crashes placement while a shard is frozen. Amid other faults, `T1` would rarely notice a shard
-    /// that stays frozen. Happens in half of the runs with merges whose faults would end now anyway.
+    /// Ends all faults, and crashes placement while a shard is frozen. Amid other faults, `T1` would rarely notice a
+    /// shard that stays frozen. Happens in half of the runs with merges whose faults would end now anyway.
     pub(super) fn abandon_merge(&mut self) -> Option<Verdict> {
         if !(self.plan.merges && self.plan.healed_first && self.rng.chance(1, 2)) {
             return None;
@@ -67,7 +68,7 @@ impl Runner {
         })
     }
 
-    /// Draws a merge for one of three orders, if the plan has merges.
+    /// Draws a merge with a probability of one in three, if the plan has merges.
     pub(super) fn draw_merge(&mut self) -> Option<Command> {
         let pair =
             (self.plan.merges && self.rng.chance(1, 3)).then(|| self.draw_neighbours())??;

@@ -1,7 +1,7 @@
 //! Reduces a failing script to what causes the failure.
 //!
-//! It removes commands, where the start and the end of a fault stay together, then time between them, then options. A
-//! number of runs is the limit, not a time, so the result is deterministic.
+//! It first removes commands, keeping the start and end of a fault together. Then it shortens the pauses between them,
+//! and simplifies the options. Its budget is a number of runs rather than a time, so the result is deterministic.
 
 use std::collections::BTreeSet;
 

@@ -13,25 +13,25 @@ use super::targets::{self, Focus};
 /// ignores the lease.
 const LEASE_BREAKING_FAULTS: [FaultKind; 2] = [FaultKind::SetClock, FaultKind::Elect];
 
-/// The maximum latency of far nodes: about the time that a signal needs around half of the earth.
+/// The maximum latency of far nodes: about the time that a signal takes to travel halfway around the world.
 const FAR_MAX_MS: u64 = 100;
 
 /// Lasting faults start before this time. It does not depend on the length of a run, so that a short run is the
 /// beginning of a longer one.
 const LASTING_FAULTS_UNTIL_NS: u64 = 2_000_000_000;
 
-/// From this seed on, shards sleep in one of [`SLEEP_IN`] runs, and there are races in one of [`RACES_IN`]. Runs with
-/// smaller seeds stay as they were before these existed.
+/// From this seed on, shards sleep in one of [`SLEEP_IN`] runs, and there are races in one of [`RACES_IN`]. Smaller
+/// seeds draw neither, so that their runs stay the same.
 const SLEEP_AND_RACES_FROM: u64 = 1_001;
 const SLEEP_IN: u64 = 4;
 const RACES_IN: u64 = 4;
 /// From this seed on, machines are sick in one of [`SICK_IN`] runs.
 const SICK_FROM: u64 = 5_001;
 const SICK_IN: u64 = 4;
-/// From this seed on, everything comes to rest in one of [`REST_IN`] runs.
+/// From this seed on, the cluster is left to settle in one of [`REST_IN`] runs.
 const REST_FROM: u64 = 9_001;
 const REST_IN: u64 = 4;
-/// From this seed on, one of so many runs has another heartbeat interval and election timeout, in milliseconds.
+/// From this seed on, some runs use a different heartbeat interval and election timeout, given in milliseconds.
 const TIMEOUTS_FROM: u64 = 13_001;
 const TIMEOUTS_IN: u64 = 4;
 const TIMEOUTS_MS: [(u64, (u64, u64)); 4] =
@@ -65,8 +65,8 @@ pub struct RunPlan {
     pub phases: bool,
     /// The node and the shard that most commands target, if any.
     pub focus: Focus,
-    /// When the faults start that last until all faults end, in descending order. They start early, so that most of the
-    /// run takes place under them.
+    /// The start times of the faults that last for the whole safety phase, in descending order. They start early, so
+    /// that they affect most of the run.
     pub lasting_faults_ns: Vec<u64>,
     /// How long faults happen, in virtual time.
     pub length: Duration,
@@ -256,7 +256,8 @@ impl RunPlan {
         self.options.scan_percent = rng.choose(&[0, 0, 10, 30]);
     }
 
-    /// Answers reads from leases, under the faults that would make them stale if a lease were forgotten: isolated leaders and restarts.
+    /// Answers reads from leases, under the faults that would make them stale if a lease were forgotten: isolated
+    /// leaders and restarts.
     pub(super) fn read_on_leases(&mut self) {
         self.options.read_policy = ReadPolicy::Lease;
         self.options.read_from = ReadFrom::Leader;

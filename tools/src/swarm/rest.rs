@@ -1,6 +1,6 @@
 //! Runs in which a machine fails for a few seconds while shards split and move, and then nothing changes for most of a
-//! minute. All shards must come to rest with all their replicas, and clients must read from the near ones: properties
-//! `T8` to `T10`. In the end, a sleeping leader crashes: `T2`.
+//! minute. All shards must settle with all their replicas, and clients must read from the near ones (properties `T8` to
+//! `T10`). Finally, a sleeping leader crashes (`T2`).
 
 use std::time::Duration;
 
@@ -12,13 +12,13 @@ use super::rng::SwarmRng;
 use super::run::Runner;
 use super::verdict::Verdict;
 
-/// The length of a run. The rest is longer than every time limit of a property.
+/// The length of a run. Its quiet period is longer than the time limit of any property.
 const LENGTH: Duration = Duration::from_secs(50);
 /// Bounds of the time between two commands, in microseconds.
 const PAUSE_US: (u64, u64) = (1_000, 3_000_000);
 /// When the first fault begins: all shards have a leader by then.
 const BEGIN_NS: u64 = 1_000_000_000;
-/// How often a machine fails.
+/// The number of machine failures in a run.
 const FAULTS: u8 = 2;
 /// Longer than the failover of a sleeping shard may take.
 const FAILOVER_NS: u64 = 8_000_000_000;
@@ -26,7 +26,7 @@ const SHARDS_MAX: usize = 5;
 const FAR_NS: u64 = 40_000_000;
 
 impl RunPlan {
-    /// Replaces the faults by a few that end early, and lets shards sleep.
+    /// Replaces the plan's faults with a few that end early, and lets shards sleep.
     pub(super) fn come_to_rest(&mut self, seed: u64) {
         let mut rng = SwarmRng::new(seed ^ 0x4e57);
         (self.rests, self.sick, self.phases, self.races) = (true, false, false, false);
@@ -48,7 +48,7 @@ impl RunPlan {
 }
 
 impl Runner {
-    /// Takes the place of the safety phase.
+    /// Runs instead of the safety phase.
     pub(super) fn rest_phase(&mut self) -> Option<Verdict> {
         self.submit(Command::Load { on: true });
         let mut found = self.advance(BEGIN_NS);
@@ -76,11 +76,11 @@ impl Runner {
                 found = found.or_else(|| self.advance(next_ns));
             }
         }
-        // Only clients with distant machines have something to do in the rest.
+        // The load continues in the quiet period only if there are far nodes, because only then does `T10` apply.
         let on = self.plan.options.far_latency_ns > 0;
         self.submit(Command::Load { on });
         if on {
-            // Two voters next to the clients, who have to find them.
+            // Moves two voters next to the clients, which then have to find them.
             let mut voters: Vec<NodeId> = (1..=self.plan.options.nodes).map(NodeId).collect();
             voters.sort_by_key(|node| self.plan.options.far_nodes.contains(node));
             voters.truncate(3);

@@ -25,7 +25,7 @@ pub struct SwarmRun {
     pub seed: u64,
     /// Whether the run passed, or why it failed.
     pub verdict: Verdict,
-    /// What the run reached.
+    /// The events, faults and checks that the run covered.
     pub coverage: Coverage,
     /// The ids of all violated properties.
     pub violated: Vec<&'static str>,
@@ -112,7 +112,7 @@ struct ScheduledCommands {
     commands: Vec<Command>,
     /// The commands that undo these ones.
     undo: Vec<Command>,
-    /// How many more times both alternate. Links flap, and nodes crash repeatedly.
+    /// How many more times the commands and their undo alternate, so that links flap and nodes crash repeatedly.
     left: u8,
     /// The event that triggers the commands early.
     trigger: Option<Trigger>,
@@ -320,8 +320,8 @@ impl Runner {
         None
     }
 
-    /// Whether a fault may happen. If it loses a disk, the other disks must still hold a quorum of every shard. A run loses at
-    /// most one disk, because the lost replicas may not have been replaced yet.
+    /// Whether a fault may happen. If it loses a disk, the other disks must still hold a quorum of every shard. A run
+    /// loses at most one disk, because the lost replicas may not have been replaced yet.
     fn may_happen(&mut self, fault: &Action) -> bool {
         let [Command::LoseDisk { node }] = fault.begin[..] else { return true };
         let others: Vec<_> = nodes(&self.simulation.view());

@@ -28,7 +28,7 @@ pub struct RunMode {
     pub sleep: bool,
     /// Whether shards change and change back while messages wait.
     pub races: bool,
-    /// Whether some machines are sick for most of a minute, while placement and an operator go on.
+    /// Whether some machines are sick for most of a minute, while placement and an operator keep changing shards.
     pub sick: bool,
     /// Whether the faults end early, and then nothing changes for most of a minute.
     pub rest: bool,
@@ -37,8 +37,8 @@ pub struct RunMode {
 }
 
 impl RunMode {
-    /// The modes that tests and `cargo xtask verify` use, the usual one first. Some bugs and properties need races, sleeping
-    /// shards or sick machines.
+    /// The modes that tests and `cargo xtask verify` use, the usual one first. Some bugs and properties need races,
+    /// sleeping shards or sick machines.
     pub const ALL: [Self; 7] = [
         Self::NONE,
         Self { races: true, ..Self::NONE },

@@ -1,6 +1,6 @@
-//! Runs in which one or two machines are sick for most of a minute: they run, but a fault makes them useless.
-//! Meanwhile an operator moves and splits shards, and placement splits hot shards, balances the nodes and
-//! replaces lost replicas. The sick machines must delay none of that on the others: properties `T1` to `T7`.
+//! Runs in which one or two machines are sick for most of a minute: they run, but a fault makes them useless. Meanwhile
+//! an operator moves and splits shards, and placement splits hot shards, balances the nodes and replaces lost replicas.
+//! The sick machines must not delay this work on the healthy ones (properties `T1` to `T7`).
 
 use std::time::Duration;
 
@@ -15,9 +15,9 @@ use super::verdict::Verdict;
 
 /// How long the machines are sick. This is longer than every time limit of a property.
 const LENGTH: Duration = Duration::from_secs(45);
-/// How long the operator works. Balancing comes to rest afterwards.
+/// How long the operator gives orders. Balancing settles afterwards.
 const OPERATOR_TIME: Duration = Duration::from_secs(15);
-/// When the machines get sick: all shards have a leader by then.
+/// When the machines become sick. All shards have a leader by then.
 const BEGIN_NS: u64 = 1_000_000_000;
 /// Bounds of the time between two orders of the operator, in microseconds.
 const PAUSE_US: (u64, u64) = (100_000, 8_000_000);
@@ -47,7 +47,7 @@ impl Theme {
 }
 
 impl RunPlan {
-    /// Replaces the faults by sick machines, and lets placement do everything that it can.
+    /// Replaces the plan's faults with sick machines, and draws which changes placement makes by itself.
     pub(super) fn use_sick_machines(&mut self, seed: u64) {
         let mut rng = SwarmRng::new(seed ^ 0x0051_c4ed);
         (self.sick, self.phases, self.races) = (true, false, false);
@@ -84,7 +84,7 @@ impl RunPlan {
 }
 
 impl Runner {
-    /// Takes the place of the safety phase.
+    /// Runs instead of the safety phase.
     pub(super) fn sick_phase(&mut self) -> Option<Verdict> {
         let is_mixed = Theme::of(self.seed) == Theme::Mixed;
         let found = is_mixed.then(|| self.stall_membership_change()).flatten();

@@ -26,7 +26,7 @@ pub enum Verdict {
         /// The panic message.
         text: String,
     },
-    /// The page would say something about the run that its events contradict.
+    /// The run's events contradict one of the page's statements.
     Sentence {
         /// The time, and what is wrong.
         text: String,

@@ -29,8 +29,8 @@ pub(super) struct Cluster {
 }
 
 impl Cluster {
-    /// Creates a cluster with one shard, and starts it. Placement uses `port`, the links use the next ones, and the nodes
-    /// those after them.
+    /// Creates a cluster with one shard, and starts it. Placement uses `port`, the links use the next ones, and the
+    /// nodes those after them.
     pub(super) fn start(program: &Path, port: u16) -> Result<Self, Box<dyn Error>> {
         let (folder, data) = create_data(program, 1)?;
         let address = |offset: u16| SocketAddr::from(([127, 0, 0, 1], port + offset));

@@ -1,5 +1,5 @@
-//! Injects faults into real processes, and rearranges shards. It kills, freezes or isolates one process at a time, slows
-//! its disk or its link, or restarts placement many times. It splits, merges, moves and transfers shards.
+//! Injects faults into real processes, and rearranges shards. It kills, freezes or isolates one process at a time,
+//! slows its disk or its link, or restarts placement many times. It splits, merges, moves and transfers shards.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -24,7 +24,8 @@ use crate::swarm::rng::SwarmRng;
 /// Maximum number of shards. With this many, changes often affect each other.
 const SHARDS_MAX: usize = 32;
 
-/// How often placement restarts in a row. Each restart skips reserved client ids, which no client may notice.
+/// The number of times that placement restarts in a row. Each restart skips reserved client ids, which must not affect
+/// any client.
 const PLACEMENT_RESTARTS: u32 = 25;
 
 /// The slowest and the fastest slow link.
@@ -87,7 +88,7 @@ pub(super) struct FaultCounts {
 }
 
 /// Injects faults until `end`, and rearranges shards. All processes are running when it returns. With `upgrade_to`, the
-/// cluster runs an older program, and gets this one after half of the time.
+/// cluster starts on an older program, and is upgraded to this one halfway through.
 pub(super) async fn inject_until(
     end: Instant,
     seed: u64,
@@ -188,7 +189,7 @@ impl FaultInjector<'_> {
         Ok(())
     }
 
-    /// Replaces the program of one process after the other.
+    /// Upgrades the processes one at a time.
     async fn upgrade(&mut self, program: &Path) -> io::Result<()> {
         self.cluster.processes.set_program(program.into());
         let mut all = all_processes();

@@ -5,6 +5,8 @@
 //! leave. They all run in this process on one thread, so the order of their events is known.
 //!
 //! The approach is that of Jepsen: real processes, real signals, and a check of the clients' histories.
+//!
+//! Only one process has a fault at a time, and no data folder is damaged or replaced. The nightly tests run for 60 s.
 
 mod cluster;
 mod faults;
@@ -39,7 +41,7 @@ use history::History;
 /// The keys that clients use. They are few, so that clients often use the same ones.
 const KEYS: KeyRange = KeyRange::inclusive(1, 100);
 const NODES: u16 = 5;
-/// A test with fewer checked answers has shown too little, and fails.
+/// The test fails if it checks fewer answers than this, because it has then shown too little.
 const ANSWERS_PER_SECOND_MIN: u64 = 10;
 
 /// Kill, freeze and isolate real processes while clients read and write, and check that all answers are linearizable
@@ -151,8 +153,8 @@ async fn run_short_clients(
     Ok(())
 }
 
-/// Whether an earlier session may have had the same client id. Clients of a cluster that is not upgraded yet share 65,535
-/// ids, and one that is still connected can lose writes to a newer one with its id.
+/// Whether an earlier session may have had the same client id. Clients of a cluster that is not upgraded yet share
+/// 65,535 ids, and one that is still connected can lose writes to a newer one with its id.
 fn is_id_reused(session: u64) -> bool {
     let id = client_id(session).0;
     id <= u16::MAX.into() && id <= session

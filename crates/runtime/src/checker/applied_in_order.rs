@@ -2,10 +2,9 @@
 //! what it has applied (`purged ≤ snapshot ≤ applied`; Raft, section 5.3, "lastApplied"; openraft's
 //! own `valid_raft_state`).
 //!
-//! After a crash a replica continues from a snapshot. It may apply entries again, but it never
-//! starts at or below its last durable snapshot, nor beyond what it had applied. At each applied
-//! entry, the rows on its disk must keep the full order: `purged ≤ snapshot ≤ applied ≤ committed ≤
-//! last log`.
+//! After a crash a replica continues from a snapshot. It may apply entries again, but it never starts at or below its
+//! last durable snapshot, nor beyond what it had applied. At each applied entry, the rows on its disk must satisfy the
+//! full ordering: `purged ≤ snapshot ≤ applied ≤ committed ≤ last log`.
 
 use std::collections::BTreeMap;
 
@@ -21,13 +20,13 @@ pub(crate) struct AppliedInOrder {
     replicas: BTreeMap<(NodeId, ReplicaId), Progress>,
 }
 
-/// How far a replica has applied its log. One small row for each replica that is not destroyed.
+/// How far a replica has applied its log. There is one for each replica that is not destroyed.
 #[derive(Clone, Copy, Default)]
 struct Progress {
     /// Index and term of the last entry applied or installed since the replica started; `None`
     /// before the first.
     applied: Option<(u64, u64)>,
-    /// The highest index ever applied, over all starts; 0 before the first.
+    /// The highest index ever applied, across restarts; 0 before the first.
     highest: u64,
     /// Index of the last durable snapshot; 0 before the first.
     snapshot: u64,

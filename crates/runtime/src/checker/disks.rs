@@ -1,9 +1,7 @@
-//! The contents of every disk, also of nodes that are down: as written, and as a crash would leave
-//! them.
+//! Models every disk, including those of nodes that are down: what has been written, and what a crash would leave.
 //!
-//! Built from facts alone, so it is independent of what `disk` and `raft` believe. `Checkers` keeps
-//! one copy and shows it to each property as it is right after the current fact. As large as the
-//! logs that replicas keep.
+//! The model is built from facts alone, so it is independent of what `disk` and `raft` believe. `Checkers` keeps one
+//! copy, and passes it to each property after applying the current fact. It grows with the logs that replicas keep.
 
 use std::rc::Rc;
 
@@ -26,9 +24,9 @@ pub struct Disks {
 struct DiskState {
     written: Image,
     durable: Image,
-    /// What was durable on the disk that the node lost last.
+    /// The durable contents of the disk that the node lost most recently.
     lost: Image,
-    /// What was durable of the replicas that the node destroyed last, oldest first.
+    /// The durable rows of the replicas that the node destroyed most recently, oldest first.
     destroyed: Vec<(ReplicaId, Rows)>,
 }
 
@@ -67,8 +65,8 @@ pub struct Rows {
     pub snapshot: Option<SnapshotFact>,
     /// The entries of its log, by index.
     pub log: LiteMap<u64, EntryFact>,
-    /// The log indices that hold a membership, in order. Kept because every applied entry needs the
-    /// effective one.
+    /// The log indices that hold a membership, in order. They are cached because checking an applied entry needs the
+    /// effective membership.
     pub config_indices: Vec<u64>,
 }
 
@@ -115,14 +113,14 @@ impl Disks {
         self.durable_on(node)?.get(&replica)
     }
 
-    /// A replica's durable rows, or those that were durable on the node's lost disk: what it had
-    /// acknowledged still counts.
+    /// A replica's durable rows, or those that were durable before its node lost the disk. The replica's
+    /// acknowledgements from that time still count.
     pub fn once_durable(&self, node: NodeId, replica: ReplicaId) -> Option<&Rows> {
         let lost = || self.nodes.get(&node)?.lost.get(&replica);
         self.durable(node, replica).or_else(lost)
     }
 
-    /// Whether an entry is durable on a replica, or was so when the replica was lost or destroyed.
+    /// Whether an entry is durable on a replica, or was durable when the replica was lost or destroyed.
     pub(crate) fn has_stored(&self, node: NodeId, replica: ReplicaId, at: LogPoint) -> bool {
         let mut destroyed = self.nodes.get(&node).into_iter().flat_map(|disk| &disk.destroyed);
         self.once_durable(node, replica).is_some_and(|rows| rows.has_entry(at))
@@ -194,7 +192,7 @@ impl Rows {
         self.log.insert(index, entry.clone());
     }
 
-    /// Deletes the entries from `from` to `to`, both included.
+    /// Deletes the entries from `from` to `to`, inclusive.
     fn delete(&mut self, from: u64, to: u64) {
         self.log.retain(|at, _| !(from..=to).contains(at));
         self.config_indices.retain(|at| !(from..=to).contains(at));

@@ -2,10 +2,10 @@
 //! that it acknowledges are durable there (Raft, figure 2, "updated on stable storage before
 //! responding to RPCs"; Ongaro's thesis, section 3.8).
 //!
-//! A later vote still honours an acknowledged one if its term is newer, or if it follows the winner
-//! of the same term: the replica votes for no other candidate in that term. An entry that was
-//! durable but has been replaced by a later leader also counts: the leader that asked is deposed,
-//! and the replica had the entry while it led.
+//! A later vote still honours an acknowledged one if its term is newer, or if it follows the winner of the same term:
+//! the replica votes for no other candidate in that term. An entry that was durable but has been replaced by a later
+//! leader also counts: the leader that sent it has been deposed, and the replica had the entry during that leader's
+//! term.
 
 use std::collections::BTreeSet;
 

@@ -3,13 +3,13 @@
 //! count (Raft, sections 5.3 and 6; Ongaro's thesis, sections 4.2.1 and 10.2.1, where a leader
 //! counts itself only once its own write is durable).
 //!
-//! Checks the disks of all nodes, also of those that are down, and what was durable on disks that
-//! were lost since, or of replicas that were destroyed since, as a merge does with voters: the leader has counted those
-//! acknowledgements. A snapshot covers its entries.
+//! Checks the disks of all nodes, including those that are down. A snapshot counts for the entries that it covers. An
+//! entry also counts if it was durable on a disk that has since been lost, or on a replica that has since been
+//! destroyed, because the leader counted that acknowledgement. This matters for frozen shards: a merge can destroy a
+//! voter whose acknowledgement is still in flight.
 //!
-//! A configuration takes effect when it is appended, so a later configuration in the leader's log
-//! may rightly commit an earlier entry. Any configuration after the entry, in a log that has the
-//! entry, is accepted.
+//! A configuration takes effect when it is appended, so a later configuration in the leader's log may legitimately
+//! commit an earlier entry. Any configuration after the entry, in a log that has the entry, is accepted.
 
 use litemap::LiteMap;
 

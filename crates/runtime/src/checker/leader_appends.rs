@@ -15,7 +15,7 @@ use crate::probe::{Fact, RowFact};
 /// The checker for `R2`.
 #[derive(Default)]
 pub(crate) struct LeaderAppends {
-    /// One small row for each replica that is not destroyed.
+    /// The log of each replica that is not destroyed.
     replicas: LiteMap<(NodeId, ReplicaId), Log>,
 }
 

@@ -1,10 +1,9 @@
 //! The first value seen at each log index of each shard, for as long as another replica may still
 //! reach that index.
 //!
-//! A replica that restarts continues after its last durable snapshot, and a new replica starts from
-//! the snapshot of a live one. So indices below the oldest snapshot of a shard's replicas are never
-//! compared again and can go. A replica that never comes back would keep them forever, so there is
-//! also a hard limit.
+//! A replica that restarts continues after its last durable snapshot, and a new replica starts from the snapshot of a
+//! live one. So indices below the oldest snapshot of a shard's replicas are never compared again and can be dropped. A
+//! replica that never comes back would keep them forever, so there is also a hard limit.
 
 use std::collections::BTreeMap;
 
@@ -13,11 +12,11 @@ use litemap::LiteMap;
 use crate::event::EventKind;
 use crate::id::{ReplicaId, ShardId};
 
-/// Maximum number of indices remembered, shared among the shards: some tens of megabytes if nodes stay down
-/// for hours.
+/// Maximum number of indices remembered for all shards together. They take tens of megabytes if nodes stay down for
+/// hours.
 const INDICES_MAX: usize = 1 << 18;
-/// Each shard may keep at least this many, however many shards there are: more than the log that
-/// OpenRaft keeps by default.
+/// Each shard may keep at least this many indices, however many shards there are. This exceeds the log that OpenRaft
+/// keeps by default.
 const INDICES_MIN: usize = 256;
 
 /// The first value seen at each log index of each shard.
@@ -27,7 +26,7 @@ pub struct LogHistory<T> {
 
 struct Shard<T> {
     seen: BTreeMap<u64, T>,
-    /// Indices up to this one are forgotten for good.
+    /// Indices up to this one have been dropped and are never stored again.
     forgotten: u64,
     /// The index of each replica's last durable snapshot, 0 before its first.
     snapshots: LiteMap<ReplicaId, u64>,

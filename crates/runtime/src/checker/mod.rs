@@ -1,10 +1,10 @@
-//! Checkers: one property a file, with its source.
+//! The checkers. Each file checks one property, and cites its source.
 //!
-//! They read events from the trace and facts from the probe, nothing else. So their cost depends on what
-//! happens in a run, not on the size of the cluster. Each counts its comparisons: a property that compared
-//! nothing was not tested.
+//! Checkers read only events from the trace and facts from the probe, so their cost depends on what happens in a run,
+//! not on the size of the cluster. Each checker counts its comparisons, because a property that compared nothing was
+//! not tested.
 //!
-//! The properties here are those of raft itself. Applications add their own as a [`Property`].
+//! This module has the properties of Raft itself. Applications add their own by implementing [`Property`].
 
 mod applied_in_order;
 mod committed_history;
@@ -52,7 +52,7 @@ pub fn raft_properties() -> Vec<Box<dyn Property>> {
     ]
 }
 
-/// A property found false.
+/// A violation of a property.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Violation {
     /// The property's id, such as `R1`.
@@ -61,9 +61,9 @@ pub struct Violation {
     pub name: &'static str,
     /// What is wrong, in a sentence without a full stop.
     pub text: String,
-    /// The event that made the property false.
+    /// The event that violated the property.
     pub event: Event,
-    /// The wrong client operation, by client and serial, then the operation that it contradicts, if
+    /// The client and serial of the incorrect operation, followed by those of the operation that it contradicts, if
     /// known. Empty if the violation is not about a client operation.
     pub operations: Vec<(ClientId, u64)>,
 }
@@ -163,9 +163,9 @@ fn only_extend_log(rows: &[RowFact]) -> bool {
 pub struct PropertyInfo {
     /// Its short id, as in `docs/verification.md`.
     pub id: &'static str,
-    /// Its name, which users read.
+    /// Its name, as shown to users.
     pub name: &'static str,
-    /// The topics that it needs. It gets no other events and facts.
+    /// The topics that it subscribes to. It receives no other events or facts.
     pub topics: &'static [Topic],
 }
 
@@ -174,27 +174,25 @@ pub trait Property {
     /// Its id, name and topics.
     fn info(&self) -> PropertyInfo;
 
-    /// Checks an event. The error says why the property is false. Adds the number of comparisons to
-    /// `compared`.
+    /// Checks an event, and adds the number of comparisons to `compared`. The error describes the violation.
     fn check_event(&mut self, event: &Event, compared: &mut u64) -> Result<(), String> {
         let _ = (event, compared);
         Ok(())
     }
 
-    /// Checks a fact in the same way. `disks` already include it.
+    /// Checks a fact, like `check_event`. The fact has already been applied to `disks`.
     fn check_fact(&mut self, fact: &Fact, disks: &Disks, compared: &mut u64) -> Result<(), String> {
         let _ = (fact, disks, compared);
         Ok(())
     }
 
-    /// The client operations of the last violation that an event caused: see
-    /// [`Violation::operations`].
+    /// The client operations involved in the last violation that an event caused. See [`Violation::operations`].
     fn operations(&self) -> Vec<(ClientId, u64)> {
         Vec::new()
     }
 }
 
-/// All properties with their violations. The default has no properties.
+/// Runs a set of properties and collects their violations. The default has no properties.
 #[derive(Default)]
 pub struct Checkers {
     /// Each property, with its number of comparisons.
@@ -210,7 +208,7 @@ pub struct Checkers {
 const VIOLATIONS_MAX: usize = 16;
 
 impl Checkers {
-    /// Checkers of these properties.
+    /// Creates checkers for these properties.
     pub fn new(properties: Vec<Box<dyn Property>>) -> Self {
         let mut checkers = Self::default();
         for (index, property) in properties.into_iter().enumerate() {
@@ -252,8 +250,8 @@ impl Checkers {
         }
     }
 
-    /// Checks all new events and facts, in the order in which they happened. `on_event` gets each event. `facts` is an
-    /// empty list, which stays empty: it is only kept for its memory.
+    /// Checks all new events and facts in the order in which they happened, and passes each event to `on_event`.
+    /// `facts` is a scratch buffer that saves allocations; it is empty before and after the call.
     pub fn run(
         &mut self,
         trace: &Trace,

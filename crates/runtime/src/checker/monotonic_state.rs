@@ -18,10 +18,9 @@ use crate::probe::{Fact, RowFact, VoteFact};
 /// The checker for `R9`.
 #[derive(Default)]
 pub(crate) struct MonotonicState {
-    /// The last term that each replica reported. One small row for each replica that is not
-    /// destroyed.
+    /// The last term reported by each replica that is not destroyed.
     terms: LiteMap<(NodeId, ReplicaId), u64>,
-    /// The durable state of each replica. One small row each.
+    /// The durable state of each replica.
     durable: LiteMap<(NodeId, ReplicaId), Durable>,
 }
 
@@ -33,7 +32,7 @@ struct Durable {
 }
 
 impl Durable {
-    /// Stores a row. Fails if the state goes back.
+    /// Stores a row. Fails if the state regresses.
     fn update(&mut self, row: &RowFact, compared: &mut u64) -> Result<(), String> {
         let (what, before, now) = match *row {
             RowFact::Vote { vote, .. } => {

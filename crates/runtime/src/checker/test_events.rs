@@ -1,4 +1,4 @@
-//! A test harness for properties, and events for it. Must not know any property.
+//! A test harness for properties, and constructors for events. It must not depend on any particular property.
 #![allow(missing_docs, reason = "each function is named after what it makes")]
 
 use std::collections::BTreeSet;
@@ -19,7 +19,7 @@ pub struct CheckerTest<P> {
     disks: Disks,
     seq: u64,
     time: Time,
-    /// How much the property has compared so far.
+    /// The number of comparisons that the property has made so far.
     pub compared: u64,
 }
 
@@ -54,13 +54,13 @@ impl<P: Property> CheckerTest<P> {
         self.property.check_fact(fact, &self.disks, &mut self.compared)
     }
 
-    /// Asserts that the event is no violation.
+    /// Asserts that the event causes no violation.
     pub fn accepts(&mut self, kind: EventKind) {
         let text = format!("{kind:?}");
         assert_eq!(self.check(kind), Ok(()), "{text}");
     }
 
-    /// Asserts that the fact is no violation.
+    /// Asserts that the fact causes no violation.
     pub fn accepts_fact(&mut self, fact: &Fact) {
         assert_eq!(self.check_fact(fact), Ok(()), "{fact:?}");
     }

@@ -1,4 +1,4 @@
-//! Facts for the checkers' tests. Must not know any property.
+//! Constructors for the facts in the checkers' tests. They must not depend on any particular property.
 #![allow(missing_docs, reason = "each function is named after what it makes")]
 
 use std::rc::Rc;

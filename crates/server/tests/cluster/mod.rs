@@ -166,7 +166,7 @@ pub(crate) fn run_clients<T: Send + 'static, F: Future<Output = T>>(
     })
 }
 
-/// The largest amount of memory that a process has had so far, in bytes; `None` if the system does not say.
+/// The peak memory use of a process, in bytes; `None` if the system does not report it.
 pub(crate) fn largest_memory(pid: u32) -> Option<u64> {
     let status = fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
     let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;

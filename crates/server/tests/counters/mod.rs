@@ -1,4 +1,4 @@
-//! Clients that count up, to notice writes that are lost, repeated or late.
+//! Clients that increment counters, to detect writes that are lost, repeated or late.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -22,7 +22,7 @@ pub(crate) struct Counters {
     clients: JoinHandle<Vec<Counter>>,
 }
 
-/// What became of one key.
+/// The final state of one counter.
 pub(crate) struct Counter {
     pub(crate) key: u64,
     /// The last value, and the number of writes.

@@ -1,6 +1,9 @@
 //! Upgrades a cluster that sends frames of format 2 or 4, process by process while clients write.
 //!
-//! These tests need the old program in `SHARDSCOPE_OLD_SERVER`. `cargo xtask test --all` builds both and runs them with each.
+//! These tests need the old program in `SHARDSCOPE_OLD_SERVER`. `cargo xtask test --all` builds both and runs them with
+//! each.
+//!
+//! They inject no faults. `cargo xtask torture --upgrade-from` does, but no suite runs it.
 
 use std::time::Duration;
 
@@ -11,7 +14,7 @@ use shardscope_server::node::NodeConfig;
 use crate::cluster::{Cluster, PROGRAM, Status, node, run_clients};
 use crate::counters::{Counter, Counters};
 
-/// Each client counts in a key of its own. The keys are in two shards.
+/// Each client increments a key of its own. The keys are in two shards.
 const COUNTERS: &[u64] = &[1, 2, 901, 902];
 
 /// A killed leader is replaced after about two seconds. The rest is for a busy machine.
@@ -29,9 +32,9 @@ fn placement_can_be_upgraded_first() {
     upgrade([Endpoint::Placement].into_iter().chain((1..=5).map(node)));
 }
 
-/// Given a cluster of the old version with three shards, one of them unused so that it sleeps, and clients that write all
-/// the time: each process is replaced by one of this version. No write is lost, repeated or refused, and a shard moves
-/// between nodes of both versions. Shards merge only after the last upgrade.
+/// Given a cluster of the old version with three shards, one of them unused so that it sleeps, and clients that write
+/// all the time: each process is replaced by one of this version. No write is lost, repeated or refused, and a shard
+/// moves between nodes of both versions. Shards merge only after the last upgrade.
 fn upgrade(order: impl Iterator<Item = Endpoint>) {
     let old = old_program();
     let mut cluster = Cluster::start_with(&old);

@@ -1,4 +1,4 @@
-//! Waits that give up, and folders that stay after a failure.
+//! Waits with a timeout, and temporary folders that are kept after a failure.
 
 use std::path::Path;
 use std::thread;
@@ -11,7 +11,7 @@ use tempfile::TempDir;
 const TIMEOUT: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Calls `look` until it succeeds. Its error is the state that it sees, and the last one is printed after a timeout.
+/// Calls `look` until it succeeds. Its error describes the current state, and the last error is printed on a timeout.
 #[track_caller]
 pub(crate) fn wait_for<T>(description: &str, look: impl Fn() -> Result<T, String>) -> T {
     let started = Instant::now();
