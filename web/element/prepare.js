@@ -1,5 +1,5 @@
-// Builds the page as one file into this folder, and copies the licences. npm runs this before it packs the package, or installs it from a git
-// address. SHARDSCOPE_SINGLE names a page that is built already.
+// Builds the page as one file into this folder, and copies the licences. npm runs this before it packs the package, or
+// installs it from a git address. SHARDSCOPE_SINGLE names a page that is built already.
 
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, mkdtempSync, rmSync } from 'node:fs';
@@ -26,7 +26,7 @@ const {
   npm_package_resolved: from,
   SHARDSCOPE_SINGLE: built,
 } = process.env;
-// npm also runs `prepare` after it has installed the tools of a checkout, which needs no package.
+// npm also runs `prepare` after installing the development tools in a clone, where no package is needed.
 if (event === 'prepack' || from !== undefined) {
   if (built) copyFileSync(built, join(here, PAGE));
   else build();

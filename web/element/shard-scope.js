@@ -1,11 +1,11 @@
-// The element `<shard-scope>`: ShardScope's embedded page in a frame. Attributes choose what the frame shows. Methods and events are messages to
-// and from it.
+// The element `<shard-scope>`: ShardScope's embedded page in a frame. Attributes choose what the frame shows. Methods
+// post messages to the frame, and its messages become events.
 
 /** @import { ShardScopeElement } from './types.d.ts' */
 
-/** The page in this package. Development servers such as Vite's would change a file that ends with `.html`. */
+/** The page in this package. Development servers such as Vite would transform a `.html` file. */
 const PAGE = new URL('./shardscope.htm', import.meta.url).href;
-/** The attributes that become parameters of the page's address, and those that become its fragment. */
+/** The attributes that go into the query of the page's address, and those that go into its fragment. */
 const [PARAMETERS, FRAGMENT] = [
   ['theme', 'seed', 'speed'],
   ['scenario', 'at'],
@@ -13,7 +13,7 @@ const [PARAMETERS, FRAGMENT] = [
 /** The messages of the page that become events. */
 const EVENTS = ['phase', 'violation', 'time'];
 
-/** Servers that render pages import this module, too, but have no elements. */
+/** Server-side renderers import this module too, but have no `HTMLElement`. */
 const Element = globalThis.HTMLElement ?? Object;
 
 /** @implements {ShardScopeElement} */
@@ -75,10 +75,10 @@ export class ShardScope extends Element {
     this.#send({ shardscope: 'next' });
   }
 
-  /** Shows what the attributes ask for. */
+  /** Points the frame at the address that the attributes describe. */
   #show() {
     const address = new URL(this.getAttribute('src') || PAGE, document.baseURI);
-    // The page answers only to this origin.
+    // The page exchanges messages only with this origin.
     address.searchParams.set('embed', self.origin);
     for (const name of PARAMETERS) {
       const value = this.getAttribute(name);
@@ -92,7 +92,7 @@ export class ShardScope extends Element {
     if (FRAGMENT.some((name) => this.hasAttribute(name))) address.hash = String(fragment);
     this.#frame.title = this.title || 'ShardScope';
     const [page = ''] = address.href.split('#', 1);
-    // Another fragment does not load the page again.
+    // Changing only the fragment does not reload the page.
     if (page !== this.#page) this.#waiting ??= [];
     [this.#page, this.#origin] = [page, address.origin];
     if (this.#frame.src !== address.href) this.#frame.src = address.href;

@@ -1,4 +1,4 @@
-//! The names of earlier versions. They keep existing code working.
+//! Deprecated names, kept so that existing code still compiles.
 #![allow(missing_docs, reason = "the notes name the documented items")]
 #![allow(deprecated, reason = "the bindings call the deprecated methods")]
 
@@ -26,7 +26,7 @@ impl Engine {
     }
 }
 
-// Only Rust can call these, so they take no room in the module.
+// Only Rust can call these, so they add nothing to the size of the module.
 impl Engine {
     #[deprecated(note = "replaced by `openRecording`")]
     pub fn open(&mut self, recording: &str) -> Result<(), JsError> {

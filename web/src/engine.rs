@@ -19,7 +19,7 @@ use web_sys::WorkerGlobalScope;
 
 use crate::interface::methods;
 
-/// The seed of the run that an engine has before it is given another one.
+/// The seed of an engine's initial run.
 const DEFAULT_SEED: u64 = 7;
 
 /// How to start a run.
@@ -27,7 +27,7 @@ const DEFAULT_SEED: u64 = 7;
 #[cfg_attr(feature = "types", derive(ts_rs::TS), ts(rename = "RunOptions"))]
 #[serde(deny_unknown_fields)]
 pub struct StartOptions {
-    /// A whole number as text: it may exceed what a JavaScript number holds.
+    /// An integer as text, because it may be too large for a JavaScript number.
     seed: String,
     /// A scenario of the gallery; `null` for the four phases.
     scenario: Option<String>,
@@ -112,12 +112,12 @@ shardscope_engine::declare_calls! {
             options.scenario.is_empty() && options.supports_phases()
         }
 
-        /// The moment before the last command that was not a script's; `null` if there was none.
+        /// The moment before the last manual command; `null` if there was none.
         fn beforeLastCommand(&mut self) -> Option<SeekTarget> {
             self.0.before_last_command()
         }
 
-        /// How to get to a moment of a branch: the keyframe to restore first, if any, and the text for `resume`.
+        /// Plans a seek to a moment of a branch: the keyframe to restore first, if any, and the text for `resume`.
         fn planSeek(&mut self, branch: Option<u32>, target: SeekTarget) -> SeekPlan {
             let branch = branch.unwrap_or(self.0.tree().current().id);
             self.0.plan_seek(branch, &target)?
@@ -133,7 +133,7 @@ shardscope_engine::declare_calls! {
             self.0.add_keyframe()
         }
 
-        /// Chooses the keyframe that is missed least, to make room; `null` if there is only one.
+        /// Evicts the least useful keyframe and returns its number; `null` if there is only one.
         fn evictKeyframe(&mut self) -> Option<u32> {
             self.0.tree_mut().evict_keyframe()
         }
@@ -143,7 +143,7 @@ shardscope_engine::declare_calls! {
             self.0.compare_results(branch)?
         }
 
-        /// The marks and the availability of the whole current branch, also after this moment.
+        /// The marks and the availability of the whole current branch, including those after this moment.
         fn timeline(&mut self) -> Timeline {
             self.0.timeline()
         }
@@ -153,7 +153,7 @@ shardscope_engine::declare_calls! {
             self.0.view(logs)
         }
 
-        /// The listed events after number `seq`: at most a thousand, and then the newest.
+        /// The listed events after number `seq`. If there are more than a thousand, the newest thousand.
         fn eventsSince(&mut self, seq: u64) -> Vec<EventView> {
             self.simulation().event_views_since(seq)
         }
@@ -168,7 +168,7 @@ shardscope_engine::declare_calls! {
             self.simulation().operations(spanNs as u64)
         }
 
-        /// The outages and the inferred interruptions of the whole current branch, also after this moment.
+        /// The outages and the inferred interruptions of the whole current branch, including those after this moment.
         fn interruptions(&mut self) -> Vec<Interruption> {
             self.0.interruptions()
         }
@@ -178,12 +178,12 @@ shardscope_engine::declare_calls! {
             self.simulation().availability_since(first)
         }
 
-        /// The run up to here with one more command, which may be about to panic.
+        /// The recording so far, plus a command that is about to run and may panic.
         fn recordingWith(&mut self, command: Command) -> String {
             self.simulation().recording().with_command(command).to_text()
         }
 
-        /// What a test of the whole branch should assert: what held in it.
+        /// The assertions for a test of the whole branch: those that held in it.
         fn testAssertions(&mut self) -> TestAssertions {
             let current = self.0.branches().into_iter().find(|branch| branch.current);
             TestAssertions::from_outcome(current.map(|branch| branch.outcome))
@@ -194,14 +194,14 @@ shardscope_engine::declare_calls! {
             self.0.recording().to_rust_test_with(assertions)
         }
 
-        /// Replays the rest of a plan from this moment on with another seed, and returns the outcome. An offset of 0 keeps
-        /// the seed. The caller restores the memory afterwards.
+        /// Replays the rest of a plan from this moment on with another seed, and returns the outcome. An offset of 0
+        /// keeps the seed. The caller restores the memory afterwards.
         fn outcomeFromHere(&mut self, plan: String, seedOffset: u32) -> ReplayOutcome {
             self.0.replay_from_here(&ReplayPlan::from_text(&plan)?, seedOffset.into())?
         }
 
-        /// Starts the search for the moment from which on this outcome of the run was fixed; `null` if the run does not have
-        /// that outcome.
+        /// Starts the search for the moment at which this outcome of the run was decided; `null` if the run does not
+        /// have that outcome.
         fn startDecisionSearch(&mut self, question: Question) -> Option<DecisionSearchView> {
             DecisionSearchView::start(question, self.simulation())
         }

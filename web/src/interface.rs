@@ -8,8 +8,8 @@ use wasm_bindgen::prelude::*;
 
 /// Declares the methods of [`Engine`](crate::Engine) that JavaScript calls.
 ///
-/// It takes the calls of `shardscope_engine::declare_calls`. If one fails, JavaScript gets an `Error` whose message is a
-/// sentence for the user.
+/// It takes the calls of `shardscope_engine::declare_calls`. If one fails, JavaScript gets an `Error` whose message is
+/// a sentence for the user.
 ///
 /// Arguments and answers are plain data: numbers, strings, objects and arrays. With the feature `types`, `declaration`
 /// writes the class in TypeScript, from the same signatures.
@@ -91,7 +91,7 @@ pub(crate) fn read<T: DeserializeOwned>(value: JsValue) -> Result<T, JsError> {
         .map_err(|e| JsError::new(&format!("invalid argument: {e}")))
 }
 
-/// Makes a call, and writes its answer.
+/// Makes a call, and converts its result for JavaScript.
 pub(crate) fn answer<T: Serialize>(
     call: impl FnOnce() -> Result<T, CallError>,
 ) -> Result<JsValue, JsError> {

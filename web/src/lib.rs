@@ -41,7 +41,7 @@ pub fn last_panic() -> String {
     LAST_PANIC.lock().map(|text| text.clone()).unwrap_or_default()
 }
 
-/// The address of a list with a 64-bit hash of each 4096 bytes of memory. Keyframes use it to find what has changed.
+/// The address of a list with a 64-bit hash of every 4096 bytes of memory. Keyframes use it to find what has changed.
 #[cfg(target_arch = "wasm32")]
 #[wasm_bindgen(js_name = pageHashes)]
 #[must_use]

@@ -63,7 +63,7 @@ struct Allocator {
 }
 
 impl Allocator {
-    /// The size in [`UNIT`]s; none if there is no list for it.
+    /// The size in [`UNIT`]s; `None` if there is no free list for it.
     fn size_of(layout: Layout) -> Option<usize> {
         let size = (layout.size() + HEADER).div_ceil(UNIT);
         (size <= SIZES && layout.align() <= ALIGN).then_some(size)
@@ -133,8 +133,8 @@ const KEYFRAME_PAGE_WORDS: usize = 512;
 
 static HASHES: Mutex<Vec<u64>> = Mutex::new(Vec::new());
 
-/// Computes a 64-bit hash of each keyframe page, and returns the address of the list. Pages with equal hashes have equal
-/// content, with a chance of error of 1 in 2^64. An empty page has the hash 0.
+/// Computes a 64-bit hash of each keyframe page, and returns the address of the list. Pages with equal hashes are taken
+/// to be equal; the chance of a collision is 1 in 2^64. An empty page has the hash 0.
 pub(crate) fn page_hashes() -> *const u64 {
     let mut hashes = HASHES.lock().unwrap_or_else(PoisonError::into_inner);
     // The list itself may need more memory, which then needs hashes, too.
@@ -148,7 +148,7 @@ pub(crate) fn page_hashes() -> *const u64 {
 }
 
 fn hash_of(page: usize) -> u64 {
-    // Four lanes, because each step of a lane waits for the one before.
+    // Four independent lanes, because each step of a lane depends on the previous one.
     let mut lanes = [0; 4];
     // Rust may not read address 0, and never puts anything there.
     let first = (page * KEYFRAME_PAGE_WORDS).max(lanes.len());

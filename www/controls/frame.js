@@ -1,4 +1,4 @@
-// What only the embedded page has: full screen, and a link to the whole page at this moment.
+// The controls of the embedded page: full screen, and a link to the whole page at the current moment.
 
 import { byId } from '../dom.js';
 import { html, render } from '../vendor/lit-html.js';
@@ -17,7 +17,7 @@ import { ParentPage } from './parent.js';
  * @param {Session} session
  * @param {CaptionSteps} captions
  * @param {Address} address
- * @param {string} origin of the page around this one, if it sends messages
+ * @param {string} origin of the parent page, if it sends messages
  * @returns {Part[]}
  */
 export function createFrameParts(store, session, captions, address, origin) {
@@ -53,7 +53,7 @@ class Frame {
   /** @param {State} state */
   update({ runId, view, playing }) {
     const moment = `${runId} ${view?.steps}`;
-    // While the run plays, the link is made when it is followed.
+    // While the run plays, the link is only computed on a click.
     if (!view || playing || moment === this.linked) return;
     this.linked = moment;
     this.#updateLink();

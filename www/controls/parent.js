@@ -1,5 +1,6 @@
-// The messages between an embedded page and the page around it, whose element `<shard-scope>` sends and gets them. `?embed=ORIGIN` names the
-// origin of that page: messages of others are ignored. docs/embedding.md lists the messages.
+// Exchanges messages with the parent page, usually with its element `<shard-scope>`. `?embed=ORIGIN` names the origin
+// of that page; messages from other origins are ignored. The frame accepts `play`, `pause`, `next` and `seek`, and
+// sends `ready`, `phase`, `violation` and `time`.
 
 import { sentenceOf } from '../format.js';
 import { nanoseconds } from './links.js';
@@ -21,7 +22,7 @@ export class ParentPage {
     this.session = session;
     this.captions = captions;
     this.origin = origin;
-    /** What was sent last, by the type of the message. */
+    /** The last message sent of each type. */
     /** @type {Map<string, string>} */
     this.sent = new Map();
     addEventListener('message', (event) => {
@@ -45,7 +46,7 @@ export class ParentPage {
   }
 
   /**
-   * Sends a message, unless it says the same as the last one.
+   * Sends a message, unless it equals the last one of its type.
    * @param {string} type
    * @param {object} detail
    */
@@ -73,7 +74,7 @@ export class ParentPage {
     }
   }
 
-  /** Plays the next phase, or goes to the caption of a scenario after the one that is shown. */
+  /** Plays the next phase, or goes to a scenario's next caption. */
   #next() {
     return this.store.state.view?.scenario ? this.captions.move(1) : this.session.nextPhase();
   }

@@ -1,4 +1,4 @@
-// The script tab: a text to edit and run. If it has a mistake, nothing runs, and the line is shown.
+// The Script tab: an editor for scripts. If a script has an error, nothing runs, and the line is selected.
 
 import { buttonById, byId, setText } from '../dom.js';
 import { isOwnApplication } from '../engine/embedded.js';
@@ -18,7 +18,7 @@ when role_changed say "The leadership moves on"
 wait 1 s
 `;
 
-/** The same for an application of the user's own, which is a single group. */
+/** The example for a user's application, which is a single group. */
 const OWN_EXAMPLE = EXAMPLE.replace('**shard_a** loses', '**the group** loses')
   .replaceAll(' of shard_a', '')
   .replaceAll('shard_a', 'group');
@@ -29,8 +29,8 @@ function clearProblem() {
 }
 
 /**
- * Does something with the script. If it has a mistake, shows the mistake and its line.
- * @param {string} failed what has not happened then
+ * Runs an action on the script. If the script has an error, shows the error and selects its line.
+ * @param {string} failed the sentence that says what was not done
  * @param {() => unknown} work
  */
 export async function orShowMistake(failed, work) {
@@ -49,16 +49,16 @@ export async function orShowMistake(failed, work) {
 /** @param {Session} session */
 export function wireScript(session) {
   const text = /** @type {HTMLTextAreaElement} */ (byId('script-text'));
-  /** The run that the problem is about. */
+  /** The run to which the displayed error belongs. */
   let run = 0;
-  // What was typed before the page was loaded again is there already.
+  // After a reload, the browser restores what was typed.
   text.value ||= isOwnApplication() ? OWN_EXAMPLE : EXAMPLE;
   const start = (/** @type {boolean} */ fromStart) =>
     orShowMistake('Nothing was run.', () => session.runScript(text.value, fromStart));
   text.addEventListener('input', () => text.removeAttribute('aria-invalid'));
   buttonById('script-run').addEventListener('click', () => start(false));
   buttonById('script-restart').addEventListener('click', () => start(true));
-  /** The run as text, while nobody has changed that text: what happens next is then added to it. */
+  /** The generated script of the run. Until the user edits it, new commands are appended. */
   let written = '';
   let commandsWritten = 0;
   const write = async () => {

@@ -111,7 +111,7 @@ impl BrowserClients {
             }
             ToWorker::Message(envelope) => {
                 let now = self.runtime.now();
-                // An answer that nobody waits for any more is dropped.
+                // A reply that is no longer awaited is dropped.
                 _ = self
                     .runtime
                     .enter(Owner::WORLD, || self.arrivals.deliver_remote(now, envelope));

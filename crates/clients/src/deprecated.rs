@@ -1,4 +1,4 @@
-//! The names of earlier versions. They keep existing code working.
+//! Deprecated names, kept so that existing code still compiles.
 #![allow(missing_docs, reason = "the notes name the documented items")]
 
 #[deprecated(note = "renamed to `ToWorker`")]

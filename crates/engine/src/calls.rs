@@ -1,8 +1,8 @@
-//! The calls that the page makes to its engine, for every host: the wasm module with the sharded cluster, and a test
-//! program with an application of its own.
+//! The calls that the page makes to its engine. They are shared by all hosts: the wasm module with the sharded cluster,
+//! and test programs that simulate their own application.
 //!
-//! A host implements [`Host`] and expands [`declare_calls!`](crate::declare_calls). It decides only how arguments and
-//! answers travel, and adds the calls that it alone has.
+//! A host implements [`Host`] and expands [`declare_calls!`](crate::declare_calls). It only decides how arguments and
+//! results are transported, and adds any calls of its own.
 
 use crate::cluster::{RunOptions, SimulatedCluster};
 use crate::script::ScriptFile;
@@ -15,13 +15,13 @@ pub type CallError = Box<dyn std::error::Error>;
 pub trait Host {
     /// The options of its runs.
     type Options: RunOptions;
-    /// How the page asks for a new run.
+    /// The page's description of a new run.
     type StartOptions;
 
     /// The run that the page shows.
     fn session(&self) -> &Session<<Self::Options as RunOptions>::Cluster>;
 
-    /// The same, to change it.
+    /// Mutable access to the run that the page shows.
     fn session_mut(&mut self) -> &mut Session<<Self::Options as RunOptions>::Cluster>;
 
     /// The options of the run that the page asks for.
@@ -33,7 +33,7 @@ pub trait Host {
     /// Returns a function that tells whether less than `limit_ms` have passed on the wall clock.
     fn timer(limit_ms: f64) -> impl FnMut() -> bool + 'static;
 
-    /// Shows another run.
+    /// Replaces the run that the page shows.
     fn replace(&mut self, session: Session<<Self::Options as RunOptions>::Cluster>) {
         *self.session_mut() = session;
     }
@@ -43,7 +43,7 @@ pub trait Host {
         self.session().run().simulation()
     }
 
-    /// The options of the run, for another script. The captions of a built-in scenario would not fit it.
+    /// The run's options without its built-in scenario, whose captions would not fit another script.
     fn options_without_scenario(&self) -> Self::Options {
         self.simulation().options().clone()
     }
@@ -63,10 +63,10 @@ pub fn start_script<O: RunOptions>(
     Ok(session)
 }
 
-/// Reads a seed. The page sends it as text, because it may exceed what a JavaScript number holds.
+/// Parses a seed. The page sends it as text, because it may be too large for a JavaScript number.
 ///
 /// # Errors
-/// If it is no whole number in range.
+/// If it is not an integer in range.
 pub fn read_seed(seed: &str) -> Result<u64, CallError> {
     let error =
         |_| format!("the seed must be a whole number from 0 to {}, not \"{seed}\"", u64::MAX);
@@ -98,8 +98,8 @@ pub mod prelude {
 /// Each call is written like a Rust function, with two differences. Its name and arguments are in camel case, as in
 /// JavaScript. And its body may use `?`, with any error that becomes a [`CallError`].
 ///
-/// The calls `with_run` are methods of a [`Host`]; the others can run on any thread. The module that expands this imports
-/// [`prelude`], and names its own types `Session`, `Recording`, `ReplayPlan`, `ScriptFile` and `StartOptions`.
+/// The calls `with_run` are methods of a [`Host`]; the others can run on any thread. The module that expands this
+/// imports [`prelude`], and names its own types `Session`, `Recording`, `ReplayPlan`, `ScriptFile` and `StartOptions`.
 #[macro_export]
 macro_rules! declare_calls {
     ($declare:ident; with_run { $($with_run:tt)* } without_run { $($without_run:tt)* }) => { $declare! {
@@ -121,7 +121,8 @@ macro_rules! declare_calls {
                 self.replace(Session::open(&Recording::from_text(&recording)?)?);
             }
 
-            /// Goes back to the beginning of the run and forgets its commands and branches. Runs the script, if there is one.
+            /// Goes back to the beginning of the run and forgets its commands and branches. Runs the script, if there
+            /// is one.
             fn restart(&mut self, script: Option<String>) -> () {
                 let session = match script {
                     Some(script) => start_script(&self.options_without_scenario(), &script)?,
@@ -135,7 +136,7 @@ macro_rules! declare_calls {
                 self.session_mut().to_text()
             }
 
-            /// Replaces the run by a saved one, at its beginning. Returns where it was.
+            /// Replaces the run by a saved one, at its beginning. Returns the moment at which it was saved.
             fn reopen(&mut self, saved: String) -> SeekTarget {
                 let (session, at) = Session::reopen(&saved)?;
                 self.replace(session);
@@ -155,21 +156,22 @@ macro_rules! declare_calls {
                 self.session_mut().submit(command)?;
             }
 
-            /// Runs a script from now on.
+            /// Runs a script, starting at the current moment.
             fn runScript(&mut self, text: String) -> () {
                 let file = ScriptFile::parse(&text)?;
                 file.check_run(self.simulation().options())?;
                 self.session_mut().run_script(file.script)?;
             }
 
-            /// Advances to a target ahead on this branch. Stops early after `sliceMs` of wall time or at one of the `stops`.
+            /// Advances to a target ahead on this branch. Stops early after `sliceMs` of wall time or at one of the
+            /// `stops`.
             fn advance(&mut self, target: SeekTarget, stops: StopConditions, sliceMs: Option<f64>) -> Position {
                 let has_time = Self::timer(sliceMs.unwrap_or(f64::INFINITY));
                 let stop = self.session_mut().advance(target, stops, has_time)?;
                 self.session().position(stop)
             }
 
-            /// Where the run is.
+            /// The current position of the run.
             fn position(&mut self) -> Position {
                 self.session().position(StopReason::TargetReached)
             }
@@ -191,17 +193,17 @@ macro_rules! declare_calls {
                 self.session_mut().tree_mut().rename(Some(branch), &name);
             }
 
-            /// Removes a branch. It must not be the current one, nor have branches of its own.
+            /// Removes a branch. It must not be the current one, and must have no child branches.
             fn removeBranch(&mut self, branch: u32) -> () {
                 self.session_mut().tree_mut().remove(branch)?;
             }
 
-            /// All branches, in the order in which they began.
+            /// All branches, oldest first.
             fn branches(&mut self) -> Vec<BranchView> {
                 self.session().branches()
             }
 
-            /// Compares the current branch with any other run, of which this is the summary.
+            /// Compares the current branch with another run, given its summary.
             fn compareWithSummary(&mut self, summary: String) -> Comparison {
                 self.session().compare_results_with(&RunSummary::from_text(&summary)?)
             }
@@ -211,12 +213,12 @@ macro_rules! declare_calls {
                 RunSummary::of(self.simulation()).to_text()
             }
 
-            /// What led to an event of the last seconds, the nearest cause first.
+            /// The causes of a recent event, the most direct one first.
             fn causesOf(&mut self, event: u64) -> Vec<CauseView> {
                 self.simulation().log().causes_of(event)
             }
 
-            /// The run as text: up to here, or the `whole` branch.
+            /// The recording as text: up to the current moment, or of the `whole` branch.
             fn recording(&mut self, whole: bool) -> String {
                 let recording = if whole { self.session().recording() } else { self.simulation().recording() };
                 recording.to_text()
@@ -227,7 +229,7 @@ macro_rules! declare_calls {
                 self.session().script()
             }
 
-            /// A script with lines for the options of this run that it depends on, so that others can run it.
+            /// Adds the option lines that a script needs to give the same run elsewhere.
             fn completeScript(&mut self, text: String) -> String {
                 ScriptFile::complete(&text, self.simulation().options())?
             }
@@ -237,12 +239,12 @@ macro_rules! declare_calls {
                 ReplayPlan::from_run(self.simulation()).to_text()
             }
 
-            /// Changes the seed from this moment on, and runs the rest of a plan next.
+            /// Changes the seed at the current moment, and schedules the rest of a plan.
             fn continueWithSeed(&mut self, plan: String, seedOffset: u32) -> () {
                 self.session_mut().continue_with_salt(&ReplayPlan::from_text(&plan)?, seedOffset.into())?;
             }
 
-            /// A report of the run so far, with what replays have shown.
+            /// An incident report of the run so far, including the findings of replays.
             fn incidentReport(&mut self, findings: ReplayFindings, page: Option<String>) -> ReportView {
                 Report::of(self.simulation(), &findings, page.as_deref()).into()
             }
@@ -256,15 +258,15 @@ macro_rules! declare_calls {
         }
 
         without_run {
-            /// The last `spanNs` nanoseconds of a recording in the format of another tool. This runs the recording again, so
-            /// the page calls it in a worker without a run.
+            /// Exports the last `spanNs` nanoseconds of a recording to another tool's format. This replays the
+            /// recording, so the page calls it in a worker that has no run.
             fn exportRecording(recording: String, format: Export, spanNs: f64) -> String {
                 let recording = Recording::from_text(&recording)?;
                 let end_ns = recording.end.time_ns;
                 format.render_recording(&recording, end_ns.saturating_sub(spanNs as u64)..=end_ns)?
             }
 
-            /// Continues the search with the outcomes of the replays that it needed.
+            /// Continues the search with the outcomes of the replays that it requested.
             fn continueDecisionSearch(state: String, replays: Vec<ReplayFrom>) -> DecisionSearchView {
                 DecisionSearchView::resume(&state, &replays)?
             }
@@ -274,12 +276,12 @@ macro_rules! declare_calls {
                 CauseSearchView::of(&ReplayPlan::from_text(&plan)?, &outcome)
             }
 
-            /// Continues the search with the outcomes of the replays that it needed.
+            /// Continues the search with the outcomes of the replays that it requested.
             fn continueCauseSearch(state: String, replays: Vec<ChangedReplay>) -> CauseSearchView {
                 CauseSearchView::resume(&state, &replays)?
             }
 
-            /// Replays a plan with another seed, and measures what its clients felt.
+            /// Replays a plan with another seed, and measures the impact on its clients.
             fn measureWithSeed(plan: String, seed: String) -> MeasuredReplay {
                 ReplayPlan::from_text(&plan)?.measure(read_seed(&seed)?)?
             }
@@ -294,22 +296,22 @@ macro_rules! declare_calls {
                 ReplayPlan::from_text(&plan)?.summary(read_seed(&seed)?)?.to_text()
             }
 
-            /// Changes a plan by one experiment.
+            /// Applies one experiment to a plan.
             fn changePlan(plan: String, change: String) -> String {
                 ReplayPlan::from_text(&plan)?.with_change(&change)?.to_text()
             }
 
-            /// The experiments that fit a plan.
+            /// The experiments that apply to a plan.
             fn experiments(plan: String) -> Vec<Experiment> {
                 ReplayPlan::from_text(&plan)?.experiments()
             }
 
-            /// The changes that can have prevented an outage of a plan's run.
+            /// The changes that might have prevented an outage in a plan's run.
             fn countermeasures(plan: String) -> Vec<Countermeasure> {
                 ReplayPlan::from_text(&plan)?.countermeasures()
             }
 
-            /// Summarizes replays. They need no events for this.
+            /// Summarizes replays from their outcomes alone.
             fn summarizeReplays(outcomes: Vec<ReplayOutcome>) -> ReplaySummary {
                 ReplaySummary::of(outcomes.iter())
             }

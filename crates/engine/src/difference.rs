@@ -11,17 +11,17 @@ use crate::moment::RunOutcome;
 use crate::statements::joined;
 use crate::view::{EventView, Interruption, OutcomeView};
 
-/// What a comparison needs to know of a run.
+/// The data of a run that a comparison needs.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct RunSummary {
     /// The major events, oldest first.
     pub events: Vec<EventView>,
     /// The outcome.
     pub outcome: RunOutcome,
-    /// The outcome, as users felt it.
+    /// The outcome, with its impact on clients.
     #[serde(default)]
     pub result: OutcomeView,
-    /// Start and end of each period in which some key could not be written.
+    /// Start and end of each period in which some key was unavailable for writes.
     pub gaps: Vec<(u64, u64)>,
     /// First and last key of each outage, and how long it lasted.
     #[serde(default)]
@@ -70,20 +70,20 @@ pub struct Difference {
     pub rows: Vec<ComparedEvent>,
     /// The outcomes.
     pub outcomes: [RunOutcome; 2],
-    /// Start and end of each period in which some key could not be written.
+    /// Start and end of each period in which some key was unavailable for writes.
     pub gaps: [Vec<(u64, u64)>; 2],
     /// When the runs ended.
     pub ends_ns: [u64; 2],
 }
 
-/// Two runs side by side: what users felt, and the differences.
+/// Two runs side by side: the impact of each, and their differences.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
 pub struct Comparison {
-    /// What users felt in each run.
+    /// The impact on clients in each run.
     pub results: [OutcomeView; 2],
-    /// The keys that could not be written for a time in one of them.
+    /// The key ranges that had a write outage in at least one of the runs.
     pub ranges: Vec<RangeComparison>,
     /// The differences.
     #[serde(flatten)]
@@ -100,7 +100,7 @@ impl Comparison {
     }
 }
 
-/// How long some keys could not be written in two runs.
+/// The write outages of one key range in two runs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
@@ -109,11 +109,12 @@ pub struct RangeComparison {
     pub first: u64,
     /// Last key, inclusive.
     pub last: u64,
-    /// The sum of their outages in each run.
+    /// The total duration of its outages in each run.
     pub unwritable_ns: [u64; 2],
 }
 
-/// First and last key of each failure up to `end_ns`, and how long it lasted. An inferred one counts only if no outage overlaps it.
+/// First and last key of each failure up to `end_ns`, and how long it lasted. An inferred one counts only if no outage
+/// overlaps it.
 pub(crate) fn outages(all: &[Interruption], end_ns: u64) -> Vec<(u64, u64, u64)> {
     let is_hidden = |one: &Interruption| {
         let during =
@@ -191,7 +192,7 @@ impl Difference {
     }
 }
 
-/// Start and end of each period up to `end_ns` in which some key could not be written.
+/// Start and end of each period up to `end_ns` in which some key was unavailable for writes.
 pub(crate) fn gaps(all: &[Interruption], end_ns: u64) -> Vec<(u64, u64)> {
     let period = |one: &Interruption| (one.from_ns, one.from_ns + one.lasted_ns(end_ns));
     joined(all.iter().map(period).collect())

@@ -166,7 +166,7 @@ pub enum CommandError {
         /// Why it cannot run.
         reason: String,
     },
-    /// The command does not fit the state of the cluster. The text says why.
+    /// The command is not possible in the cluster's current state. The text says why.
     #[error("{0}")]
     NotNow(String),
     /// The recording is full.
@@ -175,7 +175,7 @@ pub enum CommandError {
 }
 
 impl CommandError {
-    /// Refuses a command that the application does not have.
+    /// The error for a command that the application does not support.
     #[must_use]
     pub fn not_here() -> Self {
         Self::NotNow("this application has no such command".into())

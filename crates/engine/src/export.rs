@@ -17,7 +17,7 @@ use crate::run::{Run, StopConditions};
 use crate::runtime::Time;
 use crate::traffic::{Endpoint, MessageKind};
 
-/// Maximum number of messages in a diagram: people cannot read more.
+/// Maximum number of messages in a diagram, to keep it readable.
 const DIAGRAM_MESSAGES_MAX: usize = 200;
 
 /// An export format.
@@ -25,7 +25,7 @@ const DIAGRAM_MESSAGES_MAX: usize = 200;
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
 pub enum Export {
-    /// The major events, completed client operations and violations, one a line.
+    /// The major events, completed client operations and violations, one per line.
     Text,
     /// Every event with all of its fields.
     Json,
@@ -39,15 +39,15 @@ pub enum Export {
 /// All events of a period, and the violations that the checkers found in them.
 struct Period {
     window: RangeInclusive<u64>,
-    /// The events that the trace still kept at the start of the period: messages in flight were sent then.
+    /// The events that the trace retained at the start of the period. They show when the messages in flight were sent.
     before: Vec<Event>,
     events: Vec<Event>,
     violations: Vec<Violation>,
 }
 
 impl Export {
-    /// Exports the events of a period, given in nanoseconds. If the simulation no longer keeps all of them, this
-    /// runs its recording again.
+    /// Exports the events of a period, given in nanoseconds. If the simulation has dropped some of them, this replays
+    /// its recording.
     #[must_use]
     pub fn render(self, simulation: &impl SimulatedCluster, window: RangeInclusive<u64>) -> String {
         let kept = simulation.log().trace().since(0, usize::MAX);
@@ -109,7 +109,7 @@ impl Period {
         let mut events = run.simulation().log().trace().since(0, usize::MAX);
         let mut seen = run.simulation().log().moment();
         while seen.fired < end.fired && seen.time_ns <= *window.end() {
-            // After each timer: the simulation keeps only the latest events.
+            // Collect after each timer, because the simulation keeps only the latest events.
             advance(&mut run, SeekTarget::Timers(seen.fired + 1))?;
             run.simulation()
                 .log()
@@ -317,8 +317,8 @@ struct DiagramLine {
     text: String,
 }
 
-/// Leaves out the most frequent kinds of messages until the diagram can be read: rare ones, such as votes, say more.
-/// Returns these kinds, each with its count.
+/// Omits the most frequent kinds of messages until the diagram is readable: rare ones, such as votes, are more
+/// informative. Returns the omitted kinds with their counts.
 fn leave_out_frequent(lines: &mut Vec<DiagramLine>) -> Vec<(String, usize)> {
     let mut left_out = Vec::new();
     loop {

@@ -1,7 +1,7 @@
 //! A run as a single file: the page, with the film of the run inside. It opens in any browser, without a server.
 //!
-//! The page is many modules, which a file cannot import. Here, each is an address with its own content, and an import map names
-//! them.
+//! The page consists of many modules, which a local file cannot import. So each module becomes a data URL, and an
+//! import map names them.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -15,9 +15,9 @@ use crate::runtime::Time;
 
 /// The folders of the page that only a server needs.
 const LEFT_OUT: [&str; 2] = ["pkg", "clients"];
-/// How the names of modules begin in the import map.
+/// The prefix of module names in the import map.
 const PREFIX: &str = "page/";
-/// Only what the file contains may run, and it can send nothing.
+/// The content security policy: only code in the file may run, and it can send nothing.
 const POLICY: &str = "default-src 'none'; script-src 'unsafe-inline' data:; style-src 'unsafe-inline'; \
                       img-src data: blob:; base-uri 'none'; form-action 'none'";
 
@@ -25,15 +25,15 @@ const POLICY: &str = "default-src 'none'; script-src 'unsafe-inline' data:; styl
 #[derive(Default)]
 pub struct PageFiles(BTreeMap<String, String>);
 
-/// What the page shows, instead of a run of its own.
+/// The film that the page shows instead of running a simulation.
 pub struct FilmPage<'a> {
     /// Its title.
     pub title: &'a str,
-    /// The parts of the film, as [`Film::take`](crate::cluster::Film::take) has returned them.
+    /// The parts of the film, as returned by [`Film::take`](crate::cluster::Film::take).
     pub parts: &'a [String],
     /// The moment at which it opens.
     pub opens_at: Time,
-    /// Whether real processes have recorded it.
+    /// Whether it was recorded from real processes.
     pub is_recorded: bool,
     /// The report that it shows beside the film.
     pub report: Option<ReportView>,
@@ -108,7 +108,7 @@ impl PageFiles {
             "<script type=\"importmap\">{map}</script>\n<script type=\"module\">import '{PREFIX}main.js';</script>"
         );
         let packed = pack(format!("[{}]", film.parts.join(",")).as_bytes());
-        // Text of users must not end the block.
+        // User text must not be able to close the script element.
         let report = serde_json::to_string(&film.report).ok()?.replace('<', "\\u003c");
         let labels = serde_json::to_string(&labels).ok()?.replace('<', "\\u003c");
         let data = format!(

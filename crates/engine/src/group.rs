@@ -1,4 +1,5 @@
-//! What the page draws of an application that is a single raft group, without ranges of keys: a simulated one, or one that was recorded.
+//! What the page draws of an application that is a single raft group, without ranges of keys: a simulated one, or one
+//! that was recorded.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -35,21 +36,21 @@ pub struct GroupState {
     pub logs: Vec<LogView>,
     /// Messages in flight.
     pub messages: Vec<MessageView>,
-    /// How many there are.
+    /// The total number of messages in flight.
     pub messages_total: u64,
     /// The faults of links.
     pub links: Vec<LinkView>,
     /// The leader with the highest term.
     pub leader: Option<u16>,
-    /// The voters, of both memberships while they change.
+    /// The voters. During a membership change, these include both the old and the new ones.
     pub voters: Vec<u16>,
     /// The learners.
     pub learners: Vec<u16>,
-    /// Whether the voters change.
+    /// Whether the group is in a joint configuration.
     pub is_joint: bool,
     /// Shortest and longest election timeout, if they are known.
     pub election_timeout: (Duration, Duration),
-    /// What was served in the last second.
+    /// Throughput and latency in the last second.
     pub load: Load,
     /// The clients.
     pub clients: Vec<ClientView>,
@@ -57,7 +58,7 @@ pub struct GroupState {
     pub safety: SafetyView,
 }
 
-/// A replica without what follows from events.
+/// A replica's own state, without the fields that are derived from events.
 pub struct GroupReplica {
     /// What the page draws.
     pub view: ReplicaView,
@@ -65,20 +66,20 @@ pub struct GroupReplica {
     pub since_quorum_ack: Option<Duration>,
 }
 
-/// What was served in the last second.
+/// Throughput and latency in the last second.
 #[derive(Clone, Copy, Default)]
 pub struct Load {
     /// The number of operations.
     pub per_second: u32,
     /// Their median latency.
     pub median_ns: u64,
-    /// The latency of the slowest of a hundred.
+    /// Their 99th percentile latency.
     pub p99_ns: u64,
 }
 
-/// What follows from the events of a group.
+/// The state of a group that is derived from its events.
 pub struct GroupHistory {
-    /// When clients could not write, and which faults were the cause.
+    /// The write outages, and the faults that caused them.
     pub outages: OutageHistory,
     votes: VoteCounts,
     traffic: TrafficCounts,
@@ -101,7 +102,8 @@ impl Default for GroupHistory {
 }
 
 impl GroupHistory {
-    /// Reads the events since the last call. `reaches_majority` tells whether the leader on a node can commit entries now.
+    /// Reads the events since the last call. `reaches_majority` tells whether the leader on a node can commit entries
+    /// now.
     pub fn update(&mut self, log: &RunLog, reaches_majority: impl Fn(NodeId) -> bool) {
         log.trace().for_each_since(self.seen, |event| self.note(event));
         self.seen = log.trace().seq();
@@ -127,7 +129,7 @@ impl GroupHistory {
         }
     }
 
-    /// What the page draws. `seed` and `openraft` say what runs.
+    /// Builds the view that the page draws. `seed` and `openraft` identify the run and the version of OpenRaft.
     #[must_use]
     pub fn view(&self, log: &RunLog, seed: String, openraft: &str, state: GroupState) -> View {
         let (now, moment) = (log.time(), log.moment());
@@ -187,7 +189,8 @@ impl GroupHistory {
         }
     }
 
-    /// Adds what follows from events: when each node heard from a leader, who answered a candidate, and how far a learner is.
+    /// Adds the fields that are derived from events: when each node heard from a leader, who answered a candidate, and
+    /// how far a learner has caught up.
     fn replicas(
         &self,
         replicas: Vec<GroupReplica>,
@@ -198,7 +201,8 @@ impl GroupHistory {
         let complete = |GroupReplica { mut view, since_quorum_ack }: GroupReplica| {
             let node = NodeId(view.node);
             let heard = self.heard.get(&node).map(|at| now.since(*at));
-            // A leader's lease is the longest election timeout. A follower waits for as long, and then for its own timeout.
+            // A leader's lease is the longest election timeout. A follower waits for the lease, and then for its own
+            // timeout.
             let (whole, passed) = match view.role {
                 RoleView::Leader => (high, since_quorum_ack),
                 RoleView::Follower | RoleView::Candidate => (high + low, heard),
@@ -221,7 +225,7 @@ impl GroupHistory {
     }
 }
 
-/// Rounds up to [`STEP_PERMILLE`]. Nobody sees smaller steps, and each would need room in the film of the run.
+/// Rounds up to [`STEP_PERMILLE`]. Smaller steps are invisible, and each would take space in the film of the run.
 fn permille(part: u64, whole: u64) -> Option<u32> {
     let permille = (part.saturating_mul(1_000) / whole.max(1)).min(1_000);
     u32::try_from(permille.next_multiple_of(STEP_PERMILLE)).ok()

@@ -17,18 +17,18 @@ pub struct TestAssertions {
     pub max_outage_ms: Option<u64>,
     /// No client operation fails.
     pub no_failure: bool,
-    /// This operation is answered: its client, and its number among the client's operations.
+    /// This operation gets a reply. It is identified by its client, and by its number among that client's operations.
     pub answered: Option<(u64, u64)>,
-    /// The digest is the same. Only the build that made the recording gives it.
+    /// The digest is unchanged. This holds only for the build that made the recording.
     pub same_digest: bool,
 }
 
 impl TestAssertions {
-    /// No property is violated. With the run's `outcome`, also: no outage is much longer, and no operation fails unless
-    /// one did.
+    /// Asserts that no property is violated. With the run's `outcome`, also asserts that no outage is much longer, and
+    /// that no operation fails if none did.
     #[must_use]
     pub fn from_outcome(outcome: Option<RunOutcome>) -> Self {
-        // Another version has other random delays.
+        // Leave a margin, because another version draws different random delays.
         let max_outage_ms =
             |outage_ns: u64| 1_000 * (outage_ns * 3 / 2).div_ceil(1_000_000_000).max(1);
         Self {

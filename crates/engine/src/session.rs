@@ -22,10 +22,10 @@ use crate::view::{
     AvailabilityChange, CaptionView, EventView, Interruption, OutcomeView, View, set_title,
 };
 
-/// How the ids of captions begin that come from commands.
+/// The id prefix of captions that come from commands.
 const OWN_CAPTION: &str = "own-";
 
-/// A run and its branches. One branch is current; the run stands somewhere on it.
+/// A run and its branches. One branch is current, and the run is at some moment on it.
 pub struct Session<C> {
     run: Run<C>,
     tree: BranchTree,
@@ -36,7 +36,7 @@ pub struct Session<C> {
 struct SavedSession<O> {
     options: O,
     tree: BranchTree,
-    /// Where the run was.
+    /// The moment at which it was saved.
     at: Moment,
 }
 
@@ -59,7 +59,7 @@ pub struct BranchView {
     pub id: u32,
     /// The branch that it forked from.
     pub parent: Option<u32>,
-    /// Its name for people.
+    /// Its display name.
     pub name: String,
     /// When it forked.
     pub from_ns: u64,
@@ -69,9 +69,9 @@ pub struct BranchView {
     pub current: bool,
     /// Its outcome so far.
     pub outcome: RunOutcome,
-    /// Its outcome so far, as users felt it.
+    /// Its outcome so far, with the impact on clients.
     pub result: OutcomeView,
-    /// Start and end of each period in which some key could not be written.
+    /// Start and end of each period in which some key was unavailable for writes.
     pub gaps: Vec<(u64, u64)>,
 }
 
@@ -83,7 +83,7 @@ pub struct BranchView {
 pub struct Timeline {
     /// The major events.
     pub marks: Vec<EventView>,
-    /// When the availability of which keys changed.
+    /// The changes in the availability of keys.
     pub changes: Vec<AvailabilityChange>,
 }
 
@@ -103,7 +103,7 @@ pub struct Position {
     pub is_in_past: bool,
     /// Whether a script is running.
     pub is_running_script: bool,
-    /// When the run began to differ from its recording; `null` if it does not.
+    /// When the run diverged from its recording; `null` if it has not.
     pub diverged_ns: Option<u64>,
 }
 
@@ -114,7 +114,7 @@ fn branch_name(command: &Command, at_ns: u64) -> String {
     format!("{}, {}", Script::format_command(command), seconds(at_ns, 3))
 }
 
-/// Whether a person gave this command, to change something in the cluster.
+/// Whether this is a manual command that changes the cluster.
 fn is_manual(given: &RecordedCommand) -> bool {
     !given.by_script && !given.timed.command.is_narration()
 }
@@ -159,8 +159,8 @@ impl<C: SimulatedCluster> Session<C> {
         serde_json::to_string(&saved).expect("plain data without maps always has a JSON form")
     }
 
-    /// Reads the text of [`to_text`](Self::to_text). Returns the session at its start, and where it
-    /// was.
+    /// Reads the text of [`to_text`](Self::to_text). Returns the session at its start, and the moment at which it was
+    /// saved.
     ///
     /// # Errors
     /// [`Error::Recording`] and [`Error::Options`] say what is wrong with the text.
@@ -193,7 +193,7 @@ impl<C: SimulatedCluster> Session<C> {
         view
     }
 
-    /// The title that the run has from its start, also before the command was given.
+    /// The run's initial title, even if its command has not run yet.
     fn first_title(&self) -> Option<&str> {
         let Branch { given, scripts, .. } = self.tree.current();
         if let Some(Command::Title { text }) = given.first().map(|given| &given.timed.command) {
@@ -223,7 +223,7 @@ impl<C: SimulatedCluster> Session<C> {
         }
     }
 
-    /// Whether the run stands before the head of its branch. It then repeats what was done there.
+    /// Whether the run is before the head of its branch. Advancing then repeats the branch's commands.
     #[must_use]
     pub fn is_in_past(&self) -> bool {
         self.tree.is_before_head(&self.run)
@@ -251,15 +251,16 @@ impl<C: SimulatedCluster> Session<C> {
         Ok(())
     }
 
-    /// The moment before the last command or script that a person gave; `None` if there is none. A script
-    /// with which the run began is no such command. To undo it, seek there and call
+    /// The moment before the last manual command or script; `None` if there is none. The script that began the run does
+    /// not count. To undo the command, seek there and call
     /// [`branch_without_later_commands`](Self::branch_without_later_commands).
     #[must_use]
     pub fn before_last_command(&self) -> Option<SeekTarget> {
         self.last_command_before(self.run.simulation().log().moment())
     }
 
-    /// The same, seen from a moment of the current branch.
+    /// Like [`before_last_command`](Self::before_last_command), but as seen from the moment `now` of the current
+    /// branch.
     #[must_use]
     pub fn last_command_before(&self, now: Moment) -> Option<SeekTarget> {
         let Branch { given, scripts, .. } = self.tree.current();
@@ -281,7 +282,7 @@ impl<C: SimulatedCluster> Session<C> {
         Some(SeekTarget::Moment(last))
     }
 
-    /// Forks a branch here on which the later commands of the current branch are not repeated.
+    /// Forks a branch here that omits the later commands of the current branch.
     ///
     /// # Errors
     /// [`CommandError::TooManyBranches`].
@@ -312,7 +313,7 @@ impl<C: SimulatedCluster> Session<C> {
         Recording { commands, checkpoints: checkpoints.clone(), end: *end, ..here }
     }
 
-    /// The run up to this moment as a script that people can change, with its title and captions.
+    /// The run up to this moment as an editable script, with its title and captions.
     #[must_use]
     pub fn script(&self) -> String {
         let run = self.run.simulation();
@@ -427,7 +428,7 @@ impl<C: SimulatedCluster> Session<C> {
         self.run.advance(target, StopConditions::default(), || true)
     }
 
-    /// Goes back to the start of a branch. What was done on it is repeated then.
+    /// Goes back to the start of a branch. Advancing then repeats its commands.
     ///
     /// # Errors
     /// [`Error::NoSuchBranch`].
@@ -446,7 +447,7 @@ impl<C: SimulatedCluster> Session<C> {
         &self.tree
     }
 
-    /// The branches and keyframes, to rename and remove some.
+    /// Mutable access to the branches and keyframes, to rename or remove them.
     pub fn tree_mut(&mut self) -> &mut BranchTree {
         &mut self.tree
     }
@@ -496,7 +497,7 @@ impl<C: SimulatedCluster> Session<C> {
         Difference::between(&self.summary(), other)
     }
 
-    /// Compares the current branch with another one, and what users felt.
+    /// Compares the current branch with another one, including the impact on clients.
     ///
     /// # Errors
     /// [`Error::NoSuchBranch`].
@@ -520,7 +521,7 @@ impl<C: SimulatedCluster> Session<C> {
         Ok(Comparison::between(&self.summarize(found), &other))
     }
 
-    /// Compares the current branch with any other run, and what users felt.
+    /// Compares the current branch with any other run, including the impact on clients.
     #[must_use]
     pub fn compare_results_with(&self, other: &RunSummary) -> Comparison {
         Comparison::between(&self.summary(), other)
@@ -535,7 +536,7 @@ impl<C: SimulatedCluster> Session<C> {
         }
     }
 
-    /// The interruptions of the whole current branch, also those after this moment.
+    /// The interruptions of the whole current branch, including those after this moment.
     #[must_use]
     pub fn interruptions(&self) -> Vec<Interruption> {
         self.interruptions_of(self.tree.current_id())

@@ -1,11 +1,12 @@
-//! Finds a shorter list with which a failure remains.
+//! Shrinks a list while a failure still reproduces.
 
 use std::ops::Range;
 
-/// Removes parts of a list of `length` items: halves first, then smaller and smaller parts, at last single items.
+/// Removes parts of a list of `length` items: first halves, then ever smaller parts, and finally single items.
 ///
-/// `try_without` runs the list without a part. If the failure remains, it keeps the shorter list and returns its length,
-/// which may be less than expected, because what comes after a failure can go too. Otherwise it returns `None`.
+/// `try_without` runs the list without one part. If the failure reproduces, it keeps the shorter list and returns its
+/// length, which may be less than expected, because items after the failure can be dropped too. Otherwise it returns
+/// `None`.
 pub fn remove_parts(mut length: usize, mut try_without: impl FnMut(Range<usize>) -> Option<usize>) {
     let mut size = length.div_ceil(2);
     while size > 0 {

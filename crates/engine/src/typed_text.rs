@@ -1,4 +1,4 @@
-//! Text as people save it: editors, shells and web pages replace some characters that were typed.
+//! Normalizes typed text, in which editors, shells and web pages have replaced some characters.
 
 use std::borrow::Cow;
 
@@ -12,7 +12,7 @@ pub fn to_plain(text: &str) -> Cow<'_, str> {
     text.replace("\r\n", "\n").chars().filter_map(plain).collect()
 }
 
-/// The plain character for one that was typed; `None` if it is invisible.
+/// The plain equivalent of a character; `None` if it is invisible.
 pub fn plain(c: char) -> Option<char> {
     match c {
         '\r' => Some('\n'),

@@ -1,15 +1,14 @@
-//! Printing without panics. The macros of the standard library panic if nobody reads the output any more, as after
-//! `… | head`. The ones here have the same names, so `use shardscope_io::println;` is enough.
+//! Printing without panics. The standard library's macros panic if the output is closed, as after `… | head`. The
+//! macros here have the same names, so `use shardscope_io::println;` is enough.
 
 use std::fmt::Arguments;
 use std::io::{self, ErrorKind, Write};
 use std::process::exit;
 
-/// The exit code of a program that ended because nobody reads its output any more. Shells report the same code for
-/// programs that the signal SIGPIPE ends.
+/// The exit code of a program whose output was closed. Shells report the same code for a program killed by SIGPIPE.
 pub const OUTPUT_CLOSED: i32 = 141;
 
-/// Prints to the standard output. Ends the process if nobody reads it any more, or if it cannot be written.
+/// Prints to stdout. Exits the process if stdout is closed or cannot be written.
 pub fn print_or_exit(text: Arguments<'_>) {
     let Err(error) = io::stdout().write_fmt(text) else { return };
     if error.kind() == ErrorKind::BrokenPipe {
@@ -19,23 +18,23 @@ pub fn print_or_exit(text: Arguments<'_>) {
     exit(1);
 }
 
-/// Prints to the standard output, if somebody reads it.
+/// Prints to stdout, and ignores errors.
 pub fn print_if_read(text: Arguments<'_>) {
     drop(io::stdout().write_fmt(text));
 }
 
-/// Prints to the standard error output, if somebody reads it.
+/// Prints to stderr, and ignores errors.
 pub fn print_error(text: Arguments<'_>) {
     drop(io::stderr().write_fmt(text));
 }
 
-/// Prints to the standard output. Ends the process if nobody reads it any more.
+/// Prints to stdout. Exits the process if stdout is closed.
 #[macro_export]
 macro_rules! print {
     ($($text:tt)*) => { $crate::print_or_exit(::std::format_args!($($text)*)) };
 }
 
-/// Prints a line to the standard output. Ends the process if nobody reads it any more.
+/// Prints a line to stdout. Exits the process if stdout is closed.
 #[macro_export]
 macro_rules! println {
     () => { $crate::print_or_exit(::std::format_args!("\n")) };
@@ -44,7 +43,7 @@ macro_rules! println {
     };
 }
 
-/// Prints a line to the standard output, if somebody reads it. This is for programs that must go on or clean up: they
+/// Prints a line to stdout, and ignores errors. This is for programs that must keep running or clean up, because they
 /// have started other processes.
 #[macro_export]
 macro_rules! println_if_read {
@@ -53,7 +52,7 @@ macro_rules! println_if_read {
     };
 }
 
-/// Prints a line to the standard error output, if somebody reads it.
+/// Prints a line to stderr, and ignores errors.
 #[macro_export]
 macro_rules! eprintln {
     () => { $crate::print_error(::std::format_args!("\n")) };

@@ -1,4 +1,4 @@
-//! Text files as editors and shells save them.
+//! Reads text files in the encodings that editors and shells use.
 
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -33,7 +33,7 @@ fn decode_utf8(bytes: &[u8]) -> Result<String, String> {
 }
 
 fn decode_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, String> {
-    // A program that appends to the file may write its line end in 8 bits. Without it, a single byte is left over.
+    // A program that appends to the file may write an 8-bit line ending, which would leave a single byte over.
     let bytes = bytes.strip_suffix(b"\r\n").unwrap_or(bytes);
     let units = bytes.as_chunks().0.iter().map(|pair| unit(*pair));
     let text: Result<String, _> = char::decode_utf16(units).collect();

@@ -37,11 +37,12 @@ use crate::state::ClusterState;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Maximum number of client operations per second and node, as in the simulator. This keeps the queues as long as the
-/// four phases show them, and one machine can run all five nodes. Timers fire late, so about 150 are reached.
+/// Maximum number of client operations per second on each node, as in the simulator. This keeps the queues as long as
+/// the four phases show them, and lets one machine run all five nodes. Timers fire late, so the actual rate is about
+/// 150 operations.
 const NODE_CAPACITY: u32 = 180;
 
-/// What a cluster needs.
+/// The settings of a cluster.
 pub struct Settings {
     /// The program `shardscope-server`.
     pub server: PathBuf,
@@ -63,7 +64,7 @@ pub enum StartError {
     /// Placement does not answer.
     #[error("{0}. The logs are in {1}")]
     Placement(RequestError, PathBuf),
-    /// The cluster holds other keys than the page shows.
+    /// The cluster's key range differs from the one that the page shows.
     #[error(
         "the cluster in {0} has keys outside of {1}, which the page cannot show: choose another folder \
          with `--data`, or run this one with `shardscope-server cluster`"
@@ -98,7 +99,7 @@ pub struct Report {
     pub view: View,
     /// The new events.
     pub events: Vec<EventView>,
-    /// The new changes of which keys can be read and written.
+    /// The new changes in the availability of keys.
     pub changes: Vec<AvailabilityChange>,
 }
 
@@ -333,7 +334,7 @@ impl LiveCluster {
         healed.into_iter().for_each(|(from, _)| self.send_cuts(from));
     }
 
-    /// Tells a node which of its links are cut. Retries while the node is frozen or starting, and repeats if links
+    /// Tells a node which of its links are cut. Retries while the node is paused or starting, and repeats if links
     /// change meanwhile.
     fn send_cuts(self: &Rc<Self>, node: NodeId) {
         let cluster = Rc::clone(self);
@@ -366,7 +367,7 @@ impl LiveCluster {
         Ok(())
     }
 
-    /// The processes, if `node` is among those that run.
+    /// The processes, or an error if `node` is not running.
     fn running(&self, node: NodeId) -> Result<Ref<'_, Processes>, LiveCommandError> {
         let processes = self.processes.borrow();
         if processes.pid(Endpoint::Node(node)).is_none() {

@@ -28,7 +28,7 @@ pub(crate) struct HistoryChecker {
 }
 
 impl HistoryChecker {
-    /// Includes this client. Clients must be added in the order of their ids.
+    /// Starts checking this client. Clients must be added in the order of their ids.
     pub(crate) fn add_client(&mut self, id: ClientId) {
         self.last_client = id;
     }

@@ -149,7 +149,7 @@ async fn serve_clients(
     std::future::pending().await
 }
 
-/// Answers one request after the other, so that each sees the effect of the one before.
+/// Handles requests one at a time, so that each sees the effect of the previous one.
 async fn answer_requests(
     cluster: Rc<LiveCluster>,
     mut requests: mpsc::Receiver<PendingRequest>,

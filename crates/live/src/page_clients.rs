@@ -1,4 +1,4 @@
-//! What is known of the clients that run in the connected page.
+//! The reported state of the clients that run in the connected page.
 
 use std::time::Duration;
 

@@ -14,7 +14,7 @@ pub(crate) struct PhaseTracker {
     pub(crate) running: Option<(u8, Time)>,
     /// Why the running phase is not complete yet.
     pub(crate) waiting_for: String,
-    /// Whether the next phase can start: false if the shards are not placed as any phase leaves them.
+    /// Whether the next phase can start: false if the placement of the shards matches the end of no phase.
     pub(crate) can_continue: bool,
     /// Messages and bytes sent before the running phase started.
     pub(crate) sent_before: (u64, u64),

@@ -1,4 +1,4 @@
-//! What is known of all processes, and the page's view made from it.
+//! The reported state of all processes, and the page's view of it.
 //!
 //! Events are ordered and timed by their arrival here, because the clocks of the processes differ.
 
@@ -191,7 +191,7 @@ impl ClusterState {
         self.refresh();
     }
 
-    /// Marks links as cut. Returns whether any of them was whole.
+    /// Marks links as cut. Returns whether any of them was intact.
     pub(crate) fn cut(&mut self, links: &[(NodeId, NodeId)]) -> bool {
         let new: Vec<_> = links.iter().filter(|link| self.cut.insert(**link)).collect();
         for (from, to) in &new {
@@ -200,7 +200,7 @@ impl ClusterState {
         !new.is_empty()
     }
 
-    /// Marks the selected links as whole. Returns those that were cut.
+    /// Marks the selected links as healed. Returns those that were cut.
     pub(crate) fn heal(
         &mut self,
         selected: impl Fn((NodeId, NodeId)) -> bool,
@@ -295,7 +295,7 @@ impl ClusterState {
         })
     }
 
-    /// The first replica that is not where it is at the end of a phase.
+    /// The first replica that is not where a phase should leave it.
     pub(crate) fn misplaced(&self, phase: u8) -> Option<PlacementMismatch> {
         let held: Vec<ObservedReplica<'_>> = self.replicas().map(Into::into).collect();
         self.phases.plan.first_mismatch(phase, &held)
@@ -335,7 +335,7 @@ impl ClusterState {
         self.history.interruptions(self.now())
     }
 
-    /// The changes of which keys can be read and written, starting at number `from`.
+    /// The changes in the availability of keys, starting at number `from`.
     pub(crate) fn changes_since(&self, from: u64) -> Vec<AvailabilityChange> {
         self.history.availability_since(from)
     }

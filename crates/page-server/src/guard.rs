@@ -1,7 +1,7 @@
 //! Keeps other web sites from controlling a program through the user's browser.
 //!
-//! A request that changes something must pass both checks. A browser sends JSON to another site only after asking it. And a
-//! site that points its own name at this machine still sends that name as the host.
+//! A request that changes something must pass both checks. A browser sends JSON to another origin only after a CORS
+//! preflight. And a site that points its own name at this machine (DNS rebinding) still sends that name as the host.
 
 use hyper::header::{CONTENT_TYPE, HeaderMap, HeaderName};
 

@@ -23,10 +23,10 @@ use hyper::header::{CACHE_CONTROL, CONTENT_TYPE, HeaderValue, X_CONTENT_TYPE_OPT
 
 /// A request with its whole body.
 pub type Request = hyper::Request<String>;
-/// An answer with its whole body.
+/// A response with its whole body.
 pub type Response = hyper::Response<http_body_util::Full<Bytes>>;
 
-/// An answer with content. Browsers do not store it, so a reload always shows the newest build.
+/// A response with content. Browsers do not cache it, so a reload always shows the newest build.
 #[must_use]
 pub fn content(media_type: &'static str, body: impl Into<Bytes>) -> Response {
     let mut response = Response::new(body.into().into());
@@ -40,7 +40,7 @@ pub fn content(media_type: &'static str, body: impl Into<Bytes>) -> Response {
     response
 }
 
-/// An answer without content.
+/// A response without content.
 #[must_use]
 pub fn status(status: StatusCode) -> Response {
     let mut response = content("text/plain", "");

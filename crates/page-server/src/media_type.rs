@@ -1,4 +1,4 @@
-/// The media type of a file of the page with this name. Browsers refuse scripts, styles and wasm of a wrong type.
+/// The media type for a file name. Browsers refuse scripts, styles and wasm that have the wrong type.
 #[must_use]
 pub fn media_type(name: &str) -> &'static str {
     match name.rsplit_once('.').map_or("", |(_, end)| end) {

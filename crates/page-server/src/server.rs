@@ -17,9 +17,9 @@ use tokio::task::{JoinError, spawn_blocking};
 
 use crate::{Request, Response, status};
 
-/// The largest request: the recording of a long run.
+/// Maximum size of a request body. The largest one is the recording of a long run.
 const BODY_MAX: usize = 16 << 20;
-/// Threads that answer requests are kept, because a simulation sets up much for each thread that it runs on.
+/// Handler threads are kept alive, because a simulation has a costly setup on each thread that it runs on.
 const THREAD_KEPT_FOR: Duration = Duration::from_secs(365 * 24 * 3_600);
 /// The pause after a failure to accept a connection, such as too many open files.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
@@ -57,7 +57,8 @@ pub fn listen_or_explain(port: u16) -> Result<TcpListener, String> {
 }
 
 impl Server {
-    /// Answers each request on a listener from [`listen`] with `handler`. It may block: other requests get other threads.
+    /// Answers each request on a listener from [`listen`] with `handler`. It may block: other requests get other
+    /// threads.
     ///
     /// # Errors
     /// If the system has no resources for a server.

@@ -20,7 +20,7 @@ pub struct Site<F> {
     edit: Option<(&'static str, String)>,
 }
 
-/// Where the files of a [`Site`] are.
+/// The source of a [`Site`]'s files.
 pub trait Files {
     /// The file with this path below the page's folder. It may be compressed only if `accepts_gzip`.
     fn read(&self, path: &str, accepts_gzip: bool) -> Option<File>;

@@ -17,7 +17,7 @@ pub use crate::deprecated::addresses::*;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HostPort(String);
 
-/// A text is not a host and a port.
+/// The text is not a valid host and port.
 #[derive(Debug, Error)]
 #[error("expected a host and a port, such as 127.0.0.1:7101")]
 pub struct InvalidHostPort;
@@ -64,7 +64,7 @@ pub struct Addresses {
     pub nodes: Vec<HostPort>,
     /// Placement.
     pub placement: HostPort,
-    /// Both ends of each connection must prove that they know it.
+    /// The secret. Both ends of each connection must prove that they know it.
     pub secret: Secret,
 }
 

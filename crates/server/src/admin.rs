@@ -1,4 +1,5 @@
-//! Requests to placement: show the cluster, or split, merge, move and transfer shards. Each request opens a new connection.
+//! Requests to placement: show the cluster, or split, merge, move and transfer shards. Each request opens a new
+//! connection.
 
 use std::time::Duration;
 

@@ -1,9 +1,9 @@
-//! Work on other threads.
+//! Runs blocking work on other threads.
 
 use tokio::task::spawn_blocking;
 
-/// Starts `work` on another thread, also if the result is not awaited: it waits for the disk, or takes so long that
-/// heartbeats would be late.
+/// Starts `work` on another thread, even if the result is never awaited. Use it for work that waits for the disk, or
+/// that takes long enough to delay heartbeats.
 pub(crate) fn run_blocking<T: Send + 'static, F: FnOnce() -> T + Send + 'static>(
     work: F,
 ) -> impl Future<Output = T> + use<T, F> {

@@ -1,4 +1,9 @@
 //! Runs the layer's own client over TCP.
+//!
+//! Each client that writes has a session from placement, so that a retried write is applied once. A client that has one
+//! keeps writing while placement is down. A shard remembers the last write of 65,536 clients. Beyond that, it forgets
+//! the client with the smallest id and refuses its writes, because any of them could be a retry. That client must
+//! connect again with a new session.
 
 use std::ops::ControlFlow;
 use std::time::Duration;

@@ -4,7 +4,7 @@ use std::convert::Infallible;
 use std::path::Path;
 use std::time::Duration;
 
-// The processes must end with this one, so it goes on if nobody reads its output.
+// This process must stop its children, so it keeps running if its output is closed.
 use shardscope_core::id::NodeId;
 use shardscope_core::key::Key;
 use shardscope_core::operation::Operation;

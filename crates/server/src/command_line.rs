@@ -1,4 +1,4 @@
-//! The commands that run a cluster and use it. The programs `shardscope-server` and `shardscope` have them.
+//! The commands that run and use a cluster, shared by the programs `shardscope-server` and `shardscope`.
 
 use std::io::IsTerminal;
 use std::path::PathBuf;
@@ -47,7 +47,7 @@ struct Cli {
     command: Command,
 }
 
-/// The addresses and the secret of the cluster. Give all processes and commands the same.
+/// The addresses and the secret of the cluster. All processes and commands must use the same ones.
 #[derive(Args)]
 pub struct ClusterArgs {
     /// The addresses of all nodes, n1 first
@@ -69,6 +69,9 @@ pub struct ClusterArgs {
     )]
     placement: HostPort,
     /// A file with the secret that all processes of the cluster share: at least 16 characters
+    ///
+    /// Create one with `openssl rand -hex 32`. Both ends of a connection prove that they know the secret, but nothing
+    /// is encrypted. Anyone who knows it can read and write all keys, and split, merge and move shards.
     #[arg(long, global = true, value_name = "FILE", env = "SHARDSCOPE_SECRET")]
     secret: Option<PathBuf>,
 }
@@ -76,7 +79,10 @@ pub struct ClusterArgs {
 /// Where a process keeps its data and listens.
 #[derive(Args)]
 pub struct ProcessArgs {
-    /// The folder of the process's data
+    /// The folder for the process's data
+    ///
+    /// A node with an empty folder joins the existing cluster, and gets replicas from placement or from `move`. Never
+    /// restore one folder alone from a backup: that can lose acknowledged writes.
     #[arg(long, value_name = "FOLDER")]
     data: PathBuf,
     /// The address to listen on, if it differs from the one in --peers or --placement
@@ -86,6 +92,11 @@ pub struct ProcessArgs {
     #[arg(long)]
     trust_network: bool,
     /// Serve metrics for Prometheus on this address, such as 127.0.0.1:9464
+    ///
+    /// The path is /metrics, and the secret does not protect it. For each replica, a node reports whether it leads, its
+    /// term, its log indexes, its number of keys, and how long its leader or its quorum has been silent. It also
+    /// reports waiting and recently served client operations. Placement reports the number of shards that it is still
+    /// changing. Both report the messages and bytes that they have sent, by kind.
     #[arg(long, value_name = "ADDRESS")]
     metrics: Option<HostPort>,
 }
@@ -202,6 +213,8 @@ pub enum Command {
         #[arg(value_parser = parse_shard)]
         shard: ShardId,
         /// The nodes that get a replica with a vote: `3,4,5`
+        ///
+        /// Nodes that you name neither here nor in --learners lose their replica.
         #[arg(required = true, value_delimiter = ',', value_parser = parse_node)]
         nodes: Vec<NodeId>,
         /// The nodes that get a replica without a vote: `1,2`
@@ -264,7 +277,7 @@ pub fn main() -> ExitCode {
 /// Runs a command. Prints its result or its error.
 #[must_use]
 pub fn run(cluster: ClusterArgs, command: Command) -> ExitCode {
-    // Tokio catches panics in tasks. A process must not go on without one of its tasks, so a panic ends it.
+    // Tokio catches panics in tasks. A process must not continue without one of its tasks, so a panic aborts it.
     let print_panic = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
         print_panic(panic);

@@ -2,6 +2,9 @@
 //!
 //! It must not depend on the simulator.
 //!
+//! Keys and values are integers. Another state machine would replace `core/src/raft/state.rs`, which applies an entry,
+//! splits the state at a key, and makes a snapshot.
+//!
 //! ```text
 //! command_line              the commands of the programs
 //! cluster                   starts a whole cluster on one machine
@@ -14,7 +17,7 @@
 //! admin                     requests to placement: status, split, move, transfer
 //! watch                     watches the events and the status of a process
 //! metrics                   serves metrics to Prometheus
-//! process                   what node and placement need alike to start
+//! process                   startup code that node and placement share
 //! frame                     the format of everything sent over TCP
 //! formats                   tests that a changed format gets a new number
 //! blocking                  work on other threads

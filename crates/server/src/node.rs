@@ -33,7 +33,8 @@ pub use crate::deprecated::node::*;
 /// its timeouts from it.
 pub const MESSAGE_DELAY_MAX: Duration = Duration::from_millis(100);
 
-/// Bounds of OpenRaft's election timeout.
+/// Bounds of OpenRaft's election timeout. Replacing a failed leader takes about two seconds: followers first wait for
+/// its lease (the upper bound) to expire, and then for their own timeout.
 pub const ELECTION_TIMEOUT_MS: (u64, u64) = (600, 1_200);
 
 /// How many entries at the end of each log a node includes in its status.
@@ -57,9 +58,17 @@ const SLEEP_AFTER_DEFAULT: u32 = 10;
 #[derive(Clone, Copy, Debug, clap::Args)]
 pub struct NodeConfig {
     /// Maximum number of client operations per second; 0 means no limit
+    ///
+    /// Further operations wait in a queue. If the wait would be too long, the node replies that it is busy, and the
+    /// client retries.
     #[arg(long, value_name = "OPERATIONS", default_value_t = 0)]
     pub capacity: u32,
     /// Put a shard to sleep after this many seconds without requests; 0 means never
+    ///
+    /// A sleeping shard has no timers, sends no messages and keeps no raft group in memory. It wakes when it gets a
+    /// request, when its leader's node fails, or when a node that lacks some of its entries returns. Its leader must
+    /// then be elected again, so the first request waits for two more round trips and their flushes, even if it is a
+    /// read.
     #[arg(long, value_name = "SECONDS", default_value_t = SLEEP_AFTER_DEFAULT)]
     pub sleep_after: u32,
     /// For fault tests: allow anyone who knows the secret to cut this node's links to other nodes, and to slow its disk
@@ -73,8 +82,8 @@ impl Default for NodeConfig {
     }
 }
 
-/// Runs node `id` on the data in its folder, until Ctrl-C or SIGTERM. If the folder is empty, the node joins the cluster without any shards,
-/// and placement moves shards to it.
+/// Runs node `id` on the data in its folder, until Ctrl-C or SIGTERM. If the folder is empty, the node joins the
+/// cluster without any shards, and placement moves shards to it.
 ///
 /// # Errors
 /// If it cannot start, or when its disk fails.
@@ -144,7 +153,7 @@ fn damaged_replicas(unreadable: &[RowKey]) -> Option<Vec<ReplicaId>> {
     (!replicas.contains(&rows::NODE)).then_some(replicas)
 }
 
-/// Writes an event to the log. Never breaks.
+/// Logs an event, and always continues.
 fn log_event(event: &Event) -> ControlFlow<Infallible> {
     if event.kind.is_major() {
         info!("{}", event.kind);

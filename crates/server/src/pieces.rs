@@ -1,5 +1,5 @@
-//! Encodes and decodes a value in postcard's format piece by piece. A snapshot can have 64 MiB, and memory never holds
-//! all of them at once.
+//! Encodes and decodes a value in postcard's format piece by piece, so that an encoded snapshot of up to 64 MiB is
+//! never in memory all at once.
 
 use std::mem::replace;
 
@@ -75,14 +75,14 @@ pub(crate) fn decode<T: DeserializeOwned>(
 
 struct Source<I> {
     pieces: I,
-    /// The rest of the present piece.
+    /// The rest of the current piece.
     piece: Bytes,
     /// The last text or byte string, which can be in several pieces.
     text: Vec<u8>,
 }
 
 impl<I: Iterator<Item = Bytes>> Source<I> {
-    /// Makes sure that the present piece has at least one byte.
+    /// Ensures that the current piece has at least one byte.
     fn fill(&mut self) -> Result<()> {
         while self.piece.is_empty() {
             self.piece = self.pieces.next().ok_or(Error::DeserializeUnexpectedEnd)?;
@@ -134,7 +134,7 @@ mod tests {
         (pairs.collect(), Some(vec![7; 300].into()), 0.5)
     }
 
-    /// Given pieces of any length: together they are what postcard encodes, and give the same value again.
+    /// For any piece length, the pieces add up to postcard's encoding and decode to the same value.
     #[test]
     fn pieces_of_any_length_make_the_value() {
         let whole = postcard::to_stdvec(&value()).expect("it can be encoded");

@@ -40,19 +40,24 @@ pub(crate) const SESSIONS: &str = "sessions";
 /// How many session numbers one write reserves. A restart skips those that are left.
 const SESSIONS_RESERVED: u64 = 1_024;
 
-/// What placement does by itself.
+/// The automatic actions of placement.
 #[derive(Clone, Copy, Debug, clap::Args)]
 pub struct PlacementConfig {
     /// What to do with a shard that stays hot: nothing, show a split key in `status`, or split it
     #[arg(long, value_name = "off|propose|split", default_value = "off", value_parser = parse_auto_split)]
     pub auto_split: AutoSplit,
-    /// A shard with so many client operations per second is hot
+    /// A shard is hot if it gets this many client operations per second for two seconds
     #[arg(long, value_name = "OPERATIONS", default_value_t = HOT_OPERATIONS_DEFAULT)]
     pub hot_operations: u32,
     /// Balance leaders and replicas over the nodes, by number and by load
+    ///
+    /// Placement makes one move at a time.
     #[arg(long)]
     pub balance: bool,
     /// Replace the replicas on a node that is down for this many seconds; 0 means never
+    ///
+    /// Each replacement needs a healthy node that has no replica of the shard yet. A node also counts as down while it
+    /// is starting.
     #[arg(long, value_name = "SECONDS", default_value_t = REPLACE_AFTER_DEFAULT)]
     pub replace_after: u32,
     /// Merge small neighbours that stay cold
@@ -69,7 +74,7 @@ const HOT_OPERATIONS_DEFAULT: u32 = 3_000;
 /// As in CockroachDB (`server.time_until_store_dead`): longer than a restart of the machine.
 const REPLACE_AFTER_DEFAULT: u32 = 300;
 
-/// Long enough for the load to arrive that an operator has split a shard for.
+/// An operator may split a shard ahead of expected load. This gives that load time to arrive.
 const MERGE_AFTER_DEFAULT: u32 = 600;
 
 /// A snapshot of the largest shard can take 100 s.

@@ -1,4 +1,4 @@
-//! What a node and placement need alike to start as a process.
+//! Startup code that the node and placement processes share.
 
 use std::path::PathBuf;
 

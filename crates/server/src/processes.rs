@@ -24,7 +24,7 @@ pub struct Processes {
     folder: PathBuf,
     addresses: Addresses,
     node_config: NodeConfig,
-    /// Where processes listen, if others reach them at another address.
+    /// The listen addresses of processes that others reach at a different address.
     listen: BTreeMap<Endpoint, HostPort>,
     /// `None` for the program's defaults.
     placement_config: Option<PlacementConfig>,
@@ -43,23 +43,23 @@ impl Processes {
         Self { program, folder, addresses, listen, node_config, placement_config, running }
     }
 
-    /// Sets the configuration of nodes that are started from now on.
+    /// Sets the configuration of nodes that start later.
     pub fn set_node_config(&mut self, config: NodeConfig) {
         self.node_config = config;
     }
 
-    /// Sets what placement does by itself when it is started from now on.
+    /// Sets the configuration that placement gets when it next starts.
     pub fn set_placement_config(&mut self, config: PlacementConfig) {
         self.placement_config = Some(config);
     }
 
-    /// Sets where a process listens from its next start on. Others still connect to the address of the cluster, so
-    /// something has to forward their connections.
+    /// Sets the address on which a process listens when it next starts. Others still connect to its address in the
+    /// cluster, so something has to forward their connections.
     pub fn set_listen_address(&mut self, process: Endpoint, address: HostPort) {
         self.listen.insert(process, address);
     }
 
-    /// Sets the program of processes and commands that are started from now on, for example to upgrade a cluster.
+    /// Sets the program for processes and commands that start later, for example to upgrade a cluster.
     pub fn set_program(&mut self, program: PathBuf) {
         self.program = program;
     }

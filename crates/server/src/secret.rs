@@ -2,8 +2,8 @@
 //! they know it.
 //!
 //! Each side sends a random challenge, and answers with a keyed hash (HMAC-SHA-256) of both challenges. The secret
-//! itself is never sent, and a recorded proof is useless on another connection. The secret keeps strangers out; it
-//! neither encrypts nor protects what is sent after the handshake.
+//! itself is never sent, and a recorded proof is useless on another connection. The handshake only authenticates: later
+//! frames are neither encrypted nor protected against tampering.
 
 use std::fmt;
 use std::path::{Path, PathBuf};

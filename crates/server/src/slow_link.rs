@@ -1,4 +1,8 @@
 //! A slow network for fault tests.
+//!
+//! `cargo xtask torture` puts one link in front of each node, for its incoming connections. Of two nodes, the one with
+//! the lower id connects. So the link of n1 carries only clients, while that of n5 also carries its traffic with all
+//! other nodes. Messages to and from placement bypass the links.
 
 use std::io;
 use std::net::SocketAddr;
@@ -15,8 +19,7 @@ use tokio::sync::{Mutex, watch};
 use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::codec::{BytesCodec, FramedRead, FramedWrite};
 
-/// The size of each of the system's buffers for a connection. Everything else waits in the process that sends it, as on
-/// a real link.
+/// The size of each socket buffer. All other data waits in the sending process, as on a real link.
 const BUFFER_BYTES: u32 = 64 << 10;
 
 /// Connections take turns after this many bytes.
@@ -25,7 +28,8 @@ const CHUNK_BYTES: usize = 4 << 10;
 /// The number of connections that may wait until they are accepted.
 const BACKLOG: u32 = 1_024;
 
-/// How much unused time a link makes up for. Timers are late by a millisecond or more, which would slow it down further.
+/// How much unused time a link may make up for. Timers fire a millisecond or more late, which would otherwise slow it
+/// down further.
 const CATCH_UP_MAX: Duration = Duration::from_millis(10);
 
 /// The pause after the system has refused to accept a connection, for example because too many files are open.
@@ -57,7 +61,7 @@ pub struct SlowLink {
 /// One direction of a link.
 struct Lane {
     bytes_per_second: watch::Receiver<Option<NonZeroU64>>,
-    /// When the link has carried everything so far.
+    /// When the link will have carried all bytes so far.
     free_at: Instant,
     /// Counts the bytes of both lanes.
     carried: Arc<AtomicU64>,
@@ -122,7 +126,7 @@ impl Lane {
         Mutex::new(Self { bytes_per_second, free_at: Instant::now(), carried })
     }
 
-    /// Waits until the link has carried this many bytes. If its speed changes meanwhile, they start again.
+    /// Waits until the link has carried this many bytes. If its speed changes meanwhile, the wait starts again.
     async fn carry(&mut self, bytes: usize) {
         loop {
             let speed = *self.bytes_per_second.borrow_and_update();

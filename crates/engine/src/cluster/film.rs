@@ -1,8 +1,8 @@
-//! A film of a run: what the page draws at each moment. With it, the page goes back without running anything again, and shows
-//! a run for which it has no engine.
+//! A film of a run: what the page draws at each moment. It lets the page seek back without replaying, and show a run
+//! for which it has no engine.
 //!
-//! Neighbouring moments differ little. So each object and each list of a view is kept once, as a numbered value, and others
-//! refer to it. `www/engine/film.js` reads this.
+//! Consecutive frames differ little. So each object and each list of a view is stored once, as a numbered value that
+//! others refer to. `www/engine/film.js` reads this format.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -19,12 +19,12 @@ use crate::moment::Moment;
 use crate::runtime::{Time, nanos};
 use crate::view::{Activity, EventView, Interruption, OperationsView, View};
 
-/// Distance of two frames at first. It doubles whenever there are `FRAMES` more. Each major event has a frame too. Messages
-/// have their own times, so the page moves them between two frames.
+/// The initial interval between frames. It doubles after every `FRAMES` frames. Each major event also gets a frame.
+/// Messages carry their own times, so the page interpolates them between frames.
 const APART_NS: u64 = 5_000_000;
 const FRAMES: usize = 20_000;
 
-/// What a film needs of a run.
+/// A run that can be filmed.
 pub trait Filmed {
     /// Its events so far.
     fn log(&self) -> &RunLog;
@@ -40,7 +40,7 @@ pub trait Filmed {
         self.history().interruptions(self.log().time())
     }
 
-    /// What the page says about a major event.
+    /// The page's description of a major event.
     fn describe(&self, event: &Event) -> EventView {
         EventView::from(event)
     }
@@ -60,10 +60,10 @@ impl<C: SimulatedCluster> Filmed for C {
     }
 }
 
-/// Follows a run from its start.
+/// Records the frames of a run from its start.
 #[derive(Default)]
 pub struct Film {
-    /// By how many times [`APART_NS`] the frames of a long run are farther apart.
+    /// Widens the frame interval of a long run by this multiple of [`APART_NS`].
     farther: u64,
     /// In this period, in nanoseconds, every step has a frame.
     details: Range<u64>,
@@ -86,45 +86,45 @@ pub struct Film {
     new: New,
 }
 
-/// How a list of a view was placed, and its items.
+/// The encoding of one list of a view, and of its items.
 #[derive(Default)]
 struct List {
     placed: String,
     items: Vec<String>,
 }
 
-/// What was added since it was last taken.
+/// What was added since the last call of `take`.
 #[derive(Default)]
 struct New {
     values: Vec<String>,
     frames: Vec<String>,
     marks: Vec<EventView>,
-    /// For each major event, what led to it.
+    /// The causes of each major event.
     causes: Vec<(u64, Value)>,
     /// Positions of new and changed messages.
     messages: BTreeSet<usize>,
 }
 
 impl Film {
-    /// A film with a frame of every step in a period, such as shortly before a failure.
+    /// A film with a frame for every step in a period, such as the moments before a failure.
     #[must_use]
     pub fn with_details(details: Range<Time>) -> Self {
         let details = details.start.as_nanos()..details.end.as_nanos();
         Self { details, ..Self::default() }
     }
 
-    /// A film of a run with this length, which can be many minutes.
+    /// A film whose frame interval suits a run of this length, which can be many minutes.
     #[must_use]
     pub fn of_length(length: Duration) -> Self {
         Self { farther: nanos(length) / (APART_NS * FRAMES as u64), ..Self::default() }
     }
 
-    /// Forgets a run that is repeated.
+    /// Discards all frames, before the run is repeated.
     pub fn clear(&mut self) {
         *self = Self { details: self.details.clone(), ..Self::default() };
     }
 
-    /// Reads what the run has done since the last call, and adds a frame if it is time for one.
+    /// Reads the run's events since the last call, and adds a frame if one is due.
     pub fn follow(&mut self, run: &impl Filmed) {
         let mut majors = Vec::new();
         run.log().trace().for_each_since(self.seen, |event| {
@@ -146,7 +146,7 @@ impl Film {
         }
     }
 
-    /// Adds a frame of this moment, unless it has one.
+    /// Adds a frame for the current moment, unless there already is one.
     pub fn add_frame(&mut self, run: &impl Filmed) {
         let now = run.log().moment();
         if self.frames > 0 && now.position() == self.last.position() {
@@ -160,7 +160,7 @@ impl Film {
         self.new.frames.push(format!("[{fired},{time_ns},{commands},{steps},{event},{view}]"));
     }
 
-    /// Places a view. Most items of its lists are those of the last one: only the others are written.
+    /// Encodes a view. Most list items are unchanged since the last view, so only the others are written.
     fn place_view(&mut self, mut view: View) -> String {
         let mut last = std::mem::take(&mut self.view);
         let mut lists = std::mem::take(&mut self.lists);
@@ -195,13 +195,13 @@ impl Film {
         self.number(format!("{{{text}}}"))
     }
 
-    /// Places a list of the view. `before` are its items in the last view, as `list` has placed them.
+    /// Encodes a list of the view. `before` has its items in the last view, and `list` their encoding.
     fn place_list<T: Serialize + PartialEq>(&mut self, items: &[T], before: &[T], list: &mut List) {
         if items == before && !list.placed.is_empty() {
             return;
         }
         let place = |(i, item): (usize, &T)| {
-            // Where an item was removed, the others have moved.
+            // Removing an item shifts the later ones.
             let known = before.iter().skip(i).position(|known| known == item);
             known.map_or_else(|| self.place(&json!(item)), |at| list.items[i + at].clone())
         };
@@ -212,7 +212,7 @@ impl Film {
         };
     }
 
-    /// How a value is written inside of another one: a scalar as it is, everything else as the number of the value.
+    /// Encodes a value for use inside another one: a scalar as it is, anything else as a reference to its number.
     fn place(&mut self, value: &Value) -> String {
         let text = match value {
             Value::Object(fields) => {
@@ -237,7 +237,8 @@ impl Film {
         format!("{{\"$\":{number}}}")
     }
 
-    /// What was added since the last call, as JSON text. `operations` returns those of the last nanoseconds.
+    /// Returns what was added since the last call, as JSON text. `operations` returns the client operations in a span
+    /// of nanoseconds up to now.
     pub fn take(&mut self, operations: impl FnOnce(u64) -> OperationsView) -> String {
         let New { values, frames, marks, causes, messages } = std::mem::take(&mut self.new);
         let messages = messages.into_iter().map(|at| (at, &self.messages.list[at]));

@@ -25,7 +25,7 @@ pub struct RunLog {
     /// Timers fired that recorded an event.
     steps: u64,
     pub(super) starts: StepStarts,
-    /// Whether its events come from real processes. Then not everything has a known cause.
+    /// Whether its events come from real processes. Some of their causes are then unknown.
     pub(super) is_recorded: bool,
 }
 
@@ -56,7 +56,7 @@ impl RunLog {
         }
     }
 
-    /// The log of real processes, whose events are repeated.
+    /// A log that replays the recorded events of real processes.
     #[must_use]
     pub fn start_recorded(runtime: Runtime, trace: Trace) -> Self {
         Self { is_recorded: true, ..Self::start(runtime, trace) }
@@ -65,7 +65,7 @@ impl RunLog {
     /// Carries out a command with `apply`, records it, and runs everything that follows at this instant.
     ///
     /// # Errors
-    /// That of `apply`, which must have changed nothing then, or [`CommandError::TooManyCommands`].
+    /// [`CommandError::TooManyCommands`], or the error of `apply`, which must change nothing if it fails.
     pub fn submit(
         &mut self,
         command: Command,
@@ -98,7 +98,8 @@ impl RunLog {
         self.fire_and(limit, || (), observe)
     }
 
-    /// Like [`fire`](Self::fire), but `complete` ends the step: what it does belongs to the timer too.
+    /// Like [`fire`](Self::fire), but calls `complete` at the end of the step. Its effects are attributed to the same
+    /// timer.
     pub fn fire_and(
         &mut self,
         limit: Time,
@@ -135,7 +136,7 @@ impl RunLog {
         Some(fired)
     }
 
-    /// Tells that the timer with this number, which has just fired, stood for a timer of another runtime. Chains of causes end there.
+    /// Marks the timer that has just fired as a stand-in for a timer of another runtime. Chains of causes end there.
     pub fn mark_foreign_timer(&mut self, timer: u64) {
         self.starts.mark_foreign(timer);
     }

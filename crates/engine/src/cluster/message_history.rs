@@ -83,8 +83,8 @@ impl RunLog {
         history
     }
 
-    /// The messages of a period, in nanoseconds. If there are many, only the rare kinds are listed. `www/engine/film.js` does the
-    /// same with a film.
+    /// The messages of a period, in nanoseconds. If there are many, only the rare kinds are listed.
+    /// `www/engine/film.js` does the same with a film.
     #[must_use]
     pub fn message_diagram(
         &self,

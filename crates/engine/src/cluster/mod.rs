@@ -31,18 +31,18 @@ use crate::runtime::Time;
 use crate::traffic::{Endpoint, MessageKind};
 use crate::view::{Interruption, OperationsView, OutcomeView, ScenarioView, View};
 
-/// The options of a run. With the same options and commands, each run is the same.
+/// The options of a run. The same options and commands always give the same run.
 pub trait RunOptions:
     Clone + Debug + Default + PartialEq + Serialize + DeserializeOwned + 'static
 {
     /// The cluster that they start.
     type Cluster: SimulatedCluster<Options = Self>;
 
-    /// The crate whose `Recording` and `Run` are those of this application, and its line in the `Cargo.toml` of a
-    /// test.
+    /// The crate that exports this application's `Recording` and `Run`, and its dependency line for a test's
+    /// `Cargo.toml`.
     const LIBRARY: (&'static str, &'static str);
 
-    /// The name of this build, for recordings. It must differ if the same commands can give another run.
+    /// The name of this build, for recordings. It must change whenever the same commands can give a different run.
     fn build() -> String;
 
     /// Starts a run.
@@ -72,7 +72,7 @@ pub trait RunOptions:
         None
     }
 
-    /// How leaders are elected; `None` if the options cannot change that.
+    /// The election settings; `None` if the options cannot change them.
     fn elections(&self) -> Option<ElectionSettings> {
         None
     }
@@ -91,19 +91,20 @@ pub trait RunOptions:
     }
 }
 
-/// How leaders are elected. The fields have the names of the options that set them.
+/// The election settings. The fields are named after the options that set them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct ElectionSettings {
     /// Interval between a leader's heartbeats.
     pub heartbeat_ms: u64,
     /// Shortest and longest election timeout.
     pub election_timeout_ms: (u64, u64),
-    /// Whether a node asks if it could win, before it raises its term.
+    /// Whether a node checks that it could win before it raises its term.
     pub pre_vote: bool,
 }
 
 impl ElectionSettings {
-    /// For how long a follower votes for nobody after a message of its leader. In OpenRaft, that is the longest election timeout.
+    /// How long a follower refuses to vote after a message from its leader. In OpenRaft, this is the longest election
+    /// timeout.
     #[must_use]
     pub fn lease_ns(&self) -> u64 {
         self.election_timeout_ms.1.saturating_mul(1_000_000)
@@ -137,8 +138,7 @@ pub trait SimulatedCluster: Sized {
     /// The outages so far, and the faults that caused them.
     fn history(&self) -> &OutageHistory;
 
-    /// The outcome so far, as users felt it: that of the [`history`](Self::history), and the results of clients and
-    /// checkers.
+    /// The outcome so far: the outages in the [`history`](Self::history), and the results of clients and checkers.
     fn outcome_view(&self) -> OutcomeView;
 
     /// What the checkers have found.
@@ -148,13 +148,13 @@ pub trait SimulatedCluster: Sized {
     /// sent.
     fn in_flight(&self, kind: MessageKind, reply: bool, from: Endpoint, to: Endpoint) -> Vec<u64>;
 
-    /// The shards, by range. An application without shards is a single one.
+    /// The shards, by range. An application without shards counts as one shard.
     fn shards(&self) -> Vec<ShardId>;
 
     /// The node that leads a shard now.
     fn leader_of(&self, shard: ShardId) -> Option<NodeId>;
 
-    /// The first node that is up and follows in a shard now.
+    /// The first node that is up and is currently a follower in a shard.
     fn follower_of(&self, shard: ShardId) -> Option<NodeId>;
 
     /// The last complete phase; 0 before the first one, and in an application without phases.
@@ -174,15 +174,15 @@ pub trait SimulatedCluster: Sized {
         OperationsView { from_ns, to_ns, clients: 0, operations: Vec::new() }
     }
 
-    /// The longest time that a client has waited for an operation to end, or is still waiting.
+    /// The longest time that a client has waited for an operation, including those still pending.
     fn longest_wait_ns(&self) -> u64 {
         self.history().clients.longest_wait_ns(self.log().time().as_nanos())
     }
 
-    /// Tells that a script has ended now.
+    /// Notifies the cluster that a script has just ended.
     fn end_script(&mut self) {}
 
-    /// The client's operation that completed with this event, in words.
+    /// Describes the client operation that completed with this event.
     #[must_use]
     fn describe_completion(_event: &EventKind) -> Option<String> {
         None

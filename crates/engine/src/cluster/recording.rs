@@ -17,10 +17,9 @@ use crate::typed_text::to_plain;
 pub(super) const COMMANDS_MAX: usize = 100_000;
 /// Maximum number of checkpoints in a recording: enough to locate a difference, few enough for a link.
 pub(super) const CHECKPOINTS_MAX: usize = 32;
-/// Timers between two checkpoints at first. The distance doubles whenever there are too many
-/// checkpoints.
+/// The initial number of timers between two checkpoints. It doubles whenever there are too many checkpoints.
 const FIRST_DISTANCE: u64 = 512;
-/// Longest text that is read as a recording, in bytes: 16 MiB.
+/// Maximum size of a recording's text, in bytes: 16 MiB.
 pub(super) const TEXT_MAX: usize = 16 << 20;
 
 /// A run as data.
@@ -33,7 +32,7 @@ pub struct Recording<O> {
     pub options: O,
     /// The commands, in order.
     pub commands: Vec<TimedCommand>,
-    /// Digests at moments of the run, evenly apart.
+    /// Digests at evenly spaced moments of the run.
     #[serde(default)]
     pub checkpoints: Vec<Checkpoint>,
     /// The digest at the end of the recording.
@@ -64,7 +63,7 @@ pub struct Checkpoint {
     pub digest: Digest,
 }
 
-/// The checkpoints of a run so far. They are evenly apart, and further apart in a longer run.
+/// The checkpoints of a run so far. They are evenly spaced, and further apart in a longer run.
 #[derive(Clone, Debug)]
 pub(super) struct Checkpoints {
     distance: u64,
@@ -113,7 +112,7 @@ impl<O: RunOptions> Recording<O> {
         O::build()
     }
 
-    /// Whether this build made it. Another build may give another run.
+    /// Whether this build made the recording. A different build may replay it differently.
     #[must_use]
     pub fn is_of_this_build(&self) -> bool {
         self.build == O::build()
@@ -156,8 +155,7 @@ impl<O: RunOptions> Recording<O> {
             build: String,
         }
         let recording: Self = serde_json::from_str(text).map_err(|damaged| {
-            // In a recording of another build, everything but the build's name may have another
-            // format.
+            // A recording from another build may use a different format for everything but the build's name.
             match serde_json::from_str(text) {
                 Ok(Build { build }) if build != Self::this_build() => {
                     Error::Version { recorded: shorten(&build), ours: Self::this_build() }

@@ -41,7 +41,7 @@ pub enum Command {
         /// Which node.
         node: NodeId,
     },
-    /// Freeze a node. It keeps its memory.
+    /// Pause a node. It keeps its memory.
     Pause {
         /// Which node.
         node: NodeId,
@@ -276,7 +276,7 @@ pub enum Command {
     /// Change all later random choices. Choices that were already made stay, such as running
     /// election timeouts.
     Luck {
-        /// Each salt gives other choices.
+        /// Each salt gives different choices.
         salt: u64,
     },
     /// Name the run. This and [`Say`](Self::Say) change nothing in the cluster.
@@ -307,7 +307,8 @@ const CLIENTS: &str = "Clients";
 const STORY: &str = "Story";
 
 // Each command with its name and fields, an example, and what the example does. Fields after a semicolon are optional.
-// A script may leave out the names of the fields that the example has. Every application has the commands of `NETWORK` and `MESSAGES`.
+// A script may leave out the names of the fields that the example has. Every application has the commands of `NETWORK`
+// and `MESSAGES`.
 commands! {
     NODES {
         "crash": Crash { node } => "crash n1", "stops n1 at once: what its disk has not flushed is lost";
@@ -428,7 +429,8 @@ impl Command {
         }
     }
 
-    /// The command that ends this fault. Scripts give it after `for 3 s`, and a replay without the fault leaves it out too.
+    /// The command that ends this fault. Scripts issue it after `for 3 s`, and a replay that omits the fault omits it
+    /// too.
     pub fn inverse(&self) -> Option<Self> {
         Some(match *self {
             Self::Crash { node } => Self::Restart { node },
@@ -460,7 +462,7 @@ impl Command {
         }
     }
 
-    /// The node that the command harms.
+    /// The node on which the command injects a fault.
     pub fn harmed_node(&self) -> Option<NodeId> {
         match self {
             Self::SlowDisk { node, .. } | Self::LoseDisk { node } => Some(*node),
@@ -509,7 +511,7 @@ impl Command {
         all.filter(|(_, line)| [NETWORK, MESSAGES].contains(&line.topic)).map(|(name, _)| *name)
     }
 
-    /// Whether the command only tells people something, and changes nothing in the cluster.
+    /// Whether the command is only a title or a caption, and changes nothing in the cluster.
     pub fn is_narration(&self) -> bool {
         matches!(self, Self::Title { .. } | Self::Say { .. })
     }

@@ -1,4 +1,4 @@
-//! Makes the names of the commands, their reference and their JSON reader from one table.
+//! Generates the names of the commands, their reference and their JSON reader from one table.
 
 use serde::Serialize;
 
@@ -28,7 +28,7 @@ macro_rules! command {
     };
 }
 
-/// Defines what follows from the table. The code does not compile if a command is missing.
+/// Defines the items that derive from the table. The code does not compile if a command is missing.
 macro_rules! commands {
     ($($topic:ident {
         $($name:literal: $command:ident $fields:tt => $example:literal, $does:literal;)*

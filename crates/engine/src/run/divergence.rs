@@ -1,6 +1,6 @@
-//! Checks whether the replay of a recording is still the recorded run.
+//! Checks whether a replay still matches its recording.
 //!
-//! Another build may behave differently from some moment on. The recording's checkpoints show it.
+//! Another build may diverge at some point. The recording's checkpoints detect that.
 
 use std::collections::VecDeque;
 

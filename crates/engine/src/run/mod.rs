@@ -1,9 +1,7 @@
-//! A run that can be repeated: it follows scripts, and after a seek it repeats the commands of its
-//! branch.
+//! A repeatable run: it follows scripts, and after a seek it repeats the commands of its branch.
 //!
-//! All state of a run lives in [`Run`], so a copy of the memory that holds it is a complete
-//! keyframe. This module only advances. A keyframe or a rerun from the start leads back; `tree`
-//! knows the branches.
+//! All state of a run lives in [`Run`], so a copy of the memory that holds it is a complete keyframe. This module only
+//! moves forward. Seeking back takes a keyframe or a rerun from the start; `tree` tracks the branches.
 
 mod divergence;
 mod tree;
@@ -55,7 +53,7 @@ pub struct StartedScript {
 pub enum StopReason {
     /// The run reached the target, or the nearest moment to it.
     TargetReached,
-    /// The caller has no time left.
+    /// The caller's time slice has run out.
     Paused,
     /// A phase is complete.
     PhaseEnd,
@@ -67,7 +65,7 @@ pub enum StopReason {
     ScriptEnd,
 }
 
-/// What else stops [`Run::advance`] before the target.
+/// The conditions that stop [`Run::advance`] before its target.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase", default)]
@@ -208,9 +206,8 @@ impl<C: SimulatedCluster> Run<C> {
         Ok(())
     }
 
-    /// Replays the rest of a plan from here with other random choices; see
-    /// [`ReplayPlan::replay_from`]. This run takes that course: to keep the old one, restore a
-    /// keyframe afterwards.
+    /// Replays the rest of a plan from here with different random choices; see [`ReplayPlan::replay_from`]. This
+    /// changes the run itself: to keep its old course, restore a keyframe afterwards.
     ///
     /// # Errors
     /// See [`ReplayPlan::replay_from`].
@@ -236,7 +233,7 @@ impl<C: SimulatedCluster> Run<C> {
         self.scheduled_scripts.clear();
     }
 
-    /// Stops a script that was started at this very moment, as if it had not been started.
+    /// Cancels a script that was started at the current moment, as if it had never been started.
     pub(crate) fn forget_script_from_here(&mut self) {
         let now = self.simulation.log().moment().position();
         let is_from_here = |started: &StartedScript| started.at.position() == now;
@@ -251,7 +248,7 @@ impl<C: SimulatedCluster> Run<C> {
         self.scripts.push(StartedScript { at: self.simulation.log().moment(), script });
     }
 
-    /// Advances to a target. Calls `has_time` now and then, and pauses once it returns false.
+    /// Advances to a target. Calls `has_time` periodically, and pauses once it returns false.
     ///
     /// # Errors
     /// [`Error::Script`] names the line whose command is refused; the script ends there.

@@ -11,7 +11,7 @@ use crate::error::CommandError;
 use crate::moment::{Moment, RunOutcome, SeekTarget};
 use crate::view::{AvailabilityChange, EventView, Interruption, OutcomeView};
 
-/// Maximum number of branches of a run: people cannot tell more apart in a list.
+/// Maximum number of branches of a run, to keep their list readable.
 pub const BRANCHES_MAX: usize = 64;
 /// Maximum number of events that a branch keeps for its timeline while another branch is current.
 const MARKS_MAX: usize = 300;
@@ -39,7 +39,7 @@ impl RecordedCommand {
     }
 }
 
-/// One course of a run.
+/// A branch of a run: one sequence of commands, and its results.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Branch {
@@ -49,13 +49,13 @@ pub struct Branch {
     pub parent: Option<u32>,
     /// Where it forked.
     pub from: Moment,
-    /// Its name for people.
+    /// Its display name.
     pub name: String,
     /// The latest moment that the run reached on it.
     pub head: Moment,
     /// Its outcome so far.
     pub outcome: RunOutcome,
-    /// Its outcome, as users felt it.
+    /// Its outcome, with the impact on clients.
     #[serde(default)]
     pub result: OutcomeView,
     /// All commands since the start of the run.
@@ -68,7 +68,7 @@ pub struct Branch {
     pub end: Checkpoint,
     /// The latest major events, for the timeline.
     pub marks: Vec<EventView>,
-    /// When the availability of which keys changed.
+    /// The changes in the availability of keys.
     pub changes: Vec<AvailabilityChange>,
 }
 
@@ -178,14 +178,14 @@ impl BranchTree {
         found.expect("the current branch is never removed")
     }
 
-    /// Whether the run stands before the head of the current branch.
+    /// Whether the run is before the head of the current branch.
     #[must_use]
     pub fn is_before_head(&self, run: &Run<impl SimulatedCluster>) -> bool {
         run.simulation().log().moment().position() < self.current().head.position()
     }
 
-    /// Adds the run's new commands and scripts to the current branch and moves its head. Does
-    /// nothing while the run stands before the head.
+    /// Adds the run's new commands and scripts to the current branch and moves its head. Does nothing while the run is
+    /// before the head.
     pub fn record_progress(&mut self, run: &Run<impl SimulatedCluster>) {
         let now = run.simulation().log().moment();
         let current = self.current_mut();
@@ -193,7 +193,7 @@ impl BranchTree {
             return;
         }
         current.given.extend(run.commands_since(current.given.len()));
-        // After a seek to the head, a script that was started there is still to come: keep it.
+        // After a seek to the head, a script that was started there has yet to start again, so keep it.
         let known = current.scripts.len();
         current.scripts.extend(run.scripts().iter().skip(known).cloned());
         current.head = now;
@@ -272,7 +272,7 @@ impl BranchTree {
     pub fn undo_fork(&mut self, branch: u32) {
         let removed = std::mem::replace(&mut self.current, branch);
         self.branches.retain(|b| b.id != removed);
-        // The id can be used again: nobody has seen it.
+        // The id can be reused, because it was never exposed.
         self.next_id = removed;
     }
 
@@ -346,8 +346,8 @@ impl BranchTree {
         }
     }
 
-    /// Removes the keyframe whose loss slows seeks down the least, and returns its id. Recent
-    /// keyframes stay close together, older ones evenly apart. The first keyframe always stays.
+    /// Evicts the keyframe whose loss slows seeks down the least, and returns its id. Recent keyframes stay close
+    /// together, and older ones evenly spaced. The first keyframe is never evicted.
     pub fn evict_keyframe(&mut self) -> Option<u32> {
         let now_ns = self.keyframes.iter().map(|k| k.at.time_ns).max()?;
         let is_orphan = |k: &Keyframe| self.branch(k.branch).is_none();

@@ -21,13 +21,13 @@ use crate::cluster::{Recording, RunOptions};
 use crate::error::{Error, ScriptError};
 use crate::typed_text::to_plain;
 
-/// What begins a line with an option.
+/// The keywords that begin an option line.
 const KEYWORDS: [&str; 2] = ["option", "options"];
 /// Options that list nodes.
 const NODE_LISTS: [&str; 2] = ["client_homes", "far_nodes"];
 /// For other options without a default, an error suggests the first of these values that fits.
 const EXAMPLES: [&str; 3] = ["0", "on", "[[1, 100], [101, 200]]"];
-/// A run has a built-in scenario in order to show its captions. They do not fit another script.
+/// The built-in scenario is not written, because its captions would not fit another script.
 const NOT_WRITTEN: &str = "scenario";
 
 /// A script with the options that it depends on.
@@ -58,7 +58,7 @@ impl<O: RunOptions> ScriptFile<O> {
         let text = super::quoted_text::with_plain_line_ends(text);
         let mut options: Vec<OptionLine> = Vec::new();
         let mut mistake = None;
-        // An empty line takes the place of each option, so that all other lines keep their numbers.
+        // An empty line replaces each option, so that all other lines keep their numbers.
         let mut commands = String::with_capacity(text.len());
         for (line, raw) in (1..).zip(text.lines()) {
             match split_option(raw).filter(|_| mistake.is_none()) {
@@ -104,7 +104,7 @@ impl<O: RunOptions> ScriptFile<O> {
         Ok(options)
     }
 
-    /// Checks that a run with these options can go on with the script.
+    /// Checks that the script can run in an existing run with these options.
     ///
     /// # Errors
     /// [`ScriptError`] names the first option that differs, or a node that the cluster does not have.
@@ -210,7 +210,7 @@ fn names<O: DeserializeOwned>() -> Vec<String> {
     error.split('`').skip(3).step_by(2).map(Into::into).collect()
 }
 
-/// The value of an option as a script has it; `None` if it has none.
+/// The value of an option in script syntax; `None` if it has no value.
 pub(crate) fn option_text(options: &impl RunOptions, name: &str) -> Option<String> {
     let mut fields = fields_of(options);
     // The JSON form can leave these out.

@@ -1,4 +1,4 @@
-//! Writes the commands of a run as a script that people read and change.
+//! Writes the commands of a run as a readable, editable script.
 
 use std::fmt::Write as _;
 
@@ -6,8 +6,8 @@ use super::{MessageMatcher, quoted_text, syntax};
 use crate::cluster::TimedCommand;
 use crate::command::Command;
 
-/// Times for people are rounded up to a millisecond. Rounded down, a command could come before what it needs, such as the
-/// end of a phase.
+/// Readable scripts round times up to a millisecond. Rounding down could put a command before something that it needs,
+/// such as the end of a phase.
 const ROUNDED_TO_NS: u64 = 1_000_000;
 
 /// The lines of a script, each with its exact time.
@@ -16,7 +16,7 @@ pub(crate) struct ScriptWriter {
     lines: Vec<(u64, String)>,
     /// The last phase that was started.
     phase: u8,
-    /// Whether the script must give exactly the same run. Otherwise it is for people.
+    /// Whether the script must reproduce the run exactly. Otherwise it favours readability.
     is_exact: bool,
 }
 
@@ -38,7 +38,7 @@ impl ScriptWriter {
         };
         let mut is_exact = self.is_exact || command.clone().message_mut().is_some();
         if let Some(described) = message.and_then(|message| syntax::with_message(&text, &message)) {
-            // The id of a message would be the same only at exactly the same times.
+            // A message id is reproducible only if all times are exact.
             (text, is_exact) = (described, false);
         }
         self.lines.push((*time_ns, at(*time_ns, is_exact) + &text));

@@ -51,7 +51,7 @@ use crate::event::EventKind;
 use crate::id::{NodeId, ShardId};
 use crate::traffic::{Endpoint, MessageKind};
 
-/// Maximum number of lines of a script: people do not read more.
+/// Maximum number of lines in a script.
 const LINES_MAX: usize = 1_000;
 /// Longest wait in one line, one hour: a typing error must not make a run endless.
 const WAIT_MAX_NS: u64 = 3_600_000_000_000;
@@ -77,7 +77,7 @@ pub struct ScriptStep {
     pub at_ns: Option<u64>,
     /// The event that must happen after the previous step.
     pub when: Option<EventMatcher>,
-    /// The role of the command's node. Later steps that name this node mean the same one.
+    /// The role that selects the command's node. Later steps that use the same name refer to the same node.
     #[serde(default)]
     pub cast: Option<NodeBinding>,
     /// The message that the command is about. Its id differs from run to run.
@@ -98,12 +98,11 @@ pub struct MessageMatcher {
     pub from: Endpoint,
     /// The receiver.
     pub to: Endpoint,
-    /// How many such messages are in flight that were sent earlier.
+    /// The number of matching messages in flight that were sent before this one.
     pub before: usize,
 }
 
-/// Binds a node's name to the node that has a role. If the script names both nodes later, they are
-/// exchanged.
+/// Binds a node's name to the node that has a role. For the rest of the script, the names of the two nodes are swapped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeBinding {
     /// The node that the script names.
@@ -132,7 +131,7 @@ pub struct EventMatcher {
 }
 
 impl ScriptStep {
-    /// Whether the step only tells people something.
+    /// Whether the step is only a title or a caption.
     fn is_narration(&self) -> bool {
         self.command.as_ref().is_some_and(Command::is_narration)
     }
@@ -212,8 +211,8 @@ impl Script {
         Command::REFERENCE
     }
 
-    /// The text of a script that gives a run's commands at the same times. Where several things
-    /// happen at one instant, the command comes last.
+    /// The text of a script that issues a run's commands at the same times. If several things happen at one instant,
+    /// the command comes last.
     #[must_use]
     pub fn format_recording<O>(recording: &Recording<O>) -> String {
         let mut writer = ScriptWriter::exact();
@@ -236,7 +235,7 @@ impl Script {
         self.run_skipping(simulation, limit, false)
     }
 
-    /// Like [`run`](Self::run). If it `skips_repairs`, the end of a fault that has not happened is no error.
+    /// Like [`run`](Self::run). With `skips_repairs`, a refused command that ends a fault is ignored.
     pub(crate) fn run_skipping<C: SimulatedCluster>(
         &self,
         simulation: &mut C,

@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use super::words;
 use crate::typed_text::{plain, to_plain};
 
-/// The words before a text.
+/// The commands that take free text.
 const VERBS: [&str; 4] = ["say", "caption", "title", "name"];
 
 /// The words of a line, without its comment.
@@ -33,7 +33,7 @@ pub(super) fn unquote(word: &str) -> Option<String> {
     Some(text)
 }
 
-/// Finds the first of the [`VERBS`] before a comment, and returns what stands before and after it.
+/// Finds the first of the [`VERBS`] before a comment, and returns the text before and after it.
 fn find_verb(line: &str) -> Option<(&str, &'static str, &str)> {
     let mut start = 0;
     for word in line.split_inclusive(char::is_whitespace) {
@@ -68,7 +68,7 @@ fn take_text(line: &str) -> Result<(String, &str), String> {
     };
     let closes = |c: char, next: Option<char>| match first {
         '"' => c == '"',
-        // An apostrophe stands in a word.
+        // An apostrophe can occur inside a word.
         _ if plain(first) == Some('\'') => {
             plain(c) == Some('\'') && !next.is_some_and(char::is_alphanumeric)
         }

@@ -1,4 +1,4 @@
-//! Runs a script: says which step comes next and what it waits for.
+//! Runs a script: determines the next step and what it waits for.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -12,14 +12,14 @@ use crate::runtime::Time;
 use crate::traffic::Endpoint;
 use crate::view::View;
 
-/// In place of an event's name: the step waits until every copy of every shard has caught up. If that takes longer than
-/// [`CATCH_UP_MAX`], the script crashes no more nodes, as an operator would stop the work.
+/// A pseudo-event: the step waits until every replica of every shard has caught up. If that takes longer than
+/// [`CATCH_UP_MAX`], the script crashes no more nodes, as an operator would stop the maintenance.
 pub(crate) const CAUGHT_UP: &str = "caught_up";
-/// In place of an event's name: the node hands over each shard that it leads now, if that has a healthy follower.
+/// A pseudo-event: the node transfers the leadership of each shard that it leads, if the shard has a healthy follower.
 pub(crate) const HANDS_OVER: &str = "hands_over";
 const CATCH_UP_MAX: Duration = Duration::from_secs(10);
 const CATCH_UP_INTERVAL: Duration = Duration::from_millis(100);
-/// A copy has caught up if it lacks at most so many entries. Under load, some are always on their way.
+/// A replica has caught up if it lags by at most this many entries. Under load, some are always in flight.
 const LAG_MAX: u64 = 16;
 
 /// A script that is running. The caller asks for the next step after each simulation step, so a
@@ -32,7 +32,7 @@ pub(crate) struct ScriptRunner {
     seen: u64,
     /// Whether the event of the next step has happened.
     has_matched: bool,
-    /// For how long the next step has waited for copies to catch up.
+    /// How long the next step has waited for replicas to catch up.
     waited: Duration,
     /// Whether the last step was a phase. The next step waits for its end.
     is_in_phase: bool,
@@ -49,9 +49,9 @@ pub(crate) enum NextStep {
     WaitUntil(Time),
     /// Wait for an event, a leader or a message.
     WaitForEvent,
-    /// Nothing: the script cannot go on.
+    /// Stop: the script cannot continue.
     Refuse(ScriptError),
-    /// Nothing: the script has ended.
+    /// Stop: the script has ended.
     Finished,
 }
 
@@ -113,7 +113,7 @@ impl ScriptRunner {
         }
         let since = at_ns.map_or(self.since, Time::from_nanos);
         let at = since + Duration::from_nanos(step.after_ns);
-        // After a delay, everything else that is due at the same instant comes first.
+        // After a delay, everything else that is due at the same instant runs first.
         let is_more_due =
             || at > self.since && simulation.log().next_due().is_some_and(|due| due <= at);
         if simulation.log().time() < at || is_more_due() {
@@ -147,8 +147,7 @@ impl ScriptRunner {
         }
         self.has_matched = false;
         if step.is_narration() {
-            // The next step goes on as if nothing had been said, so that a caption between a command
-            // and its event changes nothing.
+            // A caption does not affect the next step's wait, so one between a command and its event changes nothing.
             if step.when.is_some() || at > self.since {
                 (self.since, self.seen) = (at, simulation.log().moment().event);
             }
@@ -204,8 +203,8 @@ impl ScriptRunner {
         }
     }
 
-    /// Finds the node that has a role now, and exchanges it for the one that the script names. Returns what to do
-    /// instead if there is none.
+    /// Finds the node that currently has a role, and swaps it with the one that the script names. If there is none,
+    /// returns what to do instead.
     fn bind(
         &mut self,
         binding: NodeBinding,
@@ -265,7 +264,7 @@ impl ScriptRunner {
     }
 }
 
-/// Whether each shard has a leader, and all its members run and have applied what the leader has committed.
+/// Whether each shard has a leader, and all its members are up and have applied what the leader has committed.
 fn have_caught_up(view: &View) -> bool {
     view.shards.iter().all(|shard| {
         let on = |node: u16| {
@@ -286,7 +285,8 @@ fn missing_phase(step: &ScriptStep, simulation: &impl SimulatedCluster) -> Optio
     (next < wanted && !simulation.is_in_phase()).then_some(next)
 }
 
-/// The first follower that no lasting fault concerns, if possible one that has caught up. An operator would hand over to no other.
+/// The first follower without an active fault, preferably one that has caught up. An operator would choose the same
+/// target.
 fn healthy_follower(role: RoleSelector, simulation: &impl SimulatedCluster) -> Option<NodeId> {
     let RoleSelector::Follows(id) = role else { return None };
     let view = simulation.view_with(false);

@@ -25,13 +25,12 @@ enum FieldType {
     Switch,
     /// Any text in quotation marks, as one word.
     Text,
-    /// Nodes up to the next word that is not one. The field's name stands before them; `voters` may
-    /// be left out.
+    /// Nodes, up to the next word that is not one. The field's name precedes them; `voters` may be left out.
     Nodes,
 }
 
-/// A command's name, an example, and its fields in the order in which they are written. All others are read by their example in
-/// the table of commands.
+/// A command's name, an example, and its fields in the order in which they are written. All others are read by their
+/// example in the table of commands.
 type Syntax = (&'static str, &'static str, &'static [(&'static str, FieldType)]);
 
 const COMMANDS: &[Syntax] = &[
@@ -105,7 +104,7 @@ const AMBIGUOUS: &[(&str, &str)] = &[
     ("remove", "\"move\""),
 ];
 
-/// Words that can stand before a value and mean nothing, as in `split shard_a at 101`.
+/// Filler words that may precede a value, as in `split shard_a at 101`.
 const FILLERS: [&str; 3] = ["at", "of", "to"];
 
 /// Stands for a node that is named by its role. Nobody can type it, as it contains a space.
@@ -221,8 +220,8 @@ pub(super) fn parse_message<'a>(
     Ok(([&[*verb, "id=0"], rest].concat(), Some(message)))
 }
 
-/// Replaces the id in a command about a message by a description that [`parse_message`] reads. A reply and a message of a
-/// client have none.
+/// Replaces the message id in a command by a description that [`parse_message`] reads. Replies and client messages have
+/// no such description.
 pub(super) fn with_message(text: &str, message: &MessageMatcher) -> Option<String> {
     let (kind, _) = MESSAGE_KINDS.iter().find(|(_, kind)| *kind == message.kind)?;
     let (Endpoint::Node(from), Endpoint::Node(to), false) =
@@ -236,7 +235,7 @@ pub(super) fn with_message(text: &str, message: &MessageMatcher) -> Option<Strin
     Some(format!("{verb} {kind} {from} {to}{fields}"))
 }
 
-/// Explains that no command begins with this word.
+/// The error text for an unknown command.
 fn no_command(word: &str) -> String {
     if word == "option" {
         return "an option is not a command: read this script with `ScriptFile::parse`".into();
@@ -300,8 +299,7 @@ fn parse_by_example(
     })
 }
 
-/// Adds the names of the fields that are clear without them. The `example` has the names of all others in
-/// their order.
+/// Adds the field names that the line omits. The `example` lists the names of the other fields in order.
 fn name_fields(words: &[&str], example: &str) -> Vec<String> {
     let is_node = |word: &str| word == ROLE || (word.starts_with('n') && parse_node(word).is_ok());
     let takes =
@@ -427,7 +425,7 @@ pub(super) fn format(command: &Command) -> String {
     }
     let mut written: Vec<&str> = fields.iter().map(|(field, _)| *field).chain(["type"]).collect();
     if fields.is_empty() {
-        // Nodes and shards are clear without their names.
+        // Nodes and shards are unambiguous without field names.
         let last = if verb == "elect" { ["shard", "node"] } else { ["node", "shard"] };
         for name in ["from", "to"].into_iter().chain(last) {
             let Some(id) = value[name].as_u64() else { continue };
@@ -510,7 +508,7 @@ pub(super) fn parse_shard(word: &str) -> Result<u64, String> {
     if word == "group" {
         return Ok(ShardId::GROUP.0);
     }
-    // A letter alone is a shard, too: the field says what it is.
+    // A single letter also names a shard, because the field's type is known.
     let is_letter = word.len() == 1 && word.starts_with(|c: char| c.is_ascii_lowercase());
     let name = if is_letter { word } else { word.strip_prefix("shard_").ok_or_else(error)? };
     match name.as_bytes() {

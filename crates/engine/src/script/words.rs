@@ -1,7 +1,6 @@
-//! Splits a line into words as they are documented, although people type them in other ways:
-//! `Crash node 1`, `wait 0.5s`, `split a 101`.
+//! Splits a line into words, and normalizes the variants that people type: `Crash node 1`, `wait 0.5s`, `split a 101`.
 
-/// The other words for a unit of time, and its scale in nanoseconds.
+/// The spellings of each unit of time, and its length in nanoseconds.
 const UNITS: &[(&[&str], u64)] = &[
     (&["ns", "nanosecond", "nanoseconds"], 1),
     (&["us", "µs", "μs", "microsecond", "microseconds"], 1_000),
@@ -13,7 +12,7 @@ const UNITS: &[(&[&str], u64)] = &[
 /// The words for a node before its number, as in `node 1` and `machine1`.
 const NODE_NOUNS: [&str; 4] = ["n", "node", "machine", "server"];
 
-/// What can follow a word and means nothing.
+/// Trailing punctuation, which is ignored.
 const PUNCTUATION: [char; 5] = [',', ';', '.', ':', '!'];
 
 /// The words of a line, without its comment and its number in a list.
@@ -39,7 +38,7 @@ pub(super) fn split(line: &str) -> Vec<String> {
     words
 }
 
-/// Adds a word, unless it means nothing. The name of a node or a shard becomes one word.
+/// Adds a word, unless it is filler. The name of a node or a shard becomes one word.
 fn add(word: &str, words: &mut Vec<String>) {
     let word = word.trim_end_matches(PUNCTUATION);
     if word == "the" || !word.contains(char::is_alphanumeric) {

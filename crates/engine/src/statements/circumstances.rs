@@ -1,4 +1,4 @@
-//! The facts that the sentences of a statement name beside it. The wording reads nothing else.
+//! The context that a statement's sentences mention. The wording uses no other input.
 
 use super::headline::Present;
 use super::obstacle::has_lost_disk;
@@ -6,10 +6,10 @@ use crate::history::OutageHistory;
 use crate::runtime::Time;
 use crate::view::{Availability, Interruption, NodeStatus, Statement, View};
 
-/// Writes succeed if one was acknowledged within this time.
+/// Writes count as succeeding if one was acknowledged within this time.
 const RECENT_NS: u64 = 1_000_000_000;
 
-/// A range that keeps writes waiting for longer than this is not said to succeed.
+/// Writes do not count as succeeding if a range keeps them waiting for longer than this.
 const STALLED_NS: u64 = 100_000_000;
 
 /// What clients observe of their writes, while no range has an outage.
@@ -18,13 +18,13 @@ pub(super) enum Writes {
     Succeed,
     /// They succeeded until a fault that has just begun.
     Undecided,
-    /// Throughput has fallen to so many percent.
+    /// Throughput has fallen to this percentage.
     Slow(u64),
     /// Some keys wait for a split or a leader transfer.
     Paused,
-    /// A range has acknowledged none for so many nanoseconds. That may become an outage.
+    /// A range has acknowledged no write for this many nanoseconds. This may become an outage.
     Waiting(u64),
-    /// One has just begun or given up, and none was acknowledged lately.
+    /// A write was attempted recently, but none was acknowledged.
     Unanswered,
     None,
     /// The run has no record of its clients.
@@ -60,7 +60,7 @@ impl Writes {
 
 /// The facts around a statement.
 pub(super) struct Circumstances {
-    /// An application without ranges of keys can be written as a whole, or not.
+    /// Whether the application has key ranges. Without them, it is either entirely writable or not at all.
     pub(super) has_keys: bool,
     pub(super) writes: Writes,
     /// The names of the shards without a leader.
@@ -69,9 +69,9 @@ pub(super) struct Circumstances {
     pub(super) paused: Vec<u16>,
     /// The nodes that have lost their disk.
     pub(super) emptied: Vec<u16>,
-    /// The faults that last, as the event list names them.
+    /// The active faults, as the event list names them.
     pub(super) faults: Vec<String>,
-    /// Whether every confirmed write is still on more than one disk.
+    /// Whether every acknowledged write is still on more than one disk.
     pub(super) is_everything_kept: bool,
     /// Whether the running phase waits for the node of the statement's fault, and whether a client does.
     pub(super) is_awaited: bool,

@@ -1,4 +1,4 @@
-//! The functions of earlier versions. They know nothing of what clients observed.
+//! Deprecated functions, kept for compatibility. They ignore what clients observed.
 #![allow(missing_docs, reason = "the notes name the documented items")]
 
 use super::circumstances::{Circumstances, Writes};

@@ -12,7 +12,7 @@ use crate::view::{
     ClientView, ExplanationView, Handover, Obstacle, ReplicaView, RoleView, ShardView, View,
 };
 
-/// Maximum number of explanations. Nobody reads more.
+/// Maximum number of explanations, to keep their list readable.
 const EXPLANATIONS_MAX: usize = 24;
 
 /// Explains everything that is stuck, the most urgent first.
@@ -140,7 +140,7 @@ fn uncommitted_entry(view: &View, shard: &ShardView) -> Option<ExplanationView> 
     let mut missing = Vec::new();
     for other in voters.iter().filter(|node| **node != leader.node) {
         let matched = leader.progress.iter().find(|p| p.node == *other).map(|p| p.matched);
-        // At first, a leader knows nothing of the others.
+        // A new leader does not know its followers' progress yet.
         let matched = matched.filter(|matched| *matched > 0);
         if matched.is_some_and(|matched| matched >= index) {
             confirmed.push(format!("n{other}"));

@@ -1,4 +1,5 @@
-//! Chooses the headline. Everything that is true now is a candidate: the most severe one wins, and of equally severe ones the newest.
+//! Chooses the headline. Everything that is true now is a candidate: the most severe one wins, and of equally severe
+//! ones the newest.
 
 use super::circumstances::{Circumstances, Writes};
 use super::obstacle::{obstacle, replica_on};
@@ -11,10 +12,10 @@ use crate::view::{
     Obstacle, Outage, ShardView, Statement, View,
 };
 
-/// If a phase makes no step for this long, an earlier fault matters more than its last step.
+/// If a phase makes no progress for this long, an earlier fault takes priority over its last step.
 const STEP_MAX_NS: u64 = 500_000_000;
 
-/// What only the narrator of a run knows.
+/// The state of a run's script and phases, which the view does not contain.
 #[derive(Clone, Copy, Default)]
 pub struct Story {
     /// When the first script ended.
@@ -27,12 +28,12 @@ pub struct Story {
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Severity {
-    /// Who leads, or that nothing happens.
+    /// The current leaders, or that the cluster is idle.
     State,
-    /// A fault began or ended, an outage ended, or a phase went on.
+    /// A fault began or ended, an outage ended, or a phase advanced.
     Change,
     Unavailable,
-    /// Clients do not reach a leader, and nothing else is in the way.
+    /// Clients cannot reach a leader, and there is no other obstacle.
     Hidden,
     AllDown,
 }
@@ -46,7 +47,8 @@ pub(super) struct Present<'a> {
     pub(super) interruptions: &'a [Interruption],
 }
 
-/// Adds the headline to the captions, unless the newest caption is the headline. Corrects that one if it is outdated.
+/// Adds the headline to the captions, unless the newest caption already is the headline. Corrects that caption if it is
+/// outdated.
 pub fn set_headline(
     view: &mut View,
     history: &OutageHistory,
@@ -96,7 +98,7 @@ pub fn current_state(view: &View, interruptions: &[Interruption]) -> Statement {
     Present { view, interruptions }.state()
 }
 
-/// A statement as a caption. `began_ns` tells it apart from others, and `time_ns` is when it became true.
+/// Turns a statement into a caption. `began_ns` distinguishes it from others, and `time_ns` is when it became true.
 pub(super) fn caption(
     began_ns: u64,
     time_ns: u64,
@@ -128,7 +130,7 @@ impl Present<'_> {
         best(self.candidates().into_iter().filter(|one| one.0 != Severity::Change)).2
     }
 
-    /// The statement that takes the place of the newest caption, and when something last changed; `None` if that caption stays.
+    /// The statement that replaces the newest caption, and the time of the last change; `None` if that caption stays.
     pub(super) fn after(
         &self,
         newest: Option<(u64, usize)>,
@@ -185,7 +187,8 @@ impl Present<'_> {
         self.interruptions.iter().filter(move |one| one.is_failure() || is_ordered(one))
     }
 
-    /// The interruptions since the last fault before the one that ended last. If some were measured, only these count.
+    /// The interruptions since the fault that preceded the most recently ended one. If some were measured, only those
+    /// count.
     pub(super) fn recent(&self) -> Vec<Interruption> {
         let ended = self.failures().filter(|one| !one.is_open());
         let Some(last) = ended.clone().max_by_key(|one| one.to_ns) else { return Vec::new() };
@@ -201,13 +204,13 @@ impl Present<'_> {
         recent.filter(|one| one.is_measured() == is_measured).copied().collect()
     }
 
-    /// What the recent interruptions were like, and when the last one ended.
+    /// A summary of the recent interruptions, and when the last one ended.
     fn last_outage(&self) -> Option<(u64, Statement)> {
         let recent = self.recent();
         let last = recent.iter().max_by_key(|one| one.to_ns)?;
         let on = |key: u64| recent.iter().filter(|one| one.touches(key, key)).count();
         let times = recent.iter().map(|one| on(one.first)).max()?;
-        // A leader that came much later or earlier has not ended an outage.
+        // A leader that was elected much earlier or later did not end the outage.
         let end_of = |one: &Interruption| {
             let is_near = |state: &Outage| {
                 state
@@ -239,7 +242,7 @@ fn best(candidates: impl Iterator<Item = Candidate>) -> Candidate {
     best.expect("the usual state is always a candidate")
 }
 
-/// When an interruption became known. An outage that follows the loss of a leader is no second piece of news.
+/// When an interruption became known. An outage that follows the loss of a leader is not reported as a second event.
 fn began_ns(one: &Interruption) -> u64 {
     one.onset().map_or(one.from_ns, |state| state.from_ns)
 }
@@ -248,7 +251,7 @@ fn is_all_down(view: &View) -> bool {
     view.nodes.iter().all(|node| node.status == NodeStatus::Down)
 }
 
-/// What is said if nothing has failed.
+/// The statement for a cluster without failures.
 fn usual(view: &View) -> Statement {
     let is_idle = view.clients.iter().all(|client| client.pending.is_empty())
         && view.shards.iter().all(|shard| shard.ops_per_second == 0);
@@ -282,7 +285,7 @@ fn last_fault(view: &View) -> Option<(u64, Statement)> {
     Some((latest(&last), statement))
 }
 
-/// The keys that cannot be written, and why; those with the same reason together.
+/// The keys that are unavailable for writes, and why. Keys with the same reason are grouped.
 fn not_writable(view: &View) -> Option<Statement> {
     let mut groups: Vec<(Obstacle, Vec<(u64, u64)>)> = Vec::new();
     for shard in view.shards.iter().filter(|s| s.availability != Availability::Writable) {
@@ -301,7 +304,7 @@ fn not_writable(view: &View) -> Option<Statement> {
     Some(Statement::NotWritable { keys: joined(keys), obstacle, others: joined(others) })
 }
 
-/// Whether one sentence fits both.
+/// Whether one sentence describes both obstacles.
 fn is_same_reason(one: &Obstacle, other: &Obstacle) -> bool {
     match (one, other) {
         // Who campaigns first differs from shard to shard.

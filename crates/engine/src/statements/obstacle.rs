@@ -76,14 +76,14 @@ pub(super) fn replica_on(view: &View, shard: u64, node: u16) -> Option<&ReplicaV
     view.replicas.iter().find(|r| r.shard == shard && r.node == node)
 }
 
-/// Why a node alone cannot store a write of a shard; `None` if it can.
+/// The local reason why a node cannot store a write for a shard; `None` if it can.
 pub(super) fn own_trouble(view: &View, shard: &ShardView, node: u16) -> Option<Trouble> {
     let at = view.nodes.iter().find(|n| n.id == node)?;
     let replica = replica_on(view, shard.id, node);
     let is_leader = shard.leader == Some(node);
     let is_empty = replica.is_none_or(|r| r.role == RoleView::Uninitialized);
     Some(match at.status {
-        // It would not help if the node came back.
+        // Restarting the node would not help.
         _ if is_empty && has_lost_disk(view, node) => Trouble::NoData,
         NodeStatus::Down => Trouble::Down,
         NodeStatus::Paused => Trouble::Paused,
@@ -110,7 +110,8 @@ fn is_broken(link: &LinkView, from: u16, to: u16, shard: u64, kinds: &[MessageKi
     is_it && has_kind && link.shard.is_none_or(|only| only == shard)
 }
 
-/// The voters that this node reaches with these messages, and that can store what it sends. One that applies nothing still stores entries.
+/// The voters that this node reaches with these messages, and that can store what it sends. One that applies nothing
+/// still stores entries.
 fn reached_by(view: &View, shard: &ShardView, by: u16, kinds: &[MessageKind]) -> Vec<u16> {
     let stores =
         |node: u16| own_trouble(view, shard, node).is_none_or(|t| t == Trouble::ApplyStuck);
@@ -124,7 +125,7 @@ fn reached_by(view: &View, shard: &ShardView, by: u16, kinds: &[MessageKind]) ->
     shard.voters.iter().copied().filter(is_reached).collect()
 }
 
-/// No voter reaches a quorum. Names the largest group that is left, and of equal ones that of the leader.
+/// The obstacle when no voter reaches a quorum. It names the largest remaining group; on a tie, the leader's.
 fn missing_quorum(view: &View, shard: &ShardView, needed: usize) -> Obstacle {
     let groups = shard
         .voters

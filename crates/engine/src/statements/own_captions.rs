@@ -4,7 +4,7 @@ use crate::cluster::TimedCommand;
 use crate::command::Command;
 use crate::view::{CaptionView, PhaseView, ScenarioView, set_title};
 
-/// Maximum number of captions in a view: people step through fewer. Older ones are left out.
+/// Maximum number of captions in a view. Older ones are left out.
 const CAPTIONS_MAX: usize = 100;
 
 /// Adds the title and the captions of the commands so far.

@@ -1,7 +1,6 @@
-//! Puts statements into words. Each becomes a sentence for the headline and one with details; `**…**` marks important
-//! words.
+//! Puts statements into words. Each becomes a headline and a sentence with details; `**…**` marks important words.
 //!
-//! An application without ranges of keys can be written as a whole, or not. Its sentences name no keys.
+//! An application without key ranges is either entirely writable or not at all, so its sentences name no keys.
 
 use super::circumstances::{Circumstances, Writes};
 use crate::id::ShardId;
@@ -105,7 +104,7 @@ pub(super) fn words(statement: &Statement, facts: &Circumstances) -> (String, St
     (say, more + &absent.collect::<String>())
 }
 
-/// The words before the length of past interruptions.
+/// The words that precede the duration of past interruptions.
 fn past(keys: &[(u64, u64)], times: u32, facts: &Circumstances) -> String {
     let keys = keys_text(keys);
     let length = if times > 1 || !facts.is_one_range { "for up to" } else { "for" };
@@ -228,7 +227,7 @@ fn not_writable(
     }
 }
 
-/// When the shards without one have a leader again.
+/// The clause that says that the leaderless shards have a leader again.
 fn has_leader(leaderless: &[String]) -> String {
     match leaderless {
         [] => "the new leader has taken over".into(),
@@ -250,7 +249,7 @@ fn election(obstacle: &Obstacle) -> String {
     }
 }
 
-/// Something has failed, and no range has an outage.
+/// The text for an active fault that causes no outage.
 fn harmless(fault: &Fault, facts: &Circumstances) -> (String, String) {
     let what = match fault {
         Fault::Crash { node } => format!("**n{node}** is down"),
@@ -296,7 +295,7 @@ fn harmless(fault: &Fault, facts: &Circumstances) -> (String, String) {
         }
         _ => format!(". {}", writes(facts)),
     };
-    // One fault alone leaves a majority. Several may not.
+    // A single fault leaves a majority, but several may not.
     let more = match facts.faults.len() {
         0 | 1 => MAJORITY.into(),
         2..=FAULTS_MAX => format!("Active faults: {}.", facts.faults.join("; ")),
@@ -305,7 +304,7 @@ fn harmless(fault: &Fault, facts: &Circumstances) -> (String, String) {
     (what + &effect, more)
 }
 
-/// A fault is over, and no range has an outage.
+/// The text for a fault that has ended, while no range has an outage.
 fn over(fault: &Fault, is_behind: bool) -> String {
     let lag = if is_behind { ", but is still behind" } else { "" };
     match fault {
@@ -342,7 +341,7 @@ fn has_lost_data(voter: MissingVoter, emptied: &[u16]) -> bool {
     voter.trouble == Trouble::NoData && emptied.contains(&voter.node)
 }
 
-/// When so many of the missing voters are back.
+/// The clause that says that `lacking` of the missing voters have recovered.
 fn remedy(missing: &[MissingVoter], lacking: usize) -> String {
     let (one, many) = match shared_trouble(missing) {
         Some(Trouble::DiskFull) => ("has room on its disk", "have room on their disks"),
@@ -363,7 +362,7 @@ fn remedy(missing: &[MissingVoter], lacking: usize) -> String {
     }
 }
 
-/// The trouble of all missing voters, if it is the same.
+/// The fault that all missing voters share, if there is one.
 fn shared_trouble(missing: &[MissingVoter]) -> Option<Trouble> {
     let first = missing.first()?.trouble;
     missing.iter().all(|voter| voter.trouble == first).then_some(first)
@@ -455,7 +454,7 @@ pub(crate) fn list(names: &[String], conjunction: &str) -> String {
     }
 }
 
-/// A number as in a sentence.
+/// Spells a number for use in a sentence.
 pub(crate) fn number(n: usize) -> String {
     let words = ["none", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine"];
     words.get(n).map_or_else(|| n.to_string(), |word| (*word).into())

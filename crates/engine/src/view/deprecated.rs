@@ -1,4 +1,4 @@
-//! The names that types of the view had in earlier versions. They stand here, because their path is `view::`.
+//! Deprecated names of the view's types. They are defined here because their path is `view::`.
 #![allow(missing_docs, reason = "the notes name the documented types")]
 
 #[deprecated(note = "renamed to `SleepingRangeView`")]

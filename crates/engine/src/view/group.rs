@@ -39,11 +39,10 @@ pub struct ReplicaView {
     pub leader: Option<u16>,
     /// Time since it last heard from the leader.
     pub leader_heard_ns: Option<u64>,
-    /// The part of the election timeout that is left: 1000 after a message from the leader, 0
-    /// before a campaign. For a leader: the part of its lease that is left. `None` for replicas
-    /// that never campaign.
+    /// The remaining share of its election timeout: 1000 after a message from the leader, 0 before a campaign. For a
+    /// leader, the remaining share of its lease. `None` for replicas that never campaign.
     pub election_left_permille: Option<u32>,
-    /// For a learner: the part of the leader's log that it has.
+    /// For a learner: the share of the leader's log that it has.
     pub catch_up_permille: Option<u32>,
     /// For a candidate: the nodes that voted for it, and have saved the vote on disk.
     pub votes_granted: Vec<u16>,
@@ -53,7 +52,7 @@ pub struct ReplicaView {
     pub votes_heard: Vec<u16>,
     /// For a leader: the progress of the other replicas.
     pub progress: Vec<ProgressView>,
-    /// Whether it gets its data from the split of another replica on its node, which has not applied it yet.
+    /// Whether it is waiting for another replica on its node to apply the split that gives it its data.
     pub awaits_split: bool,
     /// Whether a command stops it from applying entries.
     pub apply_held: bool,
@@ -61,7 +60,7 @@ pub struct ReplicaView {
     pub sleeps: bool,
 }
 
-/// The part of a replica's view that needs no other replica.
+/// The part of a replica's view that does not depend on other replicas.
 impl From<&ReplicaStatus> for ReplicaView {
     fn from(r: &ReplicaStatus) -> Self {
         let blank = Self {
@@ -92,7 +91,7 @@ impl From<&ReplicaStatus> for ReplicaView {
 }
 
 impl ReplicaView {
-    /// The view of a replica of which nothing else is known.
+    /// The view of a replica for which only the address and the role are known.
     #[must_use]
     pub fn blank(address: ReplicaAddress, role: RoleView) -> Self {
         Self {
@@ -131,7 +130,7 @@ impl ReplicaView {
     }
 }
 
-/// How much of the log another replica has, as its leader knows.
+/// A leader's record of another replica's replication progress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS), ts(rename = "Progress"))]
 #[serde(rename_all = "camelCase")]

@@ -2,8 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// A fault and its effect. Faults of the same moment count as one, such as the cut links of a node that is
-/// isolated.
+/// A fault and its impact. Simultaneous faults count as one, such as the cut links of an isolated node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS), ts(rename = "Incident"))]
 #[serde(rename_all = "camelCase")]
@@ -17,15 +16,15 @@ pub struct IncidentView {
     pub node: Option<u16>,
     /// When it happened.
     pub at_ns: u64,
-    /// When it was over, such as when the node was up again; `None` while it lasts.
+    /// When it ended, such as when the node restarted; `None` while it is active.
     pub ended_ns: Option<u64>,
-    /// The first keys that could not be written because of it: first, and last inclusive.
+    /// The first key range that it made unavailable for writes: first key, and last key inclusive.
     #[serde(rename = "affectedKeys")]
     pub hit: Option<(u64, u64)>,
     /// Time from the fault until a replica asked for votes, in an outage that it caused.
     #[serde(rename = "noticedAfterNs")]
     pub noticed_ns: Option<u64>,
-    /// Time until every key could be written again.
+    /// Time until all keys were writable again.
     #[serde(rename = "recoveredAfterNs")]
     pub recovered_ns: Option<u64>,
     /// The length of the longest outage that it caused; `None` while one lasts, or if there was none.
@@ -44,12 +43,12 @@ pub enum Fault {
         /// The node.
         node: u16,
     },
-    /// The node is frozen.
+    /// The node is paused.
     Pause {
         /// The node.
         node: u16,
     },
-    /// The node and all others cannot reach each other.
+    /// The node is isolated from all other nodes.
     Isolation {
         /// The node.
         node: u16,
@@ -66,31 +65,31 @@ pub enum Fault {
         /// The receiver.
         to: u16,
     },
-    /// The disk does not store everything, or takes longer.
+    /// The disk is full, stuck or slow, or has lost its data.
     Disk {
         /// The node.
         node: u16,
         /// What is wrong with it.
         state: DiskFault,
     },
-    /// The node has stopped to apply the entries of a shard.
+    /// The node has stopped applying the entries of a shard.
     Apply {
         /// The node.
         node: u16,
         /// The shard.
         shard: u64,
     },
-    /// The clock of the node was set.
+    /// The node's clock has an offset or a drift.
     Clock {
         /// The node.
         node: u16,
     },
-    /// The node and all clients cannot reach each other.
+    /// The node is cut off from all clients.
     NoClients {
         /// The node.
         node: u16,
     },
-    /// The node and placement cannot reach each other.
+    /// The node is cut off from placement.
     NoPlacement {
         /// The node.
         node: u16,
@@ -106,7 +105,7 @@ pub enum Fault {
 pub enum DiskFault {
     /// It is full.
     Full,
-    /// Nothing becomes durable.
+    /// Flushes do not complete.
     Stuck,
     /// Each flush takes longer.
     Slow,
@@ -130,7 +129,7 @@ impl Fault {
             Self::Links { .. } | Self::SlowLink { .. } | Self::PlacementDown => None,
         }
     }
-    /// Whether it happens at this node, and can stop writes there.
+    /// Whether the fault is located at this node and can stop writes there.
     #[must_use]
     pub fn is_at(&self, node: u16) -> bool {
         match self {

@@ -1,4 +1,4 @@
-//! What clients observed: the times in which keys were not written, and those in which throughput was low.
+//! What clients observed: intervals in which no write succeeded, and intervals of low throughput.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,12 +7,12 @@ use super::Outage;
 /// Writes that wait for this long without any acknowledgement are an outage. A shorter wait is latency.
 pub const OUTAGE_MIN_NS: u64 = 250_000_000;
 
-/// A time in which some keys were not written.
+/// An interval in which a key range took no writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
 pub struct Interruption {
-    /// How it is known.
+    /// Whether it was measured or inferred.
     pub kind: InterruptionKind,
     /// First key.
     pub first: u64,
@@ -25,26 +25,28 @@ pub struct Interruption {
     /// Whether it ended without an acknowledgement, because no write was waiting any more.
     #[serde(skip)]
     pub is_abandoned: bool,
-    /// When these keys had no working leader meanwhile; `None` if they always had one. It has its own times.
+    /// The interval in which these keys had no working leader, with its own start and end; `None` if they always had
+    /// one.
     #[serde(skip)]
     pub explanation: Option<Outage>,
 }
 
-/// How an [`Interruption`] is known.
+/// How an [`Interruption`] was detected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
 pub enum InterruptionKind {
     /// Measured: a write was waiting, and none was acknowledged.
     Outage,
-    /// Inferred from roles, links and disks, where no measured outage covers it: no leader could commit and apply a write.
+    /// Inferred from roles, links and disks, where no measured outage covers it: no leader could commit and apply a
+    /// write.
     NoLeader,
     /// Inferred likewise: the short pause of a split, a merge, a leader transfer, a wake-up or an ordered election.
     Pause,
 }
 
 impl Interruption {
-    /// The time in which a leader was missing, as seen at `now_ns`.
+    /// An interruption inferred from a missing leader, as seen at `now_ns`.
     #[must_use]
     pub fn inferred(state: Outage, now_ns: u64) -> Self {
         let is_pause = state.is_handover(now_ns) || state.is_ordered_election(now_ns);
@@ -53,13 +55,14 @@ impl Interruption {
         Self { kind, first, last, from_ns, to_ns, is_abandoned: false, explanation: Some(state) }
     }
 
-    /// The one whose length stands for all: the longest outage, or without one, the longest inferred interruption.
+    /// The interruption that represents a run: the longest outage or, if there is none, the longest inferred
+    /// interruption.
     pub fn worst<'a>(all: impl IntoIterator<Item = &'a Self>, now_ns: u64) -> Option<&'a Self> {
         all.into_iter().max_by_key(|one| (one.is_measured(), one.lasted_ns(now_ns)))
     }
 
-    /// The longest one, whether it was measured or inferred. Replays are compared by it, because a change can take away
-    /// a short outage and leave a long time without a leader.
+    /// The longest interruption, measured or inferred. Replays are compared by it, because a change can remove a short
+    /// outage and leave a long interval without a leader.
     pub(crate) fn longest<'a>(
         all: impl IntoIterator<Item = &'a Self>,
         now_ns: u64,
@@ -79,7 +82,7 @@ impl Interruption {
         self.kind != InterruptionKind::Pause
     }
 
-    /// Whether it still lasts.
+    /// Whether it is ongoing.
     #[must_use]
     pub fn is_open(&self) -> bool {
         self.to_ns.is_none()
@@ -112,7 +115,7 @@ impl Interruption {
         self.onset().is_some_and(|state| state.handover == Some(super::Handover::Merge))
     }
 
-    /// The same times with their explanation, in one record.
+    /// Combines its times and its explanation into one record.
     #[must_use]
     pub fn to_outage(&self) -> Outage {
         let Self { first, last, from_ns, to_ns, .. } = *self;
@@ -124,20 +127,20 @@ impl Interruption {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Slowdown {
-    /// When it began. Throughput is counted in steps of half a second.
+    /// When it began. Throughput is counted in half-second buckets.
     pub from_ns: u64,
-    /// When it ended, or the end of the last whole step.
+    /// When it ended, or the end of the last complete bucket.
     pub to_ns: u64,
     /// Whether it has ended.
     pub is_over: bool,
     /// The operations that succeeded in it.
     pub operations: u64,
-    /// The operations that succeeded in a second before it.
+    /// The successful operations per second before it began.
     pub rate_before: u64,
 }
 
 impl Slowdown {
-    /// Its throughput in percent of that before.
+    /// Its throughput as a percentage of the earlier throughput.
     #[must_use]
     pub fn percent(&self) -> u64 {
         let expected = self.rate_before * ((self.to_ns - self.from_ns) / 1_000_000) / 1_000;

@@ -99,12 +99,12 @@ pub struct View {
 }
 
 impl View {
-    /// Maximum number of messages in a view: people cannot tell more dots apart.
+    /// Maximum number of messages in a view. More dots could not be told apart.
     pub const MESSAGES_MAX: usize = crate::wire::MESSAGE_VIEWS_MAX;
     /// Maximum number of entries of a [`LogView`].
     pub const LOG_ENTRIES_MAX: usize = 32;
 
-    /// Whether the application has ranges of keys. Otherwise it is a single group, and its key space has no heat.
+    /// Whether the application has key ranges. Otherwise it is a single group, and its key space has no heat map.
     #[must_use]
     pub fn has_keys(&self) -> bool {
         !self.key_space.heat.is_empty()
@@ -184,7 +184,7 @@ pub struct CaptionView {
     pub id: String,
     /// The phase, from 1 to 4; 0 in a built-in scenario.
     pub phase: u8,
-    /// One sentence for everybody; `**…**` marks important words.
+    /// One sentence for a general audience; `**…**` marks important words.
     #[serde(rename = "text")]
     pub say: String,
     /// More details.
@@ -197,7 +197,7 @@ pub struct CaptionView {
     /// When its event happened; `None` if it has not.
     #[serde(rename = "shownNs")]
     pub told_ns: Option<u64>,
-    /// What it says, if the engine made the sentence from the present state.
+    /// Its content as data, if the engine derived the sentence from the current state.
     pub statement: Option<Statement>,
 }
 
@@ -239,12 +239,12 @@ pub struct SleepingRangeView {
     pub shards: u32,
 }
 
-/// One shard, as its newest committed descriptor says.
+/// One shard, according to its newest committed descriptor.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS), ts(rename = "Shard"))]
 #[serde(rename_all = "camelCase")]
 pub struct ShardView {
-    /// Never used twice.
+    /// Its id, which is never reused.
     pub id: u64,
     /// `shard_a`, `shard_b`, …
     pub name: String,
@@ -274,26 +274,27 @@ pub struct ShardView {
     pub hot: bool,
     /// What clients can do with it now.
     pub availability: Availability,
-    /// How long it has been writable, or how long it has not.
+    /// How long it has been writable, or how long it has been unwritable.
     pub since_ns: u64,
     /// Its longest outage since the start; without one, its longest inferred interruption.
     pub longest_gap_ns: u64,
-    /// The split, merge or leader transfer during which it cannot be written.
+    /// The split, merge or leader transfer that currently blocks its writes.
     pub handover: Option<Handover>,
-    /// When a split or a merge gave it its present range; 0 if none did.
+    /// When a split or a merge gave it its current range; 0 if none did.
     #[serde(default)]
     pub range_since_ns: u64,
-    /// The ranges that shards had earlier, and whose first key it holds now.
+    /// The earlier ranges of any shard whose first key this shard now holds.
     #[serde(default)]
     pub former_ranges: Vec<FormerRange>,
-    /// The nodes that cannot install a snapshot of it, because they apply no entries. They neither store entries nor vote.
+    /// The nodes that cannot install a snapshot of it, because they apply no entries. They neither store entries nor
+    /// vote.
     #[serde(default)]
     pub stuck_snapshots: Vec<u16>,
-    /// The node that took its last writes.
+    /// The node that accepted its last writes.
     pub last_leader: Option<u16>,
-    /// The shard for which every client waits, if this one gets no requests for that reason.
+    /// The shard that all clients are waiting for, if that is why this one gets no requests.
     pub starved_by: Option<String>,
-    /// Whether its voters change: a write then needs a majority of the old and one of the new ones.
+    /// Whether it is in a joint configuration: a write then needs a majority of both the old and the new voters.
     pub is_joint: bool,
 }
 
@@ -322,7 +323,7 @@ pub struct ClientView {
     pub routes: Vec<RouteView>,
     /// Its pending operation, such as `write 17` or `read 180`; empty if it is idle.
     pub pending: String,
-    /// The node that has its request.
+    /// The node to which it sent its request.
     #[serde(rename = "target")]
     pub asks: Option<u16>,
     /// Its position in that node's queue; 0 while it is served, `None` while its request is in
@@ -341,7 +342,7 @@ pub struct ClientView {
     /// Time since that update.
     #[serde(rename = "sinceRouteUpdateNs")]
     pub last_repair_ns: Option<u64>,
-    /// The node next to it, if any.
+    /// The node that it is located next to, if any.
     pub home: Option<u16>,
     /// Median latency of its operations in the last virtual second; 0 if it had none.
     pub latency_ns: u64,
@@ -442,7 +443,7 @@ pub struct EventView {
     pub name: String,
     /// Its text, on one line.
     pub text: String,
-    /// Whether the page lists it even when the simulation runs fast.
+    /// Whether it is a major event, which the page lists even when the simulation runs fast.
     pub major: bool,
     /// The node that it happened on.
     pub node: Option<u16>,

@@ -1,4 +1,4 @@
-//! How the page shows a node, whatever its runs come from.
+//! The view of a node, for runs from any source.
 
 use serde::{Deserialize, Serialize};
 
@@ -40,7 +40,7 @@ pub struct NodeView {
     pub ops_per_second: u32,
     /// Client operations in its queue.
     pub queued: u32,
-    /// How often it was started.
+    /// The number of times that it has started.
     pub starts: u32,
     /// How many replicas it has of the shards that [`View::sleepers`](super::View::sleepers) summarizes.
     #[serde(rename = "sleepingReplicas")]
@@ -70,7 +70,7 @@ impl NodeView {
         }
     }
 
-    /// Adds what a simulation knows of the node's links and of its clock. `nodes` is the number of all nodes.
+    /// Adds the simulated state of the node's links and clock. `nodes` is the number of nodes in the cluster.
     #[must_use]
     pub fn simulated<P: Payload>(
         self,
@@ -92,21 +92,21 @@ impl NodeView {
         }
     }
 
-    /// Whether it runs.
+    /// Whether the node is up.
     #[must_use]
     pub fn is_up(&self) -> bool {
         self.status == NodeStatus::Up
     }
 }
 
-/// A node's condition.
+/// The status of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
 pub enum NodeStatus {
-    /// Runs.
+    /// Running.
     Up,
-    /// Frozen. It keeps its memory.
+    /// Paused. It keeps its memory.
     Paused,
     /// Crashed. Only its disk remains.
     Down,

@@ -1,10 +1,10 @@
-//! The times in which some keys could not be written, with who led before and after.
+//! The intervals in which keys were unavailable for writes, with the leaders before and after.
 
 use serde::{Deserialize, Serialize};
 
-/// A time in which some keys could not be written. It ends when they can be written again.
+/// An interval in which a key range was unavailable for writes.
 ///
-/// Keys that a split divides, or that recover at different times, have an outage each.
+/// Ranges that a split divides, or that recover at different times, each have their own outage.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
@@ -13,27 +13,27 @@ pub struct Outage {
     pub first: u64,
     /// Last key, inclusive.
     pub last: u64,
-    /// The shard that had these keys, if they could ever be written.
+    /// The shard that held these keys, if they were ever writable.
     pub shard: Option<u64>,
     /// When it began.
     pub from_ns: u64,
     /// When it ended; `None` while it lasts. Only an outage that is over has a length.
     pub to_ns: Option<u64>,
-    /// What it began with, if that was a split, a merge, a leader transfer or a wake-up.
+    /// The split, merge, leader transfer or wake-up with which it began, if any.
     pub handover: Option<Handover>,
     /// When a replica first asked for votes.
     pub campaign_ns: Option<u64>,
-    /// The node that led until then.
+    /// The leader when it began.
     pub leader_before: Option<u16>,
-    /// The node that ended it.
+    /// The leader that ended it.
     pub leader_after: Option<u16>,
-    /// The node that had asked for votes in a higher term, so that the leader had to step down.
+    /// The node whose campaign in a higher term forced the leader to step down.
     pub deposed_by: Option<u16>,
-    /// When somebody had ordered that node to ask for votes.
+    /// When a command ordered that node to campaign.
     pub ordered_ns: Option<u64>,
 }
 
-/// What stops writes for a moment, although nothing has failed.
+/// A normal operation that briefly blocks writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
@@ -50,14 +50,14 @@ pub enum Handover {
     Wake,
 }
 
-/// What became of a run so far, as its users felt it.
+/// The outcome of a run so far, with its impact on clients.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS), ts(rename = "Outcome"))]
 #[serde(rename_all = "camelCase")]
 pub struct OutcomeView {
     /// The length of the [worst](super::Interruption::worst) interruption that is over; `None` without one.
     pub longest_outage_ns: Option<u64>,
-    /// When the worst interruption began that still lasts.
+    /// The start of the worst ongoing interruption.
     pub unwritable_since_ns: Option<u64>,
     /// Client operations that failed or whose outcome is unknown.
     pub failed_operations: u64,
@@ -86,26 +86,26 @@ impl Outage {
         self.handover.is_some() && took_ns <= HANDOVER_MAX_NS
     }
 
-    /// Whether it is only the pause of an election that somebody ordered, as seen at `now_ns`. No fault delayed it.
+    /// Whether it is only the pause of an ordered election that no fault delayed, as seen at `now_ns`.
     #[must_use]
     pub fn is_ordered_election(&self, now_ns: u64) -> bool {
         let until_ns = self.to_ns.unwrap_or(now_ns);
         self.ordered_ns.is_some_and(|ns| until_ns.saturating_sub(ns) <= HANDOVER_MAX_NS)
     }
 
-    /// Whether this key could not be written.
+    /// Whether it affects this key.
     #[must_use]
     pub fn has_key(&self, key: u64) -> bool {
         (self.first..=self.last).contains(&key)
     }
 
-    /// From the beginning of this one to the end of a later one.
+    /// Extends this outage to the end of a later one.
     pub(crate) fn continued(self, later: Self) -> Self {
         let campaign_ns = self.campaign_ns.or(later.campaign_ns);
         Self { to_ns: later.to_ns, leader_after: later.leader_after, campaign_ns, ..self }
     }
 
-    /// Both outages as one, if they have adjacent keys and the same course.
+    /// Joins two outages if their keys are adjacent and they are otherwise alike.
     pub fn joined(&self, next: &Self) -> Option<Self> {
         let is_adjacent = self.last + 1 == next.first;
         let same = Self { first: next.first, last: next.last, shard: next.shard, ..*self };

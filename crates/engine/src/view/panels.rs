@@ -28,7 +28,8 @@ pub struct ScenarioView {
     pub script: String,
 }
 
-/// A change in whether a range of keys has a working leader. It is inferred: see [`Interruption`](super::Interruption) for outages.
+/// A change in whether a range of keys has a working leader. It is inferred: see [`Interruption`](super::Interruption)
+/// for outages.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
@@ -41,13 +42,13 @@ pub struct AvailabilityChange {
     pub first: u64,
     /// Last key, inclusive.
     pub last: u64,
-    /// What clients can do from then on.
+    /// What clients can do after the change.
     pub availability: Availability,
-    /// If the keys can be written again: for how long they could not.
+    /// If the keys are writable again: how long they were unavailable.
     pub outage_ns: Option<u64>,
 }
 
-/// How much was sent of one kind of message since the start.
+/// The traffic of one kind of message since the start.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS), ts(rename = "Traffic"))]
 #[serde(rename_all = "camelCase")]
@@ -111,7 +112,7 @@ pub struct MessageHistoryView {
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
 pub struct MessageDiagram {
-    /// The messages and events that have room.
+    /// The messages and events that fit in the diagram.
     pub history: MessageHistoryView,
     /// How many heartbeats, entries and confirmations of reads are left out, because there are too many.
     pub folded: usize,
@@ -121,7 +122,7 @@ pub struct MessageDiagram {
     pub activities: Vec<Activity>,
 }
 
-/// Something that a replica does for a while.
+/// An activity of a replica that spans an interval.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
@@ -138,7 +139,7 @@ pub struct Activity {
     pub to_ns: Option<u64>,
 }
 
-/// What a replica does for a while.
+/// The kind of an activity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]
@@ -147,7 +148,7 @@ pub enum ActivityKind {
     Election,
     /// It has proposed a split, and not applied it yet.
     Split,
-    /// It gets the offer of a snapshot, or the snapshot itself.
+    /// It is being offered a snapshot, or is receiving one.
     Snapshot,
 }
 
@@ -156,7 +157,7 @@ pub enum ActivityKind {
 #[cfg_attr(feature = "types", derive(ts_rs::TS), ts(rename = "SentMessage"))]
 #[serde(rename_all = "camelCase")]
 pub struct SentMessageView {
-    /// The event of its sending.
+    /// The number of the event that sent it.
     pub seq: u64,
     /// Its kind.
     pub kind: MessageKind,

@@ -5,48 +5,48 @@ use serde::{Deserialize, Serialize};
 
 use super::{Fault, Handover};
 
-/// A sentence about the present state of the cluster, for the headline.
+/// A sentence about the current state of the cluster, for the headline.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(tag = "kind", rename_all = "camelCase", rename_all_fields = "camelCase")]
 pub enum Statement {
     /// Every node is down.
     AllDown,
-    /// Some keys cannot be written now.
+    /// Some keys are unavailable for writes.
     NotWritable {
         /// The keys: first and last of each range.
         keys: Vec<(u64, u64)>,
-        /// Why not.
+        /// The reason.
         obstacle: Obstacle,
-        /// The keys that cannot be written for another reason.
+        /// The keys that are unavailable for a different reason.
         others: Vec<(u64, u64)>,
     },
-    /// No client can reach a node that leads.
+    /// No client can reach one of the leaders.
     NoClients {
         /// The node.
         node: u16,
     },
-    /// Some keys could not be written, and all can be written again.
+    /// Some keys had a write outage, and all are writable again.
     WasNotWritable {
         /// The keys: first and last of each range.
         keys: Vec<(u64, u64)>,
-        /// How often that happened to one range since the last fault.
+        /// The largest number of outages of one range since the last fault.
         times: u32,
-        /// The longest time.
+        /// The duration of the longest outage.
         longest_ns: u64,
-        /// The nodes that lead these keys now, if they ended it.
+        /// The current leaders of these keys, if they ended the outage.
         leaders: Vec<u16>,
         /// Whether another node led before.
         is_new_leader: bool,
-        /// The node that had asked for votes in a higher term, so that the leader had to step down.
+        /// The node whose campaign in a higher term forced the leader to step down.
         deposed_by: Option<u16>,
     },
-    /// Something has failed, but every key can be written.
+    /// A fault is active, but all keys are writable.
     Harmless {
         /// What has failed.
         fault: Fault,
     },
-    /// A fault is over, and every key can be written.
+    /// A fault has ended, and all keys are writable.
     Over {
         /// What had failed.
         fault: Fault,
@@ -55,7 +55,7 @@ pub enum Statement {
     },
     /// No client has sent a request in the last second.
     Idle,
-    /// These nodes lead, and every key can be written.
+    /// These nodes lead, and all keys are writable.
     Leaders {
         /// The nodes.
         nodes: Vec<u16>,
@@ -64,21 +64,21 @@ pub enum Statement {
     },
 }
 
-/// Why a shard cannot be written.
+/// Why a shard is unavailable for writes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(tag = "kind", rename_all = "camelCase", rename_all_fields = "camelCase")]
 pub enum Obstacle {
-    /// Too few of its voters can store a write together.
+    /// The voters that can store a write and reach each other are too few for a quorum.
     NoQuorum {
         /// The voters that can.
         left: Vec<u16>,
         /// The others, and what is wrong with each.
         missing: Vec<MissingVoter>,
-        /// How many a write needs.
+        /// The size of a quorum.
         needed: usize,
     },
-    /// The leader does not do its work.
+    /// The leader cannot make progress.
     StuckLeader {
         /// The leader.
         leader: MissingVoter,
@@ -95,19 +95,19 @@ pub enum Obstacle {
         /// Its term.
         term: u64,
     },
-    /// There is a leader, and no fault is known to stop it, but it acknowledges no write.
+    /// There is a leader with no known fault, but it acknowledges no writes.
     UnconfirmedLeader {
         /// The leader.
         node: u16,
     },
-    /// There is no leader. An election starts when a timeout ends.
+    /// There is no leader. An election starts when a timeout expires.
     NoLeader {
         /// The last leader, if it has failed.
         failed: Option<u16>,
-        /// The node whose timeout probably ends first.
+        /// The node whose timeout is likely to expire first.
         next: Option<u16>,
     },
-    /// The membership changes: a write needs a majority of the old and one of the new voters.
+    /// The membership is changing: a write needs a majority of both the old and the new voters.
     JointConfiguration {
         /// The voters that cannot take part.
         missing: Vec<MissingVoter>,
@@ -132,17 +132,17 @@ pub struct MissingVoter {
 pub enum Trouble {
     /// Its node is down.
     Down,
-    /// Its node is frozen.
+    /// Its node is paused.
     Paused,
     /// It is cut off from all others.
     CutOff,
-    /// It and the others have no link in both directions.
+    /// It has no link to the others that works in both directions.
     Unreachable,
     /// Its disk is full.
     DiskFull,
     /// Its disk is stuck.
     DiskStuck,
-    /// It has no data yet, or has lost them.
+    /// It has no data yet, or has lost its data.
     NoData,
     /// It does not apply entries.
     ApplyStuck,

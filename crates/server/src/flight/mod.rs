@@ -1,7 +1,11 @@
 //! The flight recorder of a node: a file for each shard, which `shardscope incident` reads.
 //!
-//! A replica's raft stops whenever it sleeps or steps down. So this module does not wrap it, but watches the node from outside: its
-//! messages, its disk, and its status.
+//! A replica's raft stops whenever it sleeps or steps down. So this module does not wrap it, but watches the node from
+//! outside: its messages, its disk, and its status.
+//!
+//! A sleeping leader does not count as an outage, and neither does a freeze for a merge, during which raft keeps
+//! running. If a neighbour has absorbed a shard, its files show only the time until that merge. If a file cannot be
+//! written, the node logs a warning and continues.
 
 mod shard;
 
@@ -25,7 +29,8 @@ use tracing::warn;
 use crate::host::Host;
 use shard::{ShardRecorder, Unflushed};
 
-/// The shards with the lowest ids are recorded: each costs a file, and ten records a second also while it sleeps.
+/// Only `shard_a` to `shard_p` are recorded: each shard costs a file, and ten records per second even while it sleeps.
+/// A restart of placement skips up to seven of these names.
 const SHARDS_MAX: u64 = 16;
 /// Nine minutes of states, and the last 27,000 messages and batches of entries.
 const FILE_SIZE: usize = 2 << 20;
@@ -33,7 +38,7 @@ const FILE_SIZE: usize = 2 << 20;
 const REPLY_WITHIN: Duration = Duration::from_secs(1);
 const SNAPSHOT_WITHIN: Duration = Duration::from_secs(120);
 
-/// Records what a node does into its folder, until its process ends. Call it before the node starts.
+/// Records the node's activity in its folder until the process ends. Call it before the node starts.
 pub(crate) fn record(node: &Node, host: &Host, folder: &Path, raft: RaftOptions) {
     let recorder = Rc::new(NodeRecorder {
         id: node.id(),
@@ -44,7 +49,7 @@ pub(crate) fn record(node: &Node, host: &Host, folder: &Path, raft: RaftOptions)
         backlog: Cell::default(),
         slow_flushes: RefCell::default(),
     });
-    // Also the files of shards that have moved away: without new records, the process would seem to be gone.
+    // Also open the files of shards that have moved away: without new records, the process would appear to be down.
     for shard in (1..=SHARDS_MAX).map(ShardId).filter(|shard| recorder.file(*shard).exists()) {
         recorder.shards.borrow_mut().insert(shard, recorder.open(shard));
     }
@@ -64,9 +69,9 @@ struct NodeRecorder {
     id: NodeId,
     folder: PathBuf,
     shards: RefCell<BTreeMap<ShardId, ShardRecorder>>,
-    /// The requests that wait for a reply, and until when.
+    /// The requests that await a reply, with their deadlines.
     requests: RefCell<BTreeMap<CallId, (OpenRecord, Instant)>>,
-    /// What each batch contains that is not durable yet, oldest first.
+    /// The content of each batch that is not durable yet, oldest first.
     batches: RefCell<VecDeque<Option<(ShardId, Unflushed)>>>,
     /// The flush that was in progress at the last tick.
     backlog: Cell<Option<u64>>,

@@ -15,7 +15,7 @@ use shardscope_core::raft::message::Rpc;
 use shardscope_core::raft::types::{LogId, Part, Row, RowKey};
 use shardscope_core::replica::ReplicaStatus;
 
-/// The number of a node that is not known.
+/// The number for an unknown node.
 const NOBODY: u32 = u32::MAX;
 
 /// The recording of one shard on this node.
@@ -23,7 +23,7 @@ pub(super) struct ShardRecorder {
     recorder: Recorder,
     /// The number of each node in the file.
     names: BTreeMap<NodeId, u32>,
-    /// The replica on this node, and its shard as it has applied it, at the last status.
+    /// The replica on this node and its applied descriptor, as of the last status.
     replica: Option<ReplicaId>,
     descriptor: Option<Descriptor>,
     /// The last entry that is known to be durable.
@@ -59,7 +59,7 @@ impl ShardRecorder {
         node.map_or(NOBODY, |node| self.name(node))
     }
 
-    /// The node has no replica of this shard.
+    /// Records that the node has no replica of this shard.
     pub(super) fn note_absence(&mut self) {
         (self.replica, self.descriptor, self.on_disk) = (None, None, 0);
         self.recorder.record(Kind::State, State::Absent as u8, NOBODY, [0; 5], "");
@@ -76,7 +76,7 @@ impl ShardRecorder {
             self.note_members(status, options);
         }
         let Some(raft) = &status.raft else {
-            // This tells that the process runs.
+            // This record shows that the process is running.
             self.recorder.record(Kind::State, State::Starting as u8, NOBODY, [0; 5], "");
             return;
         };

@@ -60,7 +60,7 @@ fn read(format: &str, number: &str) -> Vec<Line> {
     text.lines().map(Line::parse).collect()
 }
 
-/// Compares samples of the present format with those in its list. Writes a new list only for a new number.
+/// Compares samples of the current format with those in its list. Writes a new list only for a new number.
 fn compare(format: &str, number: &str, constant: &str, samples: &[Line]) {
     let file = file(format, number);
     let found: Vec<String> = samples.iter().map(Line::print).collect();
@@ -125,8 +125,8 @@ fn frames_of_version_2_are_understood() {
     }
 }
 
-/// Given frames that a program with format 4, 5 or 6 has encoded: this version reads them, and sends that program the same bytes
-/// and no other kind of frame.
+/// Given frames that a program with format 4, 5 or 6 has encoded: this version reads them, and sends that program the
+/// same bytes and no other kind of frame.
 #[test]
 fn frames_of_versions_4_to_6_are_understood() {
     [4, 5, 6].into_iter().for_each(understand_frames);
@@ -261,7 +261,8 @@ fn decode<K, V: Serialize + DeserializeOwned + Debug>(
     }
 }
 
-/// Older formats differ in the range of client ids, and in where the file has large rows. Their rows are valid today.
+/// Older formats differ in the range of client ids, and in where the file stores large rows. Their rows are still
+/// valid.
 #[test]
 fn rows_of_all_formats_can_be_read() {
     for number in &data_formats() {
@@ -270,7 +271,7 @@ fn rows_of_all_formats_can_be_read() {
     }
 }
 
-/// The table in the documentation names the present numbers.
+/// The table in the documentation names the current numbers.
 #[test]
 fn the_documentation_names_the_formats() {
     let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/architecture.md");

@@ -1,7 +1,7 @@
 //! Creates sample values of any type that serde can deserialize, with each variant of each enum in it.
 //!
-//! A value is deserialized from nothing: [`Sampler`] answers each request for a number, a text or a variant. So no variant
-//! and no field has to be listed anywhere.
+//! A value is deserialized from nothing: [`Sampler`] answers each request for a number, a text or a variant. So no
+//! variant and no field has to be listed anywhere.
 
 use std::collections::BTreeMap;
 
@@ -81,14 +81,14 @@ impl<'c> Sampler<'c> {
         }
     }
 
-    /// Differs for all numbers of most samples, so that exchanged fields change the sample.
+    /// Returns different numbers within most samples, so that swapping two fields changes the sample.
     fn next_number(&mut self) -> u8 {
         self.numbers = (self.numbers + 1) % 100;
         (self.numbers + u8::from(std::mem::take(&mut self.repeats))) % 100
     }
 }
 
-/// The number is so great that its encoding shows the type.
+/// The number is large enough for its encoding to reveal the type.
 macro_rules! numbers {
     ($($deserialize:ident $visit:ident $type:ty;)*) => {$(
         fn $deserialize<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {

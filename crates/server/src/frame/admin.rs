@@ -51,7 +51,8 @@ pub enum AdminResponse {
     Status(ClusterStatus),
     /// Answers [`AdminRequest::AllocateSession`].
     Session(u64),
-    /// Placement has started the change. Splits and moves are durable: placement continues them after a restart.
+    /// Placement has started the change. Splits, merges and moves are durable: placement continues them after a
+    /// restart, although it may cancel a merge. A transfer is ordered once, and not stored.
     Started {
         /// The shard that a split creates.
         child: Option<ShardId>,

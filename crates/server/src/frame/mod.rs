@@ -1,6 +1,8 @@
 //! The format of everything that processes send each other over TCP.
 //!
 //! A frame is a length of four bytes, a version byte and a [`Frame`] in postcard's format.
+//!
+//! An invalid frame closes its connection, and has no other effect.
 
 pub mod admin;
 pub mod watch;
@@ -25,14 +27,15 @@ use crate::secret::Challenge;
 #[doc(hidden)]
 pub use crate::deprecated::frame::*;
 
-/// The protocol version. Processes of versions 2, 4 and 5 are understood, too (`wire/version_2.rs`, `wire/version_4.rs`), and
-/// no others.
+/// The protocol version. A process also understands version 2 (`wire/version_2.rs`) and versions 4 to 6
+/// (`wire/version_4.rs`), but no others.
 pub const VERSION: u8 = 7;
 
-/// The oldest version whose frames are decoded like today's. Later ones only add variants.
+/// The oldest version whose frames are decoded like the current ones. Later versions only add variants.
 pub(crate) const VERSION_4: u8 = 4;
 
-/// Maximum length of a frame. A snapshot is one frame, so this limits a shard to about four million keys.
+/// Maximum length of a frame. A snapshot is one frame, so this limits a shard to about four million keys, or to under
+/// three million if keys and values are near 2^64. A larger shard gets no new replicas.
 pub const FRAME_BYTES_MAX: usize = 64 << 20;
 
 /// What a process sends. The order of the variants is part of the format.
@@ -61,15 +64,14 @@ pub enum Frame {
     Watch(WatchCursor),
     /// The next part of that stream.
     WatchUpdate(WatchUpdate),
-    /// For fault tests: opens a connection that tells the process to send nothing to these endpoints, and to send to
-    /// all others again.
+    /// For fault tests: opens a connection that tells the process to drop its messages to exactly these endpoints.
     CutLinks(BTreeSet<Endpoint>),
-    /// For fault tests: opens a connection that tells the process to wait for so long before each flush of its disk.
+    /// For fault tests: opens a connection that tells the process to delay each flush of its disk by this duration.
     /// Acknowledged like [`CutLinks`](Self::CutLinks).
     SlowDisk(Duration),
     /// A part of a long frame. The parts of one frame follow each other, with short frames between them.
     Part {
-        /// The part, of the frame's encoded bytes.
+        /// A slice of the frame's encoded bytes.
         bytes: Bytes,
         /// Whether the frame is complete now.
         is_last: bool,
@@ -118,7 +120,7 @@ impl Frame {
         Ok(bytes.into())
     }
 
-    /// The length of the encoded frame, of which it needs no copy.
+    /// Computes the length of the encoded frame without allocating it.
     ///
     /// # Errors
     /// If it exceeds [`FRAME_BYTES_MAX`].

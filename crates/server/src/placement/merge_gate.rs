@@ -1,5 +1,5 @@
-//! Allows merges only when all nodes can read their entries. Any node can get a replica later, so those of the two shards are
-//! not enough.
+//! Allows merges only when all nodes can read merge entries. Any node can get a replica later, so checking the nodes of
+//! the two shards is not enough.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -18,11 +18,11 @@ const UPGRADED: &str = "nodes can merge";
 
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Knows whether all nodes can merge.
+/// Tracks whether all nodes support merges.
 pub(super) struct MergeGate {
     wire: TcpWire,
     node_count: u16,
-    /// Whether the upgrade was complete at some time. After that, a node that is down prevents no merge.
+    /// Whether the upgrade has ever been complete. After that, a node that is down does not block merges.
     was_open: Cell<bool>,
 }
 

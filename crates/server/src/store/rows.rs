@@ -17,8 +17,9 @@ use crate::pieces;
 /// Rows with up to [`SMALL_ROW_BYTES`].
 pub(super) const SMALL_ROWS: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("rows");
 
-/// All other rows, such as snapshots, in numbered pieces. Redb writes a whole page when one of its rows changes, however
-/// large the page is, so these rows must not be next to small ones. And it keeps a row that is being written in memory.
+/// All other rows, such as snapshots, in numbered pieces. Redb rewrites a whole page when one of its rows changes,
+/// however large the page is, so these rows must not be next to small ones. It also keeps a row in memory while it is
+/// being written.
 pub(super) const PIECES: TableDefinition<'_, (&[u8], u32), &[u8]> = TableDefinition::new("pieces");
 
 /// Where format 3 has its large rows, each in one piece.
@@ -112,7 +113,8 @@ fn encode_key(key: &impl Serialize) -> Vec<u8> {
     memcomparable::to_vec(key).expect("keys consist of integers and variants")
 }
 
-/// Passes each row with its encoded key to `on_row`; `None` if the row cannot be decoded. Returns the keys of large rows.
+/// Passes each row with its encoded key to `on_row`; `None` if the row cannot be decoded. Returns the keys of large
+/// rows.
 pub(super) fn read<V: DeserializeOwned>(
     database: &Database,
     mut on_row: impl FnMut(&[u8], Option<V>),
@@ -143,7 +145,7 @@ pub(super) fn read<V: DeserializeOwned>(
     Ok(large_keys)
 }
 
-/// Moves the large rows of older formats to where they are now.
+/// Moves the large rows of older formats to the current table.
 pub(super) fn migrate(transaction: &WriteTransaction) -> Result<(), Error> {
     let mut pieces = transaction.open_table(PIECES)?;
     let mut put = |key: &[u8], row: &[u8]| -> Result<(), Error> {

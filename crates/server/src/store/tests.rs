@@ -96,8 +96,8 @@ fn a_file_is_opened_by_one_process_at_a_time_and_only_by_its_owner() -> Result<(
     Ok(())
 }
 
-/// Given a file that was closed, and a copy of one that was not: redb checks only the second one. A large file records
-/// enough with each transaction.
+/// Given a file that was closed, and a copy of one that was not: redb checks only the copy. A large file needs no
+/// check, because it uses quick repair.
 #[test]
 fn a_file_is_checked_only_if_it_is_small_and_was_not_closed() -> Result<(), StoreError> {
     let folder = tempfile::tempdir().expect("a temporary folder");
@@ -130,7 +130,7 @@ fn a_file_is_checked_only_if_it_is_small_and_was_not_closed() -> Result<(), Stor
     Ok(())
 }
 
-/// Given a process that was killed while it created its file, of which redb would refuse a half: it starts again.
+/// Given a process that was killed while creating its file: it starts again, although redb refuses a half-written file.
 #[test]
 fn a_file_whose_creation_was_interrupted_is_created_again() -> Result<(), StoreError> {
     let folder = tempfile::tempdir().expect("a temporary folder");
@@ -158,7 +158,7 @@ fn numbers_are_reserved_only_once() -> Result<(), StoreError> {
     Ok(())
 }
 
-/// Given a row that gets longer and shorter, so that it has none, three or two pieces: it is read as it was written last.
+/// Given a row that grows and shrinks to zero, three and two pieces: a read returns the last value written.
 #[test]
 fn a_row_can_change_its_length() -> Result<(), StoreError> {
     let folder = tempfile::tempdir().expect("a temporary folder");
@@ -215,7 +215,8 @@ fn large_rows_of_older_formats_are_moved() -> Result<(), StoreError> {
     Ok(())
 }
 
-/// Given a file of format 1: it opens with all its rows, and gets the present format. Another owner changes nothing.
+/// Given a file of format 1: it opens with all its rows, and gets the current format. Opening it as another owner
+/// changes nothing.
 #[test]
 fn a_file_of_format_1_is_migrated() -> Result<(), StoreError> {
     let folder = tempfile::tempdir().expect("a temporary folder");

@@ -32,8 +32,8 @@ use crate::secret::{Challenge, Secret, Side};
 /// How often an idle connection sends a heartbeat.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
 
-/// A connection ends if not a single byte arrives for this long: the other process is gone or frozen. TCP alone would wait for
-/// about 15 minutes.
+/// A connection ends if not a single byte arrives for this long: the other process is gone or frozen. TCP alone would
+/// wait for about 15 minutes.
 const READ_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// An answer or an update must be sent within this time. The system's buffers hold most of them.
@@ -42,8 +42,7 @@ pub(crate) const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 /// A machine that is switched off does not refuse a connection, so connecting needs a timeout.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// How much the system may take from this process before it has sent it. A frame waits behind all of that: 100 ms at 20
-/// Mbit/s.
+/// The size of the socket's send buffer. A new frame waits behind everything in it: up to 100 ms at 20 Mbit/s.
 const SEND_BUFFER_BYTES: usize = 256 << 10;
 
 /// Why a connection ended.
@@ -67,7 +66,7 @@ pub enum CloseReason {
     /// The other process may not send this.
     #[error("{sender} may not send {what}: only {allowed} may")]
     Forbidden {
-        /// What the other process says it is.
+        /// The identity that the other process claims.
         sender: Endpoint,
         /// What it sent.
         what: &'static str,
@@ -223,8 +222,8 @@ impl Connection {
         self.send(&Frame::Heartbeat).await.err().unwrap_or(CloseReason::Answered)
     }
 
-    /// Sends the frames in `outbox` and passes received frames to `on_frame`, until the connection ends. Frames in parts
-    /// are received only if `accepts_parts`.
+    /// Sends the frames in `outbox` and passes received frames to `on_frame`, until the connection ends. Frames in
+    /// parts are received only if `accepts_parts`.
     pub(crate) async fn run(
         self,
         outbox: &Outbox,

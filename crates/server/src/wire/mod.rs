@@ -52,7 +52,8 @@ const RECONNECT_DELAY_MAX: Duration = Duration::from_millis(500);
 /// Maximum number of incoming connections. Each needs a file descriptor, and a process has 1,024 by default.
 const CONNECTIONS_MAX: usize = 800;
 
-/// Messages that are longer, by their own estimate, are encoded on another thread and sent in parts. They are snapshots.
+/// Messages whose estimated size exceeds this are encoded on another thread and sent in parts. In practice, these are
+/// snapshots.
 const LONG_MESSAGE_BYTES: u64 = 64 << 10;
 
 /// Maximum number of refusals that are logged as warnings.
@@ -101,7 +102,7 @@ struct Link {
     outbox: Rc<Outbox>,
     /// The task that owns the connection. If the other process reconnects, a new task replaces it.
     task: Rc<RefCell<Option<AbortHandle>>>,
-    /// The version of the protocol on the present connection; `None` without one.
+    /// The protocol version of the current connection; `None` without one.
     version: Rc<Cell<Option<u8>>>,
 }
 
@@ -141,8 +142,8 @@ impl TcpWire {
         self.0.links.borrow().get(&peer)?.version.get()
     }
 
-    /// Creates a link to every process, and keeps those connected that this process has to open. The others queue
-    /// messages until the other side connects.
+    /// Creates a link to every process, and maintains the connections that this process initiates. The other links
+    /// queue messages until their peer connects.
     pub fn connect(&self, addresses: &Addresses) {
         for (peer, address) in addresses.all().filter(|(peer, _)| *peer != self.0.own) {
             let link = Link::default();
@@ -166,7 +167,7 @@ impl TcpWire {
 
     async fn stay_connected(self, peer: Endpoint, address: HostPort, secret: Secret, link: Link) {
         let mut delay = RECONNECT_DELAY_MIN;
-        // A peer that stays away is logged once, and later attempts only in debug logs.
+        // An unreachable peer is logged once; later attempts appear only in debug logs.
         let mut logged = false;
         loop {
             match Connection::connect(&address, &secret).await {
@@ -358,8 +359,8 @@ fn connects_to(from: Endpoint, to: Endpoint) -> bool {
     is_client(from) || from < to
 }
 
-/// Tells the process at `address` to send nothing to the endpoints in `cut_off`, and to send to all others again. The
-/// process must run with `--breakable`.
+/// Tells the process at `address` to drop its messages to exactly the endpoints in `cut_off`. The process must run with
+/// `--breakable`.
 ///
 /// # Errors
 /// If it does not answer or refuses.

@@ -41,8 +41,8 @@ impl Outbox {
         self.not_empty.notify_one();
     }
 
-    /// Adds a frame that is so long that it is encoded only while it is being sent, such as a snapshot. Until then, it
-    /// shares its memory with the shard, but keeps what the shard has replaced.
+    /// Adds a long frame, such as a snapshot, which is encoded only while it is being sent. Until then, it shares
+    /// memory with the shard, and keeps alive any data that the shard replaces.
     pub(super) fn push_long(&self, frame: Frame, length: usize) {
         let queue = &mut *self.queue.borrow_mut();
         queue.bytes += length;

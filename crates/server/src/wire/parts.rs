@@ -30,7 +30,7 @@ const DECODING_MAX: usize = 2;
 /// Decides what a connection sends next: a short frame, or a part of a long one.
 pub(super) struct Departures<'a> {
     outbox: &'a Outbox,
-    /// The version of the other process, if it knows parts. If not, long frames are sent whole.
+    /// The version of the other process, if it supports parts. Otherwise long frames are sent whole.
     parts_version: Option<u8>,
     /// The long frame that is being sent.
     long: Option<Departing>,
@@ -210,7 +210,7 @@ mod tests {
         });
     }
 
-    /// Given a process that knows no parts: it gets the frame as a whole.
+    /// Given a process that does not support parts: it gets the whole frame at once.
     #[test]
     fn an_older_process_gets_a_long_frame_whole() {
         run(async {

@@ -2,6 +2,9 @@
 //!
 //! Every process that knows the secret can connect. These rules keep a client from giving orders, by mistake or because
 //! it runs another version.
+//!
+//! A process that breaks them is disconnected, and the log says why. They are no security boundary: anyone who knows
+//! the secret can still ask placement to split or move shards.
 
 use shardscope_core::message::Message;
 use shardscope_core::traffic::Endpoint;

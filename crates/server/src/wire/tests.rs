@@ -1,4 +1,4 @@
-//! Connections with processes that have another version, claim to be somebody else, or have stalled.
+//! Connections with processes that have another version, claim a false identity, or have stalled.
 
 use std::sync::Arc;
 
@@ -54,8 +54,8 @@ fn the_error_names_the_version_of_the_other_process() {
     });
 }
 
-/// Given a process of version 2, which closes a connection that begins with another version: this version connects again,
-/// and both understand each other.
+/// Given a process of version 2, which closes a connection that begins with another version: this version connects
+/// again, and both understand each other.
 #[test]
 fn a_process_of_version_2_is_connected_to_with_its_version() {
     block_on(async {
@@ -75,7 +75,7 @@ fn a_process_of_version_2_is_connected_to_with_its_version() {
     });
 }
 
-/// Refuses a connection that begins with the present version, and accepts the next one.
+/// Refuses a connection that begins with the current version, and accepts the next one.
 async fn accept_as_version_2(listener: TcpListener) -> Connection {
     let (mut refused, _) = listener.accept().await.expect("a connection");
     let mut first = [0; 38];
@@ -158,7 +158,7 @@ async fn send_until_closed(address: &HostPort, frames: &[Frame]) {
     while connection.receive().await.is_ok() {}
 }
 
-/// Given a node: it accepts questions of a client and no orders, and nobody can connect to it as placement.
+/// Given a node: it accepts a client's requests but not its orders, and no process can connect to it as placement.
 #[test]
 fn only_placement_gives_orders() {
     block_on(async {

@@ -1,8 +1,16 @@
-//! Version 2 of the protocol. It lets a cluster of that version be upgraded process by
-//! process.
+//! Version 2 of the protocol, for rolling upgrades from that version.
 //!
 //! The types here are those whose bytes differ. All others have the same bytes in both versions, because postcard
 //! encodes neither names nor the width of an integer.
+//!
+//! To test such an upgrade under faults, build the last commit that sends this version, and start the fault test with
+//! it:
+//!
+//! ```sh
+//! git worktree add /tmp/old 9a94c08
+//! (cd /tmp/old && cargo build --profile swarm -p shardscope-server)
+//! cargo xtask torture --seconds 600 --clients 24 --upgrade-from /tmp/old/target/swarm/shardscope-server
+//! ```
 
 use bytes::Bytes;
 use openraft::raft::{SnapshotResponse, TransferLeaderResponse, VoteResponse};
@@ -85,9 +93,9 @@ fn translate<P: Into<Q>, Q>(envelope: Envelope<P>) -> Envelope<Q> {
     Envelope { id, from, to, shard, sent, due, call, in_reply_to, payload }
 }
 
-/// The answer to a message that this version does not have, if its sender waits for one.
+/// The reply to a message that this version does not have, if its sender waits for one.
 ///
-/// That is only the health check. While a node of this version is connected, its replicas count as healthy.
+/// This applies only to the health check. While a node of this version is connected, its replicas count as healthy.
 pub(super) fn answer_for_peer(
     envelope: &Envelope<message::Message>,
 ) -> Option<Envelope<message::Message>> {
@@ -99,8 +107,8 @@ pub(super) fn answer_for_peer(
     Some(Envelope { in_reply_to: envelope.call, ..answer })
 }
 
-/// A client's process is known to nodes of this version under an id that it shares with others. Their answers arrive
-/// nevertheless, because they name the request.
+/// Nodes of this version know a client's process by an id that it shares with others. Their replies still arrive,
+/// because they name the request.
 fn with_short_id(endpoint: Endpoint) -> Endpoint {
     match endpoint {
         Endpoint::Client(ClientId(id)) if id > CLIENT_ID_MAX => {
@@ -145,7 +153,7 @@ enum Message {
     Wake,
 }
 
-/// Today's replies have `Healthy` before `Gone`.
+/// The current version has `Healthy` before `Gone`.
 #[derive(Clone, Serialize, Deserialize)]
 enum RaftReply {
     Append(AppendEntriesResponse),
@@ -168,7 +176,7 @@ enum OrderReply {
     Refused(Refusal),
 }
 
-/// Today's refusals have `Stalled` before `Behind`.
+/// The current version has `Stalled` before `Behind`.
 #[derive(Clone, Serialize, Deserialize)]
 enum Refusal {
     NoQuorum { live: u16, voters: u16 },
@@ -179,7 +187,7 @@ enum Refusal {
     ChangePending,
 }
 
-/// Today's heartbeats also report the load of followers, and what does not work.
+/// The current version also reports the load of followers, and faults.
 #[derive(Clone, Serialize, Deserialize)]
 struct Heartbeat {
     min_replica_id: ReplicaId,

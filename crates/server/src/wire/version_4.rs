@@ -1,4 +1,9 @@
-//! Versions 4 to 6 of the protocol. Their frames are those of today, with another version byte and without the newer variants.
+//! Versions 4 to 6 of the protocol. Their frames are the current ones, with another version byte and without the newer
+//! variants.
+//!
+//! A cluster with mixed versions is less available in two ways. A sleeping shard can take an election timeout to wake
+//! while its leader is upgraded and its followers are not. And while a shard has nodes of version 2 or 4, its leader
+//! does not transfer leadership when it is slow or when placement cannot reach it.
 
 use bytes::Bytes;
 use shardscope_core::event::EntryKind;
@@ -15,7 +20,7 @@ const HAND_OVERS_SINCE: u8 = 5;
 /// The first version with merges.
 pub(crate) const MERGES_SINCE: u8 = 6;
 
-/// Whether `frame` is newer than `version`. The sender of such a message does without an answer.
+/// Whether `frame` is newer than `version`. The sender of such a message gets no reply.
 pub(super) fn lacks(version: u8, frame: &Frame) -> bool {
     (version < HAND_OVERS_SINCE && is_about_hand_overs(frame))
         || (version < MERGES_SINCE && is_about_merges(frame))

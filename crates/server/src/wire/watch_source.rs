@@ -1,8 +1,8 @@
 //! Streams the events and the status of a process to those who watch it, such as the live page.
 //!
 //! A watcher connects with the cluster's secret and sends a [`WatchCursor`]. The process sends a [`WatchUpdate`] as
-//! soon as it has new events, and at least five times per second. It disconnects a watcher that reads nothing or sends no
-//! heartbeats.
+//! soon as it has new events, and at least five times per second. It disconnects a watcher that reads nothing or sends
+//! no heartbeats.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -16,7 +16,7 @@ use crate::frame::watch::{ProcessStatus, SentTotals, WatchCursor, WatchUpdate};
 
 /// Maximum delay of an event.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
-/// Maximum time between two updates, also without new events.
+/// Maximum time between two updates, even without new events.
 const UPDATE_INTERVAL: Duration = Duration::from_millis(200);
 /// Maximum number of events in one update: about 0.1 s of a busy node. The next update follows at once.
 const EVENTS_MAX: usize = 4_096;

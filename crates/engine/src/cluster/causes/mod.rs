@@ -27,15 +27,14 @@ use crate::trace::EVENTS_KEPT;
 use crate::traffic::{Endpoint, MessageKind};
 use crate::view::{CauseView, Fault};
 
-/// Longest chain of causes.
+/// Maximum length of a chain of causes.
 pub const CAUSES_MAX: usize = 64;
 /// Maximum number of steps that are remembered. Most steps record events, so they reach about as far back as the
 /// trace.
 const STEPS_MAX: usize = EVENTS_KEPT;
-/// A longer sleep does not stand for work in progress: it is a timeout or a client's pause, where a
-/// chain starts.
+/// A longer sleep is not work in progress, but a timeout or a client's pause. A chain starts there.
 const WORK_MAX: Duration = Duration::from_millis(20);
-/// A shorter sleep only lets other tasks run.
+/// A shorter sleep only yields to other tasks.
 const YIELD_MAX: Duration = Duration::from_micros(10);
 
 /// The start of each step whose events the trace still keeps.
@@ -52,11 +51,11 @@ pub(super) struct StepStart {
     pub(super) trigger: Trigger,
     /// The numbers of the timers that the step created: the first one, and the one after the last.
     pub(super) created: (u64, u64),
-    /// The number of the last timer so far with which a node served a request.
+    /// The number of the latest timer with which a node served a request.
     pub(super) serving_timer: u64,
 }
 
-/// What a step began with.
+/// What triggered a step.
 #[derive(Clone, Copy)]
 pub(super) enum Trigger {
     /// The start of the run.
@@ -67,16 +66,16 @@ pub(super) enum Trigger {
     Sleep(u64),
     /// The end of a flush, or the arrival of a message: the number of its timer.
     Work(u64),
-    /// A timer of another runtime. Nobody knows which step created it.
+    /// A timer of another runtime. The step that created it is unknown.
     Foreign,
 }
 
 /// What caused a step, and the event that caused that; `None` if the chain starts here.
 struct Cause {
-    /// Empty if the step only let other tasks run.
+    /// Empty if the step only yielded to other tasks.
     text: String,
     before: Option<u64>,
-    /// Whether a node finished serving a request. It serves its clients one after the other.
+    /// Whether a node finished serving a request. A node serves one client at a time.
     is_turn: bool,
 }
 
@@ -103,7 +102,7 @@ impl StepStarts {
         self.0.push_back(start);
     }
 
-    /// The timer with this number, which has just fired, stood for one of another runtime.
+    /// Marks the timer that has just fired as a stand-in for a timer of another runtime.
     pub(super) fn mark_foreign(&mut self, timer: u64) {
         if let Some(last) = self.0.back_mut()
             && matches!(last.trigger, Trigger::Sleep(fired) if fired == timer)
@@ -132,16 +131,15 @@ impl StepStarts {
 }
 
 impl RunLog {
-    /// The causes of an event, the nearest first. The last one started the chain, unless the trace
-    /// no longer keeps it. Only the latest events have causes: to ask about an older event, seek to
-    /// it first.
+    /// The causes of an event, the most direct one first. The last one started the chain, unless the trace has already
+    /// dropped the start. Only recent events have causes: to ask about an older event, seek to it first.
     #[must_use]
     pub fn causes_of(&self, event: u64) -> Vec<CauseView> {
         let mut causes: Vec<CauseView> = Vec::new();
         let mut origin = None;
         let mut next = self.kept_event(event);
         let is_major = next.as_ref().is_some_and(|event| event.kind.is_major());
-        // A timer leads to the first event of a step, which can be about any shard.
+        // A timer leads to the first event of a step, which may concern any shard.
         let (mut shard, mut is_after_timer) = (None, false);
         while let Some(effect) = next.take()
             && causes.len() < CAUSES_MAX
@@ -165,7 +163,7 @@ impl RunLog {
             }
             if let Some(outside) = self.outside_event(start, &first, &effect) {
                 let is_named = outside == causes.last().map_or(event, |last| last.seq);
-                // In a recording, the other events of the step only happened at the same time.
+                // In a recording, the other events of the step are merely simultaneous.
                 if !is_named && !self.is_recorded {
                     self.go_to_origin(outside, &mut causes);
                 }
@@ -178,7 +176,7 @@ impl RunLog {
             {
                 origin = origin.or_else(|| self.oldest_request(node, first.seq));
             }
-            // Work can join a flush that began earlier, for something else.
+            // Work can join a flush that unrelated work started earlier.
             let is_flush = matches!(start.trigger, Trigger::Work(_)) && !is_message;
             if is_flush || is_turn {
                 before = before.and_then(|before| self.work_of_shard(before, &first, shard));
@@ -201,7 +199,8 @@ impl RunLog {
         causes
     }
 
-    /// What started `effect` directly, whatever began its step: a client, a command for placement, or a leader.
+    /// The direct initiator of `effect`, regardless of what triggered its step: a client, a command for placement, or a
+    /// leader.
     fn start_of_chain(&self, start: StepStart, first: &Event, effect: &Event) -> Option<CauseView> {
         if let Some(invoked) = self.started_operation(effect, first) {
             // `load on` and the first phase only start the clients, which choose their own operations.
@@ -218,8 +217,8 @@ impl RunLog {
         Some(view(effect, format!("{node} had decided to hand over")))
     }
 
-    /// The fault, or end of a fault, that led to `effect` in a step without a command. The chain ends there, because the events do not
-    /// say why it happened: a test can plan a crash, but a node can also stop by itself.
+    /// The fault, or end of a fault, that led to `effect` in a step without a command. The chain ends there, because
+    /// the events do not say why it happened: a test can plan a crash, but a node can also stop by itself.
     fn outside_event(&self, start: StepStart, first: &Event, effect: &Event) -> Option<u64> {
         let is_ordered = matches!(start.trigger, Trigger::Start | Trigger::Command(_));
         if is_ordered || !is_from_outside(&first.kind) {
@@ -240,7 +239,7 @@ impl RunLog {
         Some(event)
     }
 
-    /// Why a step took place that began with the event `first`, and led to `effect`. The chain is about `shard`.
+    /// The cause of the step that began with the event `first` and led to `effect`. The chain concerns `shard`.
     fn cause(
         &self,
         start: StepStart,
@@ -256,7 +255,7 @@ impl RunLog {
         if matches!(start.trigger, Trigger::Sleep(_))
             && let Some(order) = self.answered_order(effect)
         {
-            // The timeout of an order starts again whenever the replica changes, so its timer says nothing.
+            // An order's timeout restarts whenever the replica changes, so its timer does not show the cause.
             let took = format_duration(first.time.since(order.time));
             return Cause::after(format!("{actor} had waited for {took}"), Some(order.seq));
         }
@@ -323,7 +322,7 @@ impl RunLog {
         invoked.filter(|seq| *seq >= first.seq).and_then(|seq| self.kept_event(seq))
     }
 
-    /// Why a sleep that took this long ended in `effect`.
+    /// Explains why a sleep of length `took` ended in `effect`.
     fn timeout(&self, first: &Event, effect: &Event, took: Duration) -> Cause {
         use EventKind as E;
         match effect.kind {
@@ -358,7 +357,7 @@ impl RunLog {
         }
     }
 
-    /// The last kept event before number `before` for which `is_it` holds. The search goes backwards.
+    /// The last retained event before number `before` that matches `is_it`. The search goes backwards.
     fn last_event(&self, before: u64, mut is_it: impl FnMut(&EventKind) -> bool) -> Option<u64> {
         self.trace.last_match(before, &mut |event| is_it(&event.kind))
     }
@@ -394,7 +393,7 @@ impl RunLog {
         self.trace.since(seq.checked_sub(1)?, 1).pop().filter(|event| event.seq == seq)
     }
 
-    /// The event with which a message was sent that was delivered by event `delivered`.
+    /// The event that sent the message which the event `delivered` delivered.
     fn sending_event(&self, mut message: u64, delivered: u64) -> Option<u64> {
         self.last_event(delivered, |kind| match *kind {
             EventKind::MessageSent { id, .. } => id == message,
@@ -446,7 +445,7 @@ fn format_duration(duration: Duration) -> String {
     }
 }
 
-/// Whether nothing in the cluster causes such an event, but somebody who tests it, or the world around it.
+/// Whether such an event comes from outside the cluster: from a test, or from the environment.
 fn is_from_outside(kind: &EventKind) -> bool {
     use EventKind as E;
     let is_end = matches!(
@@ -476,7 +475,7 @@ fn is_campaign(kind: &EventKind) -> bool {
     )
 }
 
-/// Whether this only had to wait for its step: a reply to a client, or what placement does next.
+/// Whether the event was merely waiting for its step: a reply to a client, or placement's next action.
 fn only_waited(kind: &EventKind) -> bool {
     matches!(kind, EventKind::MessageSent { reply: true, to: Endpoint::Client(_), .. })
         || is_of_placement(kind)

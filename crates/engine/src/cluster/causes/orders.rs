@@ -1,7 +1,7 @@
 //! Finds the step of placement that an event carries out, and the command that asked for that step.
 //!
-//! Orders overlap, and replicas apply their entries late. So the latest order is often the wrong one: an order must name
-//! the same change as the event.
+//! Orders overlap, and replicas apply their entries late. So the latest order is often the wrong one: an order must
+//! name the same change as the event.
 
 use super::{RunLog, StepStart, Trigger};
 use crate::command::Command;
@@ -10,7 +10,7 @@ use crate::id::{NodeId, ShardId};
 use crate::traffic::Endpoint;
 
 impl RunLog {
-    /// The event of placement that `effect` follows from.
+    /// The placement event that led to `effect`.
     pub(super) fn order_for(&self, effect: &Event) -> Option<u64> {
         use EventKind as E;
         use PlacementStep as S;
@@ -87,14 +87,14 @@ impl RunLog {
         self.kept_event(self.answered_request(effect)?)
     }
 
-    /// The leader that starts a transfer with `effect`, if nobody has ordered that. No event shows why it does.
+    /// The leader that starts an unordered transfer with `effect`. No event records its reason.
     pub(super) fn hands_over_by_itself(&self, effect: &Event, first: &Event) -> Option<NodeId> {
         let EventKind::TransferStarted { node, .. } = effect.kind else { return None };
         let follows_message = matches!(first.kind, EventKind::MessageDelivered { .. });
         (follows_message && self.order_for(effect).is_none()).then_some(node)
     }
 
-    /// The index and the step of the latest unfinished command that asks for the step of placement in `effect`.
+    /// The index and the step of the latest unfinished command that requested the placement step in `effect`.
     pub(super) fn command_for(&self, effect: &Event) -> Option<(usize, StepStart)> {
         use EventKind as E;
         let E::PlacementStep { shard, ref step } = effect.kind else { return None };
@@ -116,7 +116,7 @@ impl RunLog {
         self.starts.0.iter().rev().filter(|start| start.event <= effect.seq).find_map(|start| {
             let Trigger::Command(index) = start.trigger else { return None };
             let command = &self.commands.get(index)?.command;
-            // If the trace no longer keeps that time, it may have lost the command's end too.
+            // If the trace has dropped that period, it may have dropped the command's end too.
             let is_it = asks_for(command, shard, step)
                 && self.kept_event(start.event).is_some()
                 && end_of(command) < Some(start.event);
@@ -132,7 +132,7 @@ impl RunLog {
         self.last_step(shard, first?, &changes_members)
     }
 
-    /// The role that a replica had before it got a new one with `effect`.
+    /// The role that a replica had before `effect` changed it.
     fn role_before(&self, effect: &Event) -> Option<Role> {
         let role = |kind: &EventKind| match *kind {
             EventKind::RoleChanged { shard, replica, role, .. } => Some(((shard, replica), role)),
@@ -155,7 +155,7 @@ impl RunLog {
         })
     }
 
-    /// Whether placement still works on what it began with the event `at`. A transfer ends with an election.
+    /// Whether placement is still working on what it began with the event `at`. A transfer ends with an election.
     fn is_open(&self, shard: ShardId, at: u64, before: u64) -> bool {
         let is_transfer = matches!(
             self.kept_event(at).map(|event| event.kind),
@@ -168,7 +168,8 @@ impl RunLog {
             && (!is_transfer || self.last_transfer_end(shard, None, before) < Some(at))
     }
 
-    /// When this node, or any, last became the leader, or a transfer to it was last refused or given up.
+    /// When the last transfer to this node, or to any node, ended: it became the leader, or the transfer was refused or
+    /// abandoned.
     fn last_transfer_end(&self, shard: ShardId, to: Option<NodeId>, before: u64) -> Option<u64> {
         self.last_event(before, |kind| match *kind {
             EventKind::RoleChanged { shard: of, node, role: Role::Leader, .. }
@@ -184,7 +185,7 @@ impl RunLog {
         })
     }
 
-    /// When placement last ended its work on a shard.
+    /// When placement last finished its work on a shard.
     fn last_target_reached(&self, shard: ShardId, before: u64) -> Option<u64> {
         self.last_event(
             before,

@@ -15,7 +15,7 @@ impl RunLog {
         use EventKind as E;
         if matches!(first.kind, E::MessageDelivered { from: Endpoint::Placement, reply: false, .. })
         {
-            // What a node does at once when it gets an order comes from that order.
+            // A node's immediate reaction to an order is caused by that order.
             return Some(first.seq);
         }
         if let Some(order) = self.order_for(effect) {
@@ -115,9 +115,9 @@ impl RunLog {
         self.origin_of_entry(&self.kept_event(change)?)
     }
 
-    /// Where the work began that waited for a timer of its node. The step with the event `created` made that timer, and
-    /// the step with the event `fired` ended it. All shards of a node share its disk: if the timer was made for another
-    /// shard, this is the last major event or message of the cluster that the node had for `shard`.
+    /// The origin of work that waited for a timer of its node. The step with the event `created` created the timer, and
+    /// the step with the event `fired` fired it. All shards of a node share its disk, so the timer may belong to
+    /// another shard. The origin is then the node's last major event or internal message for `shard`.
     pub(super) fn work_of_shard(
         &self,
         created: u64,
@@ -143,7 +143,7 @@ impl RunLog {
         })
     }
 
-    /// The campaign for the term that a replica follows from `effect` on, unless the replica has seen that term before.
+    /// The campaign for the term that a replica adopts with `effect`, unless the replica has seen that term before.
     fn campaign_for(&self, effect: &Event) -> Option<u64> {
         use EventKind as E;
         let E::RoleChanged { node, shard, term, .. } = effect.kind else { return None };
@@ -163,7 +163,7 @@ impl RunLog {
         rival.is_none().then_some(last)
     }
 
-    /// The first message that brought a follower the term of this campaign, if it came from the candidate.
+    /// The first message that told a follower the term of this campaign, if it came from the candidate.
     pub(super) fn news_of_campaign(&self, effect: &Event, campaign: u64) -> Option<u64> {
         use EventKind as E;
         let E::RoleChanged { node, shard, .. } = effect.kind else { return None };
@@ -177,7 +177,8 @@ impl RunLog {
         first.filter(|at| *at < effect.seq)
     }
 
-    /// The arrival of the transfer that a replica follows when it campaigns. It first waits for the leader's last entries.
+    /// The arrival of the leader transfer that made a replica campaign. The replica first waits for the leader's last
+    /// entries.
     fn offered_leadership(&self, node: NodeId, shard: ShardId, before: u64) -> Option<u64> {
         use EventKind as E;
         use MessageKind::{PreVote, Transfer};
@@ -214,8 +215,8 @@ impl RunLog {
         })
     }
 
-    /// The proposal of the merge's step that `effect` applies. A replica that lags applies it after later steps were proposed, so
-    /// the search begins where the entry was first applied.
+    /// The proposal of the merge's step that `effect` applies. A replica that lags applies it after later steps were
+    /// proposed, so the search begins where the entry was first applied.
     fn merge_proposal(&self, effect: &Event) -> Option<u64> {
         use EventKind as E;
         let entry = |kind: &EventKind| match *kind {
@@ -233,7 +234,8 @@ impl RunLog {
         )
     }
 
-    /// The origin of the entry that a leader sends with event `sent`: of the one that it applies next.
+    /// The origin of the entry that a leader sends with the event `sent`. This is taken to be the next entry that it
+    /// applies.
     fn appended(&self, shard: ShardId, node: NodeId, sent: u64) -> Option<u64> {
         let applied = self.trace.first_match(sent, &mut |Event { kind, .. }| {
             let is_entry = matches!(kind, EventKind::WriteApplied { .. }) || changes_shard(kind);
@@ -242,7 +244,7 @@ impl RunLog {
         self.origin_of_entry(&self.kept_event(applied?)?).filter(|began| *began < sent)
     }
 
-    /// The client's request that has waited longest for an answer of this node.
+    /// The client request that has waited longest for this node's reply.
     pub(super) fn oldest_request(&self, node: NodeId, before: u64) -> Option<u64> {
         let mut waiting: Vec<(Endpoint, u64)> = Vec::new();
         self.trace.for_each_since(0, |event| match event.kind {

@@ -1,7 +1,7 @@
 //! Finds the fault that silenced a node, when a follower campaigns or a leader steps down.
 //!
-//! The latest fault is often the wrong one: it can be over, harmless, or in another shard. So the search begins with the
-//! first message that did not get through, and only a fault that explains the fate of that message counts.
+//! The latest fault is often the wrong one: it can be over, harmless, or in another shard. So the search begins with
+//! the first message that did not get through, and only a fault that explains the fate of that message counts.
 
 use std::time::Duration;
 
@@ -11,10 +11,10 @@ use crate::id::{NodeId, ShardId};
 use crate::runtime::{Time, nanos};
 use crate::traffic::{Endpoint, MessageKind, Traffic};
 
-/// Messages that were sent before a fault still arrive for about this long.
+/// Messages that were sent before a fault keep arriving for about this long.
 const LAST_ARRIVALS: Duration = Duration::from_millis(100);
 
-/// A time in which a node got nothing from a peer in a shard.
+/// An interval in which a node received nothing from a peer in one shard.
 #[derive(Clone, Copy)]
 struct Silence {
     node: NodeId,
@@ -22,7 +22,7 @@ struct Silence {
     shard: ShardId,
     /// The number and the time of the peer's last message.
     heard: (u64, Time),
-    /// The number of the event with which the node gave up.
+    /// The number of the event at which the node stopped waiting.
     until: u64,
 }
 
@@ -45,7 +45,7 @@ impl RunLog {
         Cause::after(text, self.fault_of_last_voter(node, shard, first.seq))
     }
 
-    /// The fault that silenced the last of the voters who no longer answer a leader.
+    /// The fault that most recently silenced one of a leader's voters.
     fn fault_of_last_voter(&self, node: NodeId, shard: ShardId, until: u64) -> Option<u64> {
         let (mut peers, mut fault) = (Vec::new(), None);
         self.trace.last_match(until, &mut |event| {
@@ -71,7 +71,7 @@ impl RunLog {
         fault
     }
 
-    /// Why a replica found that its shard has no leader.
+    /// Why a replica concluded that its shard has no leader.
     pub(super) fn election_timeout(&self, node: NodeId, shard: ShardId, first: &Event) -> Cause {
         use EventKind as E;
         let heard = self.trace.last_match(first.seq, &mut |event| {
@@ -117,7 +117,7 @@ impl RunLog {
         self.last_change_of_role(node, shard, before).as_ref().map(role_after)
     }
 
-    /// The event with which a replica last got a role, or began to transfer its leadership.
+    /// The last event that changed a replica's role, or started a transfer of its leadership.
     fn last_change_of_role(&self, node: NodeId, shard: ShardId, before: u64) -> Option<Event> {
         // The trace keeps major events for longer than the others.
         self.trace.last_major(before, &|kind| {
@@ -126,7 +126,8 @@ impl RunLog {
         })
     }
 
-    /// The fault with which a silence began: it stopped the peer, or a message. `node_leads` says who sends the requests.
+    /// The fault that started a silence by stopping the peer or a message. `node_leads` says which side sends the
+    /// requests.
     fn fault_of(&self, silence: Silence, node_leads: bool) -> Option<u64> {
         use EventKind as E;
         let Silence { node, peer, shard, heard: (heard, heard_at), until } = silence;
@@ -199,7 +200,7 @@ impl RunLog {
         };
         let is_on_link = |from, to| (from, to) == (own.from, own.to);
         self.trace.last_match(end.map_or(until, |end| end.seq + 1), &mut |event| {
-            // The message before this one got through, so a fault that delays it began in between.
+            // The previous message got through, so any fault that delays this one began between the two.
             let is_new =
                 event.time + LAST_ARRIVALS >= heard_at && event.time <= sent.time + LAST_ARRIVALS;
             match (reason, &event.kind) {
@@ -219,7 +220,7 @@ impl RunLog {
     }
 }
 
-/// The role of a replica after it got one, or began to transfer its leadership.
+/// The role of a replica after a role change, or after the start of a leader transfer.
 fn role_after(change: &Event) -> Role {
     match change.kind {
         EventKind::RoleChanged { role, .. } => role,
