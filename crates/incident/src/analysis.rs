@@ -1,4 +1,4 @@
-//! What the recordings of a group tell together: observations, outages with their likely causes, and what is missing.
+//! The analysis of a group's recordings: observations, outages with their likely causes, and notes on missing data.
 
 use std::collections::BTreeMap;
 
@@ -14,16 +14,16 @@ use crate::text::{list, time_of_day};
 use crate::timeline::{Membership, NOTABLE_NS, Timeline};
 use crate::{same_group, window};
 
-/// The most node names that fit in a file.
+/// The maximum number of node names in a file.
 const NAMES_MAX: usize = 48;
-/// The position in a record that names no node.
+/// The peer index of a record that refers to no node.
 const NOBODY: usize = 255;
 
-/// What several recordings tell together. Times are in nanoseconds since [`start_ns`](Self::start_ns).
+/// The findings from the merged recordings of a group. Times are in nanoseconds since [`start_ns`](Self::start_ns).
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Analysis {
-    /// The time 0 of all others, in nanoseconds since 1970.
+    /// The origin of all other times, in nanoseconds since the Unix epoch.
     pub start_ns: u64,
     /// How long the recordings are.
     pub length_ns: u64,
@@ -31,31 +31,33 @@ pub struct Analysis {
     pub group: Option<String>,
     /// All nodes that the recordings mention.
     pub nodes: Vec<RecordedNode>,
-    /// What the records show, in the order of time.
+    /// What the records show, sorted by time.
     pub observations: Vec<Observation>,
-    /// When no write completed. The first one is the time until a write first could, which is usually just the first election.
+    /// The intervals in which no write completed. The first one lasts until writes were first possible, and is usually
+    /// just the first election.
     pub outages: Vec<WriteOutage>,
     /// How much of the safety properties could be checked.
     pub checks: SafetyChecks,
-    /// What the recordings lack, and how far their clocks were apart, in sentences.
+    /// Notes on missing data and on clock offsets.
     pub notes: Vec<String>,
     /// The nodes whose files end early without an observation that explains it, and when.
     pub(crate) early_ends: Vec<(NodeId, u64)>,
     pub(crate) memberships: Vec<Membership>,
-    /// Shorter outages are not found while no entries wait.
+    /// The shortest outage that can be detected while no entries are waiting.
     pub(crate) patience_ns: u64,
 }
 
 impl Analysis {
-    /// Reads the recordings of several nodes of one group, each of another node.
+    /// Analyses the recordings of a group, one for each node.
     ///
     /// # Errors
-    /// With a sentence, if nothing is recorded, if two recordings are of the same node, or if they are of different groups.
+    /// If nothing is recorded, if two recordings are from the same node, or if they are from different groups.
     pub fn new(recordings: Vec<Recording>) -> Result<Self, String> {
         Ok(Self::and_then(recordings, true, |_, _| ())?.0)
     }
 
-    /// Like [`new`](Self::new), and passes the result to `then`, with all records. There, nodes are displayed with their names.
+    /// Like [`new`](Self::new), but also passes the result and all records to `then`. Inside `then`, nodes are
+    /// displayed with their names.
     pub(crate) fn and_then<T>(
         recordings: Vec<Recording>,
         checks_group: bool,
@@ -177,7 +179,8 @@ impl Analysis {
         self.notes.append(&mut notes);
     }
 
-    /// Notes how many writes each node has refused in each outage. At other times, it only sends clients on to the leader.
+    /// Notes how many writes each node refused during outages. At other times, a refusal only redirects a client to the
+    /// leader.
     fn note_refused_writes(&mut self, timeline: &Timeline<'_>) {
         let mut counts: BTreeMap<NodeId, u64> = BTreeMap::new();
         for outage in self.outages.iter().filter(|outage| outage.leader_before.is_some()) {

@@ -2,31 +2,32 @@
 
 use shardscope_runtime::id::NodeId;
 
-/// Why an outage happened. The numbers are positions in [`Analysis::observations`](crate::Analysis::observations).
+/// Why an outage happened. The numbers are indexes into [`Analysis::observations`](crate::Analysis::observations).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Explanation {
-    /// What it began with.
+    /// What started the outage.
     pub cause: Cause,
-    /// Other observations that together left no majority for a part of it.
+    /// Other observations that together prevented a majority for part of the outage.
     pub prolonged_by: Vec<usize>,
 }
 
-/// What an outage began with.
+/// What started an outage.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 #[allow(missing_docs, reason = "each variant says what its fields are")]
 pub enum Cause {
-    /// The records do not tell.
+    /// The records show no cause.
     #[default]
     Unknown,
-    /// This happened to the leader.
+    /// This fault hit the leader.
     Leader(usize),
-    /// Together, these kept the leader from a majority; or all nodes, if none had led.
+    /// Together, these faults cost the leader its majority. If there was no leader, they kept every node from getting
+    /// one.
     NoMajority(Vec<usize>),
     /// The leader stepped down, because another node had called an election in this term.
     Election { node: NodeId, term: u64 },
-    /// The leader asked this node to take over.
+    /// The leader transferred its leadership to this node.
     Transfer { node: NodeId },
     /// The leader was removed from the voters.
     Removed,

@@ -1,8 +1,13 @@
-//! Aligns the clocks of the machines by what must have happened in order.
+//! Aligns the clocks of the nodes, using the causal order of requests.
 //!
-//! A follower stores entries after its leader has sent them, and before the leader gets the answer. So each such request limits the
-//! difference of two clocks from both sides. The narrowest limits within some seconds are a fraction of a millisecond apart. Between two
-//! such periods, the difference changes evenly, because a clock that is too fast stays so.
+//! A follower stores entries after its leader has sent them, and before the leader gets the response. So each such
+//! request bounds the offset between two clocks from both sides, to within a round trip. On a local network, the
+//! tightest bounds within a few seconds are usually less than a millisecond apart. Between two such periods the offset
+//! is interpolated linearly, because clocks drift at a steady rate. A note reports an offset or an uncertainty of more
+//! than 10 ms.
+//!
+//! Events stay in order even if a system clock is changed. If that happens while all nodes are down, the clocks of most
+//! nodes determine the length of the downtime.
 
 use std::collections::BTreeMap;
 
@@ -12,32 +17,32 @@ use shardscope_runtime::time_text::span;
 
 use crate::sources::{Process, Source, Sources};
 
-/// The period in which the narrowest limits count.
+/// The length of the periods in which the tightest bounds are chosen.
 const PERIOD_NS: u64 = 10_000_000_000;
 
-/// A smaller difference of two clocks is not worth a word.
+/// A smaller clock offset is not reported.
 const NOTABLE_NS: u64 = 10_000_000;
 
-/// Limits that are further apart say little about the difference of two clocks.
+/// Bounds further apart than this say little about a clock offset.
 const WIDE_NS: u64 = 100_000_000;
 
-/// A clock that differs by more from one process to the next was set.
+/// If a node's clock offset changes by more than this across a restart, the clock was set.
 const SET_NS: u128 = 250_000_000;
 
-/// Two clocks drift apart by at most this part of the time.
+/// Two clocks drift apart by at most the elapsed time divided by this.
 const DRIFT_DIVISOR: u64 = 1_000;
 
-/// What a request makes its receiver record: node, whether it is a vote, term, and the last entry or the candidate. The receiver may have
-/// had the first entries before.
+/// What a request makes its receiver record: node, whether it is a vote, term, and the last entry or the candidate. The
+/// receiver may have had the first entries before.
 type Effect = (NodeId, bool, u64, u64);
 
 /// When a node did something: the start of its process, and the time by its own clock.
 pub(crate) type Done = (u16, u64);
 
-/// When nodes did what requests had asked for.
+/// The times at which receivers carried out requests.
 pub(crate) struct Effects {
     done: BTreeMap<Effect, Vec<Done>>,
-    /// How often it was asked for.
+    /// The number of requests for each effect.
     requests: BTreeMap<Effect, usize>,
 }
 
@@ -95,7 +100,7 @@ fn effect_of(source: &Source, record: &Record) -> Option<Effect> {
     }
 }
 
-/// What the time of one process minus that of another one can be, in a period.
+/// Bounds on the clock offset between two processes, in one period.
 #[derive(Clone, Copy)]
 struct Limits {
     low: i64,
@@ -105,31 +110,32 @@ struct Limits {
 }
 
 impl Limits {
-    /// The likeliest difference. If a slow answer leaves wide limits, clocks that agree are likelier than the middle.
+    /// The most likely offset. If a slow response leaves wide bounds that include zero, zero is more likely than their
+    /// midpoint.
     fn guess(&self) -> i64 {
         let is_wide = self.high.abs_diff(self.low) > WIDE_NS;
         let may_agree = (self.low..=self.high).contains(&0);
         if is_wide && may_agree { 0 } else { self.low.midpoint(self.high) }
     }
 
-    /// By how much the guess can be wrong.
+    /// The maximum error of the guess.
     fn error(&self) -> u64 {
         self.guess().abs_diff(self.low).max(self.guess().abs_diff(self.high))
     }
 
-    /// Whether both can be right, if the clocks drift.
+    /// Whether both bounds can hold, allowing for drift.
     fn agrees_with(&self, other: &Self) -> bool {
         let drift = (self.at.0.abs_diff(other.at.0) / DRIFT_DIVISOR).saturating_add(NOTABLE_NS);
         self.low.max(other.low) <= self.high.min(other.high).saturating_add_unsigned(drift)
     }
 }
 
-/// How to get from a process's time to that of another one.
+/// Converts the times of one process to those of another.
 #[derive(Default)]
 struct Clock {
-    /// `None` if it leads to the clock that all times have.
+    /// The process to convert to; `None` for the common clock.
     to: Option<Process>,
-    /// What to add at some moments, in order. Between them, it changes evenly.
+    /// The offsets at some points in time, sorted. They are interpolated linearly.
     offsets: Vec<(u64, i64)>,
 }
 
@@ -152,12 +158,12 @@ impl Clock {
 /// The clocks of all processes.
 pub(crate) struct Clocks {
     of: BTreeMap<Process, Clock>,
-    /// What is known about them, in sentences.
+    /// Notes on the offsets, for the report.
     pub(crate) notes: Vec<String>,
 }
 
 impl Clocks {
-    /// A time of a process by the clock that all of them share.
+    /// Converts a time of a process to the common clock.
     pub(crate) fn time(&self, process: Process, time_ns: u64) -> u64 {
         let (mut time_ns, mut next) = (time_ns, self.of.get(&process));
         while let Some(clock) = next {
@@ -174,7 +180,7 @@ impl Clocks {
             let with = limits.iter().filter(|((a, b), _)| [a, b].contains(&process));
             with.map(|(_, periods)| periods.len()).sum::<usize>()
         };
-        // By how much the times of each process can be wrong.
+        // The maximum error in the times of each process.
         let (mut errors, mut first, mut warnings) = (BTreeMap::new(), None, Vec::new());
         // Messages connect the processes in groups. After all nodes were down, a new group begins.
         while let Some(root) = spans
@@ -196,7 +202,7 @@ impl Clocks {
         clocks
     }
 
-    /// Aligns all processes that messages connect with `root`, the most certain difference first.
+    /// Aligns all processes that messages connect with `root`, starting with the most certain offset.
     fn connect(&mut self, root: Process, limits: &AllLimits, errors: &mut BTreeMap<Process, u64>) {
         self.of.insert(root, Clock::default());
         let error = |periods: &BTreeMap<u64, Limits>| {
@@ -219,8 +225,8 @@ impl Clocks {
         }
     }
 
-    /// Places the processes that are connected with `root` among the `known` ones. Most nodes keep their clocks from one process to the
-    /// next, and the processes of a node follow each other. Returns a warning if that leaves doubt.
+    /// Places the processes that are connected with `root` among the `known` ones. Most nodes keep their clocks from
+    /// one process to the next, and the processes of a node follow each other. Returns a warning if that leaves doubt.
     fn anchor(
         &mut self,
         root: Process,
@@ -294,7 +300,8 @@ impl Clocks {
         times.filter(|at| *at > after.saturating_add_unsigned(SET_NS)).min()
     }
 
-    /// Notes which clocks differ much from that of the node `first`. Later processes of a node are named only if they differ again.
+    /// Notes which clocks differ much from that of the node `first`. Later processes of a node are named only if they
+    /// differ again.
     fn note_offsets(
         &mut self,
         first: NodeId,
@@ -330,7 +337,7 @@ impl Clocks {
     }
 }
 
-/// What the first time minus the second one can be, for each pair of processes and each period.
+/// The bounds on the clock offset, for each pair of processes and each period.
 type AllLimits = BTreeMap<(Process, Process), BTreeMap<u64, Limits>>;
 
 fn limits(sources: &Sources, effects: &Effects) -> AllLimits {
@@ -361,10 +368,10 @@ fn limits(sources: &Sources, effects: &Effects) -> AllLimits {
     by_period.filter(|(_, periods)| !periods.is_empty()).collect()
 }
 
-/// The narrowest limits of each period.
+/// The tightest bounds in each period.
 ///
-/// If the record of a request is lost, its repetition seems to have caused what happened long before. So limits that agree with
-/// neither of their neighbours do not count.
+/// If the record of a request is lost, its retry seems to have caused an effect that happened long before. So bounds
+/// that agree with neither of their neighbours are ignored.
 fn narrowest(mut all: Vec<Limits>) -> BTreeMap<u64, Limits> {
     all.sort_by_key(|limits| limits.at.0);
     let mut periods = BTreeMap::new();
@@ -376,7 +383,7 @@ fn narrowest(mut all: Vec<Limits>) -> BTreeMap<u64, Limits> {
             limits.high = limits.high.min(new.high);
         }
     }
-    // While a link is slow in one direction, the middle of the limits is far from the truth.
+    // While a link is slow in one direction, the midpoint of the bounds is far from the true offset.
     let width = |limits: &Limits| limits.high.saturating_sub(limits.low);
     let best = periods.values().map(width).min().unwrap_or(0).max(0);
     periods.retain(|_, limits| {

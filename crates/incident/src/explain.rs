@@ -1,4 +1,8 @@
 //! Finds the likely cause of an outage among the observations. It names one only if that is enough to stop writes.
+//!
+//! The cause is a fault of the leader at the start of the outage, the faults that cost the leader its majority, or the
+//! election that deposed it. Otherwise it is unknown. If the next leader fails within about 200 ms, the two outages can
+//! appear as one, with the cause of the first.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +15,7 @@ use crate::observe::{Observation, Seen, Traffic};
 use crate::outages::WriteOutage;
 use crate::timeline::{Fact, Flight, MS, NOTABLE_NS, Timeline};
 
-/// The times of two records about the same moment differ by up to this.
+/// Two records of the same moment can be this far apart.
 const NEAR_NS: u64 = 150 * MS;
 
 impl Seen {
@@ -27,7 +31,7 @@ impl Seen {
         }
     }
 
-    /// Whether no write completes if the leader is like this.
+    /// Whether this condition on the leader stops all writes.
     fn stops_leader(&self) -> bool {
         match *self {
             Self::SlowCalls {
@@ -39,7 +43,7 @@ impl Seen {
         }
     }
 
-    /// Whether no entries get to its peers in time.
+    /// Whether entries fail to reach the node's peers in time.
     fn blocks_entries(&self) -> bool {
         match *self {
             Self::Unanswered { traffic, .. } => traffic != Traffic::Snapshots,
@@ -56,7 +60,8 @@ pub(crate) struct Explainer<'a> {
 }
 
 impl Explainer<'_> {
-    /// Explains an outage. If its cause came shortly after the last sign of a working leader, it begins with that.
+    /// Explains an outage. If its cause came shortly after the last sign of a working leader, the start of the outage
+    /// moves to that cause.
     pub(crate) fn explain(&self, outage: &mut WriteOutage) {
         let (from, to) = (outage.period.from, outage.period.to.unwrap_or(self.end));
         let cause = match outage.leader_before {
@@ -70,7 +75,7 @@ impl Explainer<'_> {
                 let within =
                     if outage.was_busy { NOTABLE_NS } else { self.timeline.patience() + NEAR_NS };
                 match self.onset(leader, from, to.min(from + within)) {
-                    // A change of leaders is no outage. It becomes one if the new leader fails at once.
+                    // A leader change is not an outage, unless the new leader fails at once.
                     cause @ (Cause::Unknown | Cause::Transfer { .. } | Cause::Election { .. }) => {
                         let election = self.election(from.saturating_sub(NEAR_NS), from + NEAR_NS);
                         let is_unknown = |one: &Observation| {
@@ -129,7 +134,7 @@ impl Explainer<'_> {
     fn onset(&self, leader: NodeId, from: u64, to: u64) -> Cause {
         let own = |at: u64, is_it: fn(&Seen) -> bool| {
             let found = self.active(at).filter(|(_, one)| one.node == leader && is_it(&one.seen));
-            // A call tells more than the silence that it causes.
+            // A slow call is more informative than the silence that it causes.
             found
                 .min_by_key(|(_, one)| matches!(one.seen, Seen::Blocked | Seen::NotApplied))
                 .map(|(i, _)| Cause::Leader(self.error_before(i)))
@@ -215,7 +220,8 @@ impl Explainer<'_> {
             .unwrap_or(at)
     }
 
-    /// What keeps a node from a majority of the voters; `None` if it has one. `blocks` tells which troubles of its links count.
+    /// The observations that keep a node from reaching a majority of the voters; `None` if it reaches one. `blocks`
+    /// selects the link faults that count.
     fn without_majority(
         &self,
         node: NodeId,
@@ -244,7 +250,8 @@ impl Explainer<'_> {
         (!found.is_empty()).then(|| found.into_iter().collect())
     }
 
-    /// What keeps all voters from a majority. One that sends nothing counts only if another asks for votes in vain.
+    /// The observations that keep every voter from reaching a majority. A voter that sends nothing counts only if
+    /// another one campaigns without success.
     fn without_any_majority(&self, at: u64) -> Option<Vec<usize>> {
         let is_blocked = |node: NodeId| {
             self.active(at).any(|(_, one)| one.node == node && one.seen.blocks_raft())

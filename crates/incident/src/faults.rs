@@ -1,4 +1,4 @@
-//! The observations as faults of the engine. The page draws these, and the report's test injects them.
+//! Converts observations to the engine's faults. The page draws these, and the report's test injects them.
 
 use openraft_recorder::{Call, Content, State};
 use shardscope_engine::group::ALL;
@@ -17,7 +17,7 @@ use crate::wording::meaning;
 /// Links that fail within this time have one cause.
 const TOGETHER_NS: u64 = 300 * MS;
 
-/// The faults in the order of time, each with the outages that it likely caused.
+/// The faults sorted by time, each with the outages that it likely caused.
 pub(crate) fn faults(analysis: &Analysis, timeline: &Timeline<'_>) -> Vec<IncidentView> {
     let mut all = Vec::new();
     for (at, one) in analysis.observations.iter().enumerate() {
@@ -100,7 +100,8 @@ struct Cut {
     parts: Vec<usize>,
 }
 
-/// The links that seem to be cut. Those that fail together are one fault.
+/// The links that seem to be cut. Those that fail together are one fault. A link counts as cut in both directions,
+/// unless the records show that one direction worked.
 fn cuts(analysis: &Analysis, timeline: &Timeline<'_>) -> Vec<IncidentView> {
     let is_recorded = |node: &&NodeId| timeline.of(**node).next().is_some();
     let mut cuts: Vec<Cut> = Vec::new();
@@ -109,7 +110,7 @@ fn cuts(analysis: &Analysis, timeline: &Timeline<'_>) -> Vec<IncidentView> {
         else {
             continue;
         };
-        // With format 1, a peer can seldom be shown to be well.
+        // Format 1 can rarely show that a peer was healthy.
         let is_cut = |peer: &&NodeId| {
             *were_peers_well
                 || is_recorded(peer) && !timeline.records_calls(**peer, one.period.from)
@@ -169,7 +170,7 @@ fn arrives(timeline: &Timeline<'_>, from: NodeId, to: NodeId, period: Period, en
             && !one.is_repeated
             && matches!(one.kind, MessageKind::Append | MessageKind::Vote)
     });
-    // One alone can have been on its way.
+    // A single request may already have been in flight.
     let done = telling.clone().filter(|one| one.done_in_time().is_some()).count();
     // A follower that heard nothing would ask for votes.
     let differs = timeline.between(to, period.from, until).rev().find(|fact| match fact.content {
@@ -187,7 +188,7 @@ fn arrives(timeline: &Timeline<'_>, from: NodeId, to: NodeId, period: Period, en
         || timeline.sent(period.from + TOGETHER_NS, until).iter().any(is_answered)
 }
 
-/// The outages as those of the engine.
+/// Converts the outages to the engine's type.
 pub(crate) fn outages(analysis: &Analysis) -> Vec<Outage> {
     let outage = |one: &WriteOutage| Outage {
         first: ALL.start.0,
@@ -202,7 +203,7 @@ pub(crate) fn outages(analysis: &Analysis) -> Vec<Outage> {
     analysis.outages.iter().map(outage).collect()
 }
 
-/// Gives the nodes their own ids as numbers, if all of these fit.
+/// Numbers the nodes by their own ids, if all ids fit.
 pub(crate) fn use_own_ids(
     analysis: &Analysis,
     faults: &mut [IncidentView],

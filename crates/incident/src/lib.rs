@@ -1,8 +1,11 @@
-//! Shows what several nodes have recorded with [`openraft_recorder`].
+//! Analyses the recordings that the nodes of one group have made with [`openraft_recorder`].
 //!
-//! The recordings are put on one clock (`clocks`), cut to a time without gaps (`window`), and merged (`timeline`). `observe` finds what the
-//! records show about each node, and `outages` finds when no write completed. Neither knows of the other. Only then does `explain` look for
-//! the likely cause of each outage. `report` and `page` tell the result, in the sentences of `wording`.
+//! The recordings are aligned to one clock (`clocks`), trimmed to an interval without gaps (`window`), and merged
+//! (`timeline`). `observe` finds what the records show about each node, and `outages` independently finds when no write
+//! completed. Only then does `explain` look for the likely cause of each outage. `report` and `page` present the
+//! result, with the sentences of `wording`.
+//!
+//! The tests in `tests/ground_truth` compare the analysis with the faults that were injected into simulated clusters.
 
 #![forbid(unsafe_code)]
 
@@ -37,17 +40,17 @@ pub use same_group::group_of;
 pub use sources::RecordedNode;
 pub use timeline::Period;
 
-/// What several recordings tell together, in the terms of the engine. [`Analysis`] has the evidence.
+/// The merged recordings of a group, in the engine's types. [`Analysis`] has the evidence.
 pub struct Incident {
-    /// The time 0 of all others, in nanoseconds since 1970.
+    /// The origin of all other times, in nanoseconds since the Unix epoch.
     pub start_ns: u64,
     /// How long the recordings are, in nanoseconds.
     pub length_ns: u64,
-    /// When no write completed.
+    /// The intervals in which no write completed.
     pub outages: Vec<Outage>,
     /// The faults, and the outages that they likely caused.
     pub faults: Vec<IncidentView>,
-    /// What has to be known about the recordings, such as how far the clocks were apart, in sentences.
+    /// Notes about the recordings, such as their clock offsets.
     pub notes: Vec<String>,
     /// What the page shows: see [`Film`](shardscope_engine::cluster::Film).
     pub film: String,
@@ -56,20 +59,21 @@ pub struct Incident {
 /// An analysis with everything that its page needs.
 #[non_exhaustive]
 pub struct Presentation {
-    /// What was found.
+    /// The findings.
     pub analysis: Analysis,
-    /// The same for people, with a test that injects the faults.
+    /// The findings as a report, with a test that injects the faults.
     pub report: Report,
-    /// What the page plays.
+    /// The film that the page plays.
     pub film: String,
-    /// How it names nodes and times.
+    /// The page's labels for nodes and times.
     pub labels: RecordedLabels,
-    /// The moment at which it opens: at the first violation or error, or else in the longest outage, or at the first fault.
+    /// The time at which the page opens: at the first violation or error, or else in the longest outage, or else at the
+    /// first fault.
     pub opens_at_ns: u64,
 }
 
 impl Incident {
-    /// Reads the recordings of several nodes, each of another one.
+    /// Analyses the recordings of a group, one for each node.
     ///
     /// # Errors
     /// As for [`Analysis::new`].
@@ -77,7 +81,7 @@ impl Incident {
         Self::with_observer(recordings, |_| ())
     }
 
-    /// Like [`new`](Self::new), but shows the run to `look` after each step.
+    /// Like [`new`](Self::new), but calls `look` with the run after each step.
     ///
     /// # Errors
     /// As for [`new`](Self::new).
@@ -98,8 +102,8 @@ impl Incident {
 }
 
 impl Presentation {
-    /// Reads the recordings of several nodes, each of another one. Without `checks_group`, they are merged even if they seem to be of
-    /// different groups.
+    /// Analyses the recordings of a group, one for each node. If `checks_group` is false, they are merged even if they
+    /// seem to be from different groups.
     ///
     /// # Errors
     /// As for [`Analysis::new`].
@@ -180,7 +184,7 @@ mod tests {
         }
     }
 
-    /// Whatever stands in recordings, the answer is a picture or a sentence.
+    /// Arbitrary records produce a film or an error, never a panic.
     #[test]
     fn nonsense_is_shown_or_refused() {
         let mut random = Xoshiro256PlusPlus::seed_from_u64(1);
@@ -208,7 +212,7 @@ mod tests {
         assert!(shown >= 20, "only {shown} of 100 were shown");
     }
 
-    /// Given a log up to entry 10 of which 4 were not on the disk, then only more than these 4 count as lost.
+    /// Given a log of 10 entries of which 4 were not flushed, then only the loss of more than these 4 is a violation.
     #[test]
     fn only_entries_on_the_disk_have_to_survive() {
         let record = |second: u64, start, kind, last: u64, waiting: u64| Record {
@@ -245,8 +249,8 @@ mod tests {
         }
     }
 
-    /// Given entries that are not known to be on the disk for a second, then its log store is stuck only if they are of the current term:
-    /// OpenRaft does not tell of older ones.
+    /// Given entries that are not reported as flushed for a second, then the log store is stuck only if they are from
+    /// the current term: OpenRaft does not report flushes of older ones.
     #[test]
     fn entries_of_an_older_term_do_not_wait_for_the_disk() {
         for (term, faults) in [(1, 0), (2, 1)] {
@@ -286,8 +290,8 @@ mod tests {
         }
     }
 
-    /// Given a first leader that is answered only once or for a short time, then the outage that follows is reported, whether it
-    /// ends or not.
+    /// Given a first leader that is answered only once or for a short time, then the outage that follows is reported,
+    /// whether it ends or not.
     #[test]
     fn an_outage_soon_after_the_first_election_is_reported() {
         for (answered_for_ms, end_ms) in
@@ -326,8 +330,8 @@ mod tests {
         assert_eq!(incident.expect("there are records").faults, []);
     }
 
-    /// Given a process that met nobody, and whose clock somebody had set back or forward, then it still ran after the one before it, and
-    /// before the next one.
+    /// Given a process that exchanged no messages, and whose clock was set back or forward, then it is still placed
+    /// between the node's previous process and its next one.
     #[test]
     fn the_processes_of_a_node_are_in_order() {
         let process = |from, start| (0..10_u64).map(move |i| follower(from + 100 * i, start));
@@ -341,8 +345,8 @@ mod tests {
         }
     }
 
-    /// Given a follower whose oldest states are overwritten, and which stored one entry a second before them, then it was not frozen in
-    /// between.
+    /// Given a follower whose oldest states are overwritten, and which stored one entry a second before them, then it
+    /// was not frozen in between.
     #[test]
     fn overwritten_states_are_no_fault() {
         let append = |second: u64| Record {

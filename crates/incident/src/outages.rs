@@ -1,7 +1,15 @@
-//! When no write completed. This reads only the progress of leaders, and knows nothing of faults.
+//! Finds the intervals in which no write completed. This module reads only the progress of leaders, and never looks for
+//! causes.
 //!
-//! A write completes when its leader applies it. An idle leader shows that it could, when a majority answers it. An outage is a long
-//! time without either.
+//! A write completes when its leader applies it. An idle leader shows that a write could complete whenever a majority
+//! answers it. An outage is an interval of more than 250 ms without either. While no entries are waiting, it must also
+//! last three heartbeat intervals.
+//!
+//! The start and the end of an outage are accurate to about 100 ms. Without load, the start can be off by another three
+//! heartbeat intervals. Without the new leader's file, the end can be 250 ms late. Clients can wait longer than the
+//! outage lasts, because of their own timeouts.
+//!
+//! If a replaced leader applies its old writes, that does not end an outage, and the report says "no new write".
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,25 +22,27 @@ use crate::observe::{Observation, Observed, Presence, Seen, any_meets};
 use crate::stint::Stint;
 use crate::timeline::{Fact, MS, NOTABLE_NS, Period, Timeline};
 
-/// Outages with less time between them are one, unless a write completed in it: a leader that is deposed at once has served nobody.
+/// Outages closer together than this are merged, unless a write completed between them: a leader that is deposed at
+/// once has served no client.
 const RESPITE_NS: u64 = 100 * MS;
-/// For so long after its last state, a leader that was well still counts as well.
+/// A healthy leader is assumed to stay healthy for this long after its last state.
 const AFTER_STATE_NS: u64 = 150 * MS;
 
-/// A time in which no write completed, and no leader showed that one could.
+/// An interval in which no write completed, and no leader showed that one could.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct WriteOutage {
-    /// When it was.
+    /// The start and the end of the outage.
     pub period: Period,
-    /// Who led until then; `None` if the recordings begin with it.
+    /// The leader before the outage; `None` if the recordings begin with the outage.
     pub leader_before: Option<NodeId>,
-    /// Who ended it; `None` if it lasts.
+    /// The leader after the outage; `None` if the outage has not ended.
     pub leader_after: Option<NodeId>,
     /// The former leaders that applied old writes of their own during it. That does not end it.
     pub former_leaders: Vec<NodeId>,
-    /// Whether the records would show any write in it. They may not if a leader's file or most files are missing, if a leader failed
-    /// right after its election, or if the leader's raft was blocked and its state machine is not recorded.
+    /// Whether the records would show every write during the outage. They may not if most files are missing, if a
+    /// current or former leader has no file, if a leader failed right after its election, or if the leader's Raft was
+    /// blocked and its state machine is not recorded. The report then says "no write was seen to complete".
     pub is_certain: bool,
     /// Why it happened, as far as that is known.
     pub explanation: Explanation,
@@ -44,10 +54,10 @@ pub struct WriteOutage {
 #[derive(Clone, Copy)]
 struct Proof {
     at: u64,
-    /// Who led.
+    /// The leader at that time.
     leader: NodeId,
     term: u64,
-    /// Whether one did, around that time.
+    /// Whether a write actually completed around that time.
     has_written: bool,
 }
 
@@ -59,7 +69,8 @@ struct Progress {
     waits: Vec<(NodeId, u64)>,
 }
 
-/// The outages, without explanations. The first one is the time until a write first could complete, however short it is.
+/// The outages, without explanations. The first one is the time until a write first could complete, however short it
+/// is.
 pub(crate) fn find(timeline: &Timeline<'_>, observed: &Observed) -> Vec<WriteOutage> {
     let Observed { presence, hindrances, .. } = observed;
     let (mut progress, acks) = (Progress::default(), majority_acks(timeline));
@@ -134,7 +145,8 @@ pub(crate) fn find(timeline: &Timeline<'_>, observed: &Observed) -> Vec<WriteOut
     all
 }
 
-/// Removes what a leader did after it had been replaced. It does not show that the group takes writes.
+/// Removes the progress that a leader made after it was replaced, because that does not show that the group accepts
+/// writes.
 fn take_late_proofs(
     timeline: &Timeline<'_>,
     observed: &Observed,
@@ -210,8 +222,8 @@ fn is_certain(timeline: &Timeline<'_>, observed: &Observed, outage: &WriteOutage
         && !so_far.any(can_write_unseen)
 }
 
-/// Whether a leader's records show its first writes. It may have stopped leading before its next state, and a killed process loses
-/// its last records.
+/// Whether a leader's records show its first writes. It may have stopped leading before its next state, and a killed
+/// process loses its last records.
 fn is_lead_recorded(
     timeline: &Timeline<'_>,
     presence: &Presence,
@@ -226,7 +238,7 @@ fn is_lead_recorded(
     })
 }
 
-/// For each leader, the times at which it got an answer, and a majority had answered it lately.
+/// For each leader, the times at which it received a response while a majority had answered it recently.
 fn majority_acks(timeline: &Timeline<'_>) -> BTreeMap<NodeId, Vec<u64>> {
     let granted = timeline.flights.iter().filter(|one| one.is_append() && one.is_granted());
     let mut answers: Vec<_> = granted.filter_map(|one| Some((one.answered()?, one))).collect();
@@ -248,7 +260,7 @@ fn majority_acks(timeline: &Timeline<'_>) -> BTreeMap<NodeId, Vec<u64>> {
 }
 
 impl Progress {
-    /// Adds what a node shows while it leads. `acks` are in order.
+    /// Adds the evidence from a node's terms as leader. `acks` must be sorted.
     fn add_leader(&mut self, timeline: &Timeline<'_>, leader: NodeId, acks: &[u64]) {
         let states: Vec<(&Fact<'_>, RaftState)> = timeline.states(leader).collect();
         let acks_in = |from: u64, to: u64| {
@@ -292,7 +304,7 @@ impl Progress {
                 .get(i + 1)
                 .is_some_and(|next| same_lead(next) && next.0.at - fact.at <= NOTABLE_NS);
             let mut times: Vec<u64> = Vec::new();
-            // The state machine's own records tell the times of writes exactly.
+            // The state machine's own records have the exact times of writes.
             let is_exact = now.applied > own_first
                 && timeline
                     .between(leader, from, fact.at)
@@ -330,7 +342,8 @@ impl Progress {
         }
     }
 
-    /// Adds the writes that the states of a leader show late or never: raft is too busy to report them, or it no longer leads.
+    /// Adds the writes that the states of a leader show late or never: raft is too busy to report them, or it no longer
+    /// leads.
     fn add_writes(&mut self, timeline: &Timeline<'_>, leader: NodeId) {
         // The entries that it has appended as the leader, and that still wait: the one before them, and the last one.
         // `first` is the last entry of its log when it began to lead.
@@ -416,7 +429,7 @@ impl Progress {
         }));
     }
 
-    /// Adds what a node shows while it follows a leader of which nothing is recorded.
+    /// Adds the evidence from a follower whose leader has no records.
     fn add_follower(
         &mut self,
         timeline: &Timeline<'_>,
@@ -452,7 +465,7 @@ impl Progress {
 /// When a majority last answered a leader, by its state at `at`.
 fn acked(timeline: &Timeline<'_>, at: u64, raft: RaftState) -> Option<u64> {
     match raft.quorum_ack {
-        // It asks nobody, so nothing shows an outage.
+        // A sleeping leader sends no requests, so nothing can show an outage.
         QuorumAck::Asleep => Some(at),
         _ if timeline.heartbeat_ns == Some(0) && raft.last <= raft.applied => Some(at),
         _ if timeline.voters(at).len() == 1 => Some(at),

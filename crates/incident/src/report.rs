@@ -1,4 +1,5 @@
-//! Writes an analysis as a report, and as text for a terminal. Violations and errors come first, then outages, then all observations.
+//! Writes an analysis as a report, and as text for a terminal. Violations and errors come first, then outages, then all
+//! observations.
 
 use std::fmt::Write as _;
 use std::mem::discriminant;
@@ -14,16 +15,16 @@ use crate::text::{capitalized, counted, date, list};
 use crate::timeline::{MS, NOTABLE_NS};
 use crate::wording::{describe_members, meaning};
 
-/// From so many on, outages or observations of the same kind share a row.
+/// This many or more outages or observations of the same kind share a row.
 const REPEATS_MIN: usize = 4;
 /// A first election that takes longer is an outage.
 const START_MAX_NS: u64 = 30_000 * MS;
 
-/// A time, and what is said about it.
+/// A time, and the lines that describe it.
 type Row = (u64, Vec<String>);
 
 impl Analysis {
-    /// The outages without a usual start of the cluster.
+    /// The outages, except for a normal cluster start.
     pub(crate) fn notable_outages(&self) -> impl Iterator<Item = &WriteOutage> + Clone {
         // The recordings begin during an outage, if a node had led before.
         let first_leader =

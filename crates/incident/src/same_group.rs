@@ -9,10 +9,10 @@ use shardscope_runtime::runtime::nanos;
 use crate::sources::Sources;
 use crate::timeline::{Fact, Flight, MS, Membership, Timeline};
 
-/// By this much, an entry may seem to be stored before its request or after the answer.
+/// The clock error by which an entry may seem to be stored before its request or after the response.
 const CLOCK_ERROR_NS: u64 = 3 * MS;
-/// Two recordings disagree if answers do not fit in at least so many ticks, and if more than a third of all answers do not.
-/// Between similar clusters, up to half of them fit by chance.
+/// Two recordings disagree if responses are inconsistent in at least this many ticks, and in more than a third of all
+/// cases. Between similar clusters, up to half of them match by chance.
 const TICKS_MIN: usize = 5;
 
 /// The name that the application has given to the group of a recording.
@@ -25,7 +25,7 @@ pub fn group_of(recording: &Recording) -> Option<&str> {
 }
 
 /// # Errors
-/// With a sentence that names two nodes whose recordings do not belong together.
+/// If the recordings of two nodes do not belong together. The message names both.
 pub(crate) fn check(sources: &Sources, timeline: &Timeline<'_>) -> Result<(), String> {
     let found = different_members(sources)
         .or_else(|| different_elections(timeline))

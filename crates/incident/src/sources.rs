@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use openraft_recorder::Recording;
 use shardscope_runtime::id::NodeId;
 
-/// A longer id is shortened to so many characters, if that tells all nodes apart.
+/// Longer ids are shortened to this many characters, if they stay unique.
 const SHORT_ID: usize = 8;
 const LONG_ID: usize = 16;
 
@@ -20,9 +20,9 @@ pub struct RecordedNode {
     pub number: NodeId,
     /// Its id in the application.
     pub id: String,
-    /// What texts call it: `n0`, `frankfurt-1`, or the beginning of a UUID.
+    /// Its display name: `n0`, `frankfurt-1`, or the beginning of a UUID.
     pub name: String,
-    /// Whether its own recording is there.
+    /// Whether the node's own recording is among the files.
     pub is_recorded: bool,
 }
 
@@ -84,12 +84,12 @@ impl Sources {
     }
 }
 
-/// Runs `write`, while numbers of nodes are displayed as their names.
+/// Runs `write` with node numbers displayed as names.
 pub(crate) fn with_names<T>(nodes: &[RecordedNode], write: impl FnOnce() -> T) -> T {
     NodeId::with_names(nodes.iter().map(|node| (node.number, node.name.clone())).collect(), write)
 }
 
-/// Text from a file, without the characters that would control a terminal.
+/// Text from a file, without terminal control characters.
 pub(crate) fn printable(text: &str) -> String {
     text.replace(char::is_control, " ")
 }

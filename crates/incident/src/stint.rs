@@ -1,7 +1,12 @@
-//! What the states of a follower show of a leader whose own records are missing or have ended.
+//! Infers from a follower's states what its leader did, if the leader's own records are missing or have ended.
 //!
-//! A follower still reports a dead leader as its leader until its election timeout. This module assumes that the leader was working
-//! unless the records show otherwise, because a missed outage is better than an invented one.
+//! A follower still reports a dead leader as its leader until its election timeout. This module assumes that the leader
+//! was working unless the records show otherwise, because a missed outage is better than an invented one.
+//!
+//! So an outage shows only once the followers campaign and the leader does not answer, or if a steady load ends
+//! together with the leader's file. It looks the same if the clients stop just as that file is copied, and the other
+//! files are copied later. Without load, the start of the outage is an estimate that can be off by about half the
+//! election timeout. That also holds if the leader's file was copied just before the leader failed.
 
 use openraft_recorder::{Content, RaftState};
 use shardscope_runtime::id::NodeId;
@@ -11,12 +16,13 @@ use crate::timeline::{Fact, LOAD_NS, NOTABLE_NS, SILENCE_NS, Timeline};
 
 type States<'a> = [(&'a Fact<'a>, RaftState)];
 
-/// A time in which one process names the same leader in the same term, without a pause.
+/// An uninterrupted interval in which one process reports the same leader in the same term.
 pub(crate) struct Stint<'a> {
     timeline: &'a Timeline<'a>,
     pub(crate) leader: NodeId,
     pub(crate) states: &'a States<'a>,
-    /// Whether it begins after a restart or a pause. Then the leader may be long gone, and its last messages may still be waiting.
+    /// Whether it begins after a restart or a pause. Then the leader may be long gone, and its last messages may still
+    /// be waiting.
     is_resumed: bool,
 }
 
@@ -44,7 +50,7 @@ impl<'a> Stint<'a> {
         self.states[self.states.len() - 1].0.at
     }
 
-    /// When its states show new writes. A follower that was held up learns of old ones late.
+    /// The times at which the follower's states show new writes. A follower that was delayed learns of old writes late.
     pub(crate) fn writes(&self) -> Vec<u64> {
         let (first, raft) = self.states[0];
         // A new leader's first entry can be committed before the first state that names it.
@@ -99,7 +105,7 @@ impl<'a> Stint<'a> {
         }
     }
 
-    /// When the elections began with which the stint ends, if the leader did not answer in them in time.
+    /// The start of the elections that end the stint, if the leader did not answer their requests in time.
     fn missed_since(&self, heard: u64) -> Option<u64> {
         let (timeline, node, term) = (self.timeline, self.first().node, self.states[0].1.term);
         let (last, wait_ns) = (self.last_at(), timeline.longest_wait());

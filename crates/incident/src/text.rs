@@ -33,7 +33,7 @@ pub(crate) fn list(items: &[impl Display]) -> String {
     }
 }
 
-/// A text that does not begin with the name of a node, as the start of a sentence.
+/// Capitalizes the first letter. The text must not begin with the name of a node.
 pub(crate) fn capitalized(text: &str) -> String {
     let mut chars = text.chars();
     chars.next().into_iter().flat_map(char::to_uppercase).chain(chars).collect()

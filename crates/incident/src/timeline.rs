@@ -12,11 +12,11 @@ use crate::sources::{Source, Sources};
 pub(crate) const MS: u64 = 1_000_000;
 /// Nothing shorter is reported as a fault or an outage.
 pub(crate) const NOTABLE_NS: u64 = 250 * MS;
-/// A process that records nothing for so long has not run. It records a state every 100 ms.
+/// A process that records nothing for this long was not running. It normally records a state every 100 ms.
 pub(crate) const SILENCE_NS: u64 = 350 * MS;
 /// Three batches of entries within this time are a steady load.
 pub(crate) const LOAD_NS: u64 = 500 * MS;
-/// Nobody records for so many years. All sums of times stay in range.
+/// Longer than any real recording, and short enough that sums of times cannot overflow.
 const LONGEST_NS: u64 = 1 << 58;
 
 /// A period in nanoseconds since the start of the recordings.
@@ -47,7 +47,7 @@ impl Period {
         self.to.unwrap_or(end).saturating_sub(self.from)
     }
 
-    /// Makes it last as long as another one.
+    /// Extends the period to the end of `other`, if that is later.
     pub(crate) fn extend(&mut self, other: Self) {
         self.to = self.to.zip(other.to).map(|(one, other)| one.max(other));
     }
@@ -57,7 +57,7 @@ impl Period {
 pub(crate) struct Fact<'a> {
     pub(crate) at: u64,
     pub(crate) node: NodeId,
-    /// How often its process had started.
+    /// Counts the starts of the node's process.
     pub(crate) start: u16,
     pub(crate) content: Content<'a>,
     /// The other node that it names.
@@ -71,7 +71,8 @@ impl Fact<'_> {
         if let Content::State(state) = self.content { Some(state) } else { None }
     }
 
-    /// The leader that it names, and the term. States are sampled, so a stored vote shows an election earlier, and may be the only sign of it.
+    /// The leader that it names, and the term. States are sampled, so a stored vote shows an election earlier, and may
+    /// be the only sign of it.
     pub(crate) fn leader(&self) -> Option<(NodeId, u64)> {
         match self.content {
             Content::State(raft) if raft.state == State::Leader => Some((self.node, raft.term)),
@@ -83,7 +84,7 @@ impl Fact<'_> {
     }
 }
 
-/// A request to another node, and what became of it.
+/// A request to another node, and its outcome.
 pub(crate) struct Flight {
     pub(crate) kind: MessageKind,
     pub(crate) from: NodeId,
@@ -92,10 +93,10 @@ pub(crate) struct Flight {
     pub(crate) sent: u64,
     /// When the receiver recorded it. That can be after the sender stopped waiting.
     pub(crate) done: Option<u64>,
-    /// Whether the receiver had done before what it asks for. Then nothing shows whether it has arrived.
+    /// Whether the receiver had already done what the request asks for. Then nothing shows whether it arrived.
     pub(crate) is_repeated: bool,
     pub(crate) ended: Option<(u64, Outcome)>,
-    /// The entries that it brings: the one before them, and the last one.
+    /// The entries that it carries: the index before the first one, and the last index.
     pub(crate) entries: (u64, u64),
 }
 
@@ -120,7 +121,7 @@ impl Flight {
     }
 }
 
-/// The members of the group from some time on.
+/// The membership of the group from a given time on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Membership {
     pub(crate) at: u64,
@@ -148,7 +149,7 @@ impl Membership {
     }
 }
 
-/// The records of all nodes, in the order of time.
+/// The records of all nodes, sorted by time.
 pub(crate) struct Timeline<'a> {
     /// Nanoseconds since 1970 at time 0.
     pub(crate) start_ns: u64,
@@ -163,7 +164,8 @@ pub(crate) struct Timeline<'a> {
     pub(crate) memberships: Vec<Membership>,
     /// Since when the messages and entries of a node are known, if older ones are overwritten.
     pub(crate) messages_since: BTreeMap<NodeId, u64>,
-    /// The longest interval of heartbeats, and the longest wait before an election. They are 0 if there are none, and `None` if unknown.
+    /// The longest interval of heartbeats, and the longest wait before an election. They are 0 if there are none, and
+    /// `None` if unknown.
     pub(crate) heartbeat_ns: Option<u64>,
     pub(crate) election_ns: Option<u64>,
 }
@@ -179,7 +181,7 @@ impl<'a> Timeline<'a> {
         let (mut facts, mut flights, mut memberships) = (Vec::new(), Vec::new(), Vec::new());
         for (source, record) in all() {
             let at = aligned(source.node, record) - start_ns;
-            // A file of somebody else can contain anything.
+            // Files are untrusted input.
             if at > LONGEST_NS {
                 continue;
             }
@@ -268,7 +270,7 @@ impl<'a> Timeline<'a> {
         &all[..all.partition_point(|flight| flight.sent <= to)]
     }
 
-    /// The members at a time. Before the first ones that are known, it takes these.
+    /// The membership at a given time. Before the first known one, it returns that one.
     pub(crate) fn members(&self, at: u64) -> Option<&Membership> {
         let after = self.memberships.partition_point(|members| members.at <= at);
         self.memberships.get(after.saturating_sub(1))
@@ -278,7 +280,7 @@ impl<'a> Timeline<'a> {
         self.members(at).map_or(&[], |members| &members.voters)
     }
 
-    /// Whether the voters for which this holds are a majority at a time. They are none if the voters are not known.
+    /// Whether the voters for which `holds` is true are a majority at a given time. False if the voters are unknown.
     pub(crate) fn is_majority(&self, at: u64, holds: impl Fn(NodeId) -> bool) -> bool {
         let has_majority =
             |set: &Vec<NodeId>| 2 * set.iter().filter(|node| holds(**node)).count() > set.len();
@@ -306,12 +308,13 @@ impl<'a> Timeline<'a> {
         recent.filter(|fact| matches!(fact.content, Content::Append { .. })).count() >= 3
     }
 
-    /// After so long without its leader, a follower has certainly campaigned. One that has seen a longer log waits twice as long as others.
+    /// After this long without its leader, a follower has certainly campaigned. One that has seen a longer log waits
+    /// twice as long as the others.
     pub(crate) fn longest_wait(&self) -> u64 {
         2 * self.election_ns.unwrap_or(0) + NOTABLE_NS
     }
 
-    /// A leader that no majority has answered for this long cannot be idle.
+    /// A leader that no majority has answered for this long is not merely idle.
     pub(crate) fn patience(&self) -> u64 {
         NOTABLE_NS.max(3 * self.heartbeat_ns.unwrap_or(0))
     }
@@ -372,7 +375,7 @@ impl Flight {
         let Content::Exchange { request, term, before, last, .. } = fact.content else {
             return None;
         };
-        // The clocks agree only so well.
+        // Allow for the error in the clock alignment.
         let done = effects.clone().filter(|done| done + MS / 2 >= fact.at).min();
         Some(Self {
             kind: match request {

@@ -1,6 +1,8 @@
-//! The time that is shown: the longest one of which no recording has lost records.
+//! Chooses the interval to analyse: the longest one in which no recording has a gap.
 //!
-//! Missing records would look like a frozen process, a cut link or an outage.
+//! Missing records would look like a frozen process, a cut link or an outage. They are missing if a file is damaged, or
+//! if its oldest states are overwritten. A fault that began before the interval is shown from the interval's start. A
+//! single missing record is tolerated, but can move the start or the end of a fault to the next record.
 
 use std::ops::RangeInclusive;
 
@@ -9,10 +11,11 @@ use openraft_recorder::{Kind, Record, Timestamp};
 use crate::clocks::Clocks;
 use crate::sources::{Source, Sources};
 
-/// Removes all records outside of that time, as if the files had been begun later and copied earlier. Returns notes for the reader.
+/// Removes all records outside that interval, as if the files had been started later and copied earlier. Returns notes
+/// for the report.
 ///
 /// # Errors
-/// With a sentence, if there is no such time.
+/// If there is no such time.
 pub(crate) fn cut(sources: &mut Sources, clocks: &Clocks) -> Result<Vec<String>, String> {
     if sources.all.iter().all(|source| source.recording.gaps.is_empty()) {
         return Ok(Vec::new());
@@ -76,7 +79,8 @@ fn longest_without_gaps(sources: &Sources, clocks: &Clocks) -> Option<RangeInclu
     windows.into_iter().max_by_key(|window| window.end() - window.start())
 }
 
-/// Keeps the records of a window. It begins with the last state and members before it, so a node that was down then is shown as down.
+/// Keeps the records of a window. It begins with the last state and members before it, so a node that was down then is
+/// shown as down.
 fn keep(source: &mut Source, window: &RangeInclusive<u64>, clocks: &Clocks) {
     let time = |record: &Record| clocks.time((source.node, record.start), record.time_ns);
     let records = &mut source.recording.records;

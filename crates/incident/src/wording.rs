@@ -42,7 +42,7 @@ impl Analysis {
         }
     }
 
-    /// What the records show, without a full stop.
+    /// Describes an observation, without a full stop.
     pub(crate) fn evidence(&self, Observation { node, period, seen }: &Observation) -> String {
         let stops = |other: &Observation| {
             other.node == *node
@@ -146,7 +146,7 @@ impl Analysis {
         }
     }
 
-    /// An outage, without its cause. It begins with a small letter.
+    /// Describes an outage without its cause, starting in lower case.
     pub(crate) fn describe_outage(&self, outage: &WriteOutage) -> String {
         let write = if outage.former_leaders.is_empty() { "write" } else { "new write" };
         let what = if outage.is_certain { "completed" } else { "was seen to complete" };
@@ -209,7 +209,7 @@ impl Analysis {
         }
     }
 
-    /// What else kept an outage going, as a sentence.
+    /// A sentence about the other faults that prolonged an outage.
     pub(crate) fn describe_prolongation(&self, outage: &WriteOutage) -> Option<String> {
         let later = &outage.explanation.prolonged_by;
         let all = [outage.explanation.cause.observations(), later].concat();

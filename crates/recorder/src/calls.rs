@@ -8,10 +8,10 @@ use crate::format::{Call, Ending, Kind, Outcome, Request};
 use crate::ring::{Entry, Open, Ring};
 use crate::{Recorder, Shared, writer};
 
-/// A call that takes longer keeps its record after it has returned.
+/// A call that takes longer than this is still in the recording after it has returned.
 const SLOW_NS: u64 = 50_000_000;
 
-/// A call of a store that has not returned. The head of the file has it from its start, so a call that hangs is visible.
+/// A store call in progress. It is listed in the file's head from its start, so a call that hangs is visible.
 struct OpenCall<'a> {
     recorder: &'a Recorder,
     call: Call,
@@ -43,7 +43,8 @@ impl Drop for OpenCall<'_> {
     }
 }
 
-/// A record that waits for its ending. If it is dropped before, its sender has stopped waiting.
+/// The record of a request or a call in progress. Dropping it records a timeout, because the caller has stopped
+/// waiting.
 pub(crate) struct Pending<'a>(Option<(&'a Ring, Open)>);
 
 impl Pending<'_> {
@@ -53,7 +54,7 @@ impl Pending<'_> {
         }
     }
 
-    /// Ends it with the result of a call, and passes that on.
+    /// Records the outcome of `result`, and returns `result`.
     pub(crate) fn returned<T, E>(self, result: Result<T, E>) -> Result<T, E> {
         self.end(if result.is_ok() { Outcome::Done } else { Outcome::Failed });
         result
@@ -68,7 +69,7 @@ impl Drop for Pending<'_> {
     }
 }
 
-/// The record of a request. It brings the entries after `before`, up to `last`.
+/// The record of a request that carries the entries after `before`, up to `last`.
 pub(crate) fn exchange(
     request: Request,
     to: u32,
@@ -91,7 +92,7 @@ impl Recorder {
         self.ring().map_or(0, Ring::now_ns)
     }
 
-    /// Records a call of a store that cannot fail. `make` begins it, because a store may block before it returns its future.
+    /// Records an infallible store call. It takes a closure, because a store may block before it returns its future.
     pub(crate) async fn timed<F: Future>(&self, call: Call, make: impl FnOnce() -> F) -> F::Output {
         let began_ns = self.now_ns();
         let position = self.ring().and_then(|ring| ring.open_call(call as u8, began_ns));
@@ -137,7 +138,8 @@ impl Recorder {
         self.begin(&Entry { flag: is_elected.into(), peer: candidate, ..entry })
     }
 
-    /// Records entries, given their terms and indexes. Those of each term have a record of their own, and the last one gets the ending.
+    /// Records entries, given their terms and indexes. Those of each term have a record of their own, and the last one
+    /// gets the ending.
     pub(crate) fn begin_append(&self, mut ids: impl Iterator<Item = (u64, u64)>) -> Pending<'_> {
         let Some((mut term, mut first)) = ids.next() else { return Pending(None) };
         let mut last = first;
@@ -180,7 +182,7 @@ impl Recorder {
         ring.write_at(began_ns, &Entry::new(kind, [a, b, c, ending.to_field(), 0]));
     }
 
-    /// Counts a write that raft has refused, and passes the reply on.
+    /// Counts the write if Raft refused it, and returns the reply.
     pub(crate) fn count_refusal<T, E>(&self, reply: Result<T, E>) -> Result<T, E> {
         if let Some(shared) = self.shared.as_ref().filter(|_| reply.is_err()) {
             shared.refused_writes.fetch_add(1, Ordering::Relaxed);

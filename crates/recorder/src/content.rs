@@ -1,4 +1,4 @@
-//! What a record says. Readers use this instead of its numbers.
+//! Decodes the raw fields of a record.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -6,61 +6,65 @@ use std::time::Duration;
 use crate::format::{ALIVE, ASLEEP, Call, Kind, NEVER_ANSWERED, Request, State};
 use crate::recording::Record;
 
-/// What a record says. The other node that it is about is [`Record::peer`], and how it ended is [`Record::ending`].
+/// The decoded contents of a [`Record`].
+///
+/// The peer is [`Record::peer`]. For requests and calls, [`Record::ending`] has the outcome and the duration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 #[allow(missing_docs, reason = "each variant says what its fields are")]
 pub enum Content<'a> {
     /// The process started.
     Started,
-    /// The state of raft. The peer is the leader that it knows.
+    /// The Raft state, sampled ten times a second and whenever the role, the vote or the leader changes. The peer is
+    /// the leader that the node knows.
     State(RaftState),
-    /// A vote for the peer is stored.
+    /// The node stored a vote for the peer. `is_elected` is true once the peer has won the election.
     Vote { term: u64, is_elected: bool },
-    /// The entries `first` to `last` are appended. If `continues`, the next record belongs to the same call, and has its ending.
+    /// The node appended the entries `first` to `last`. If `continues` is true, the same call also wrote the next such
+    /// record, which has its ending.
     Append { term: u64, first: u64, last: u64, continues: bool },
-    /// The log lost its entries after `last_kept`.
+    /// The node truncated its log after `last_kept`.
     Truncated { last_kept: u64 },
-    /// The log lost its entries up to `last`.
+    /// The node purged its log up to `last`.
     Purged { last: u64 },
-    /// The entries `first` to `last` are applied.
+    /// The node applied the entries `first` to `last`. Requires a recorded state machine.
     Applied { term: u64, first: u64, last: u64 },
-    /// A request to the peer. It brings the entries after `before`, up to `last`.
+    /// The node sent a request to the peer. An append carries the entries after `before`, up to `last`.
     Exchange { request: Request, term: u64, before: u64, last: u64, committed: u64 },
-    /// A snapshot up to the entry `last` was taken.
+    /// The node built a snapshot up to the entry `last`. Requires a recorded state machine.
     SnapshotBuilt { last: u64 },
-    /// A snapshot of the leader up to the entry `last` was installed.
+    /// The node installed the leader's snapshot up to the entry `last`. Requires a recorded state machine.
     SnapshotInstalled { last: u64 },
-    /// Who belongs to the group.
+    /// The group's membership, recorded when it changes and once a minute.
     Members(Members<'a>),
-    /// A call of a store has failed, or raft has stopped.
+    /// A store call failed, or Raft stopped with an error.
     Failed { reason: &'a str },
-    /// The disk takes long for a flush, which may be that of another group.
+    /// A disk flush was slow. It may have been for another group on the same disk.
     SlowFlush,
-    /// A call of a store took more than 50 ms, or has not returned.
+    /// A store call took more than 50 ms, or has not returned.
     SlowCall(Call),
-    /// The process runs, but raft reports no state: it has stopped, or its threads are blocked.
+    /// The process is alive, but Raft reports no state: it has stopped, or its threads are blocked.
     Alive,
-    /// Raft has refused so many writes of clients since the last state.
+    /// Raft refused `count` client writes since the last state. Requires `Recorder::client_write`.
     RefusedWrites { count: u64 },
-    /// Something that this version does not understand.
+    /// A record that this version cannot decode.
     Unknown,
 }
 
-/// The state of a node's raft at one moment.
+/// A sample of a node's Raft state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RaftState {
-    /// Its role, or why it has none.
+    /// The node's role, or the reason why it has none.
     pub state: State,
-    /// Its term.
+    /// The current term.
     pub term: u64,
-    /// The last entry of its log.
+    /// The index of the last log entry.
     pub last: u64,
-    /// The last entry that is on its disk.
+    /// The index of the last entry that is flushed to disk.
     pub on_disk: u64,
-    /// The last entry that it knows to be committed.
+    /// The index of the last entry that the node knows to be committed.
     pub committed: u64,
-    /// The last entry that it has applied.
+    /// The index of the last applied entry.
     pub applied: u64,
     /// For a leader: when a majority last answered it.
     pub quorum_ack: QuorumAck,
@@ -69,22 +73,25 @@ pub struct RaftState {
 /// When a majority last answered a leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum QuorumAck {
-    /// So long before the record.
+    /// This long before the record was written.
     Ago(Duration),
-    /// The node does not lead, or no majority has answered it yet.
+    /// The node is not the leader, or no majority has answered it yet.
     Never,
-    /// The leader sends nothing, because nobody uses its group.
+    /// The leader sends nothing, because its group is idle.
     Asleep,
 }
 
 /// The members of the group, and the timeouts of the node that recorded them.
+///
+/// They are not recorded if the type configuration replaces OpenRaft's default `Membership`, because the analysis
+/// assumes majority quorums.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Members<'a> {
-    /// Grows with each change of the members.
+    /// Increases with each membership change.
     pub version: u64,
-    /// After how long without its leader the node asks for votes at the latest; 0 if it never does.
+    /// The longest time that the node waits for its leader before it campaigns; 0 if it never campaigns.
     pub election_timeout_ms: u64,
-    /// The interval of its heartbeats; 0 if it sends none.
+    /// The heartbeat interval; 0 if heartbeats are disabled.
     pub heartbeat_ms: u64,
     records_calls: bool,
     voters: &'a str,
@@ -99,7 +106,8 @@ impl<'a> Members<'a> {
         Some(self.group).filter(|name| !name.is_empty())
     }
 
-    /// Whether every call of the log store is recorded, so that none can hang unseen.
+    /// Whether every call to the log store is recorded, so that none can hang unnoticed.
+    #[doc(hidden)]
     #[must_use]
     pub fn records_calls(&self) -> bool {
         self.records_calls
@@ -107,17 +115,17 @@ impl<'a> Members<'a> {
 }
 
 impl Members<'_> {
-    /// The positions of the voters in [`Recording::names`](crate::Recording::names).
+    /// The voters, as indexes into [`Recording::names`](crate::Recording::names).
     pub fn voters(&self) -> impl Iterator<Item = usize> {
         self.voter_sets().flatten().collect::<BTreeSet<usize>>().into_iter()
     }
 
-    /// The sets of voters that each need a majority: two while the voters change, and otherwise one.
+    /// The sets of voters that each need a majority: two in a joint configuration, and otherwise one.
     pub fn voter_sets(&self) -> impl Iterator<Item = impl Iterator<Item = usize>> {
         self.voters.split('|').map(positions)
     }
 
-    /// The positions of the learners.
+    /// The learners, as indexes into [`Recording::names`](crate::Recording::names).
     pub fn learners(&self) -> impl Iterator<Item = usize> {
         positions(self.learners)
     }
@@ -128,7 +136,7 @@ fn positions(list: &str) -> impl Iterator<Item = usize> {
 }
 
 impl Record {
-    /// What it says.
+    /// Decodes the record.
     #[must_use]
     pub fn content(&self) -> Content<'_> {
         let [a, b, c, d, e] = self.fields;

@@ -1,4 +1,5 @@
-//! The file of a recording, format 2.
+//! The file format of a recording, version 2. This is the reference for programs that read or write such files in other
+//! languages.
 //!
 //! All numbers are little-endian, and a word has eight bytes. The first 4,096 bytes are the head:
 //!
@@ -8,24 +9,29 @@
 //! | 64 | 15 slots for the calls of stores that have not returned yet, each a [`Kind::SlowFlush`] with the number 1 |
 //! | 1,024 | up to 48 names of nodes, with 64 bytes each; the first is that of the node itself |
 //!
-//! A name has its length in the first byte, then its text, and a checksum in the last four bytes: the lower half of the XXH3 of the
-//! other 60.
+//! A name has its length in the first byte, then its text, and a checksum in the last four bytes: the lower half of the
+//! XXH3 of the other 60.
 //!
-//! Two rings of slots follow, with 64 bytes each: a sixth of the space for rare records, and the rest for messages and entries. So
-//! a busy minute does not overwrite the last elections. See [`Slot`].
+//! Two rings of slots follow, with 64 bytes each: a sixth of the space for rare records, and the rest for messages and
+//! entries. So a busy minute does not overwrite the last elections. See [`Slot`], and [`Ending::to_field`] for the
+//! field `d`.
 //!
-//! The head is written last, and a reader ignores the slots that are newer. So a slow copy of a live file shows a single moment.
+//! The head is written last, and a reader ignores the slots that are newer. So a slow copy of a live file shows a
+//! single moment.
 //!
-//! Format 1 lacks the fifth word, the calls of stores, the flag [`ALIVE`], the bar between old and new voters, and the name of the group.
+//! Format 1 lacks the fifth word, the calls of stores, the flag [`ALIVE`], the bar between old and new voters, and the
+//! name of the group. So in such a file, a hanging call shows only as Raft being stuck, and the old and new voters of a
+//! joint configuration appear as one set. ShardScope's own server also records them as one set.
 
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-/// How the file begins. Its last byte is the number of the format.
+/// The magic number at the start of the file. Its last byte is the format version.
 pub(crate) const MAGIC: u64 = u64::from_le_bytes(*b"RAFTREC2");
 pub(crate) const MAGIC_1: u64 = u64::from_le_bytes(*b"RAFTREC1");
 /// The size of the head.
 pub(crate) const HEAD: usize = 4096;
-/// Where the head has the number of the newest slot of each ring. A reader sees from it whether the end of a ring is missing.
+/// Where the head has the number of the newest slot of each ring. A reader sees from it whether the end of a ring is
+/// missing.
 pub(crate) const NEWEST_AT: [usize; 2] = [16, 24];
 pub(crate) const NEWEST_CHECK_AT: usize = 32;
 /// The slots of the calls that have not returned yet.
@@ -38,16 +44,20 @@ pub(crate) const NAMES_MAX: usize = (HEAD - NAMES_FROM) / NAME;
 pub(crate) const NAME_MAX: usize = NAME - 5;
 /// The text in one slot, in bytes.
 pub(crate) const TEXT: usize = 40;
-/// Most slots with text that follow another one.
+/// The maximum number of text slots that follow a record.
 pub(crate) const TEXTS_MAX: usize = 8;
-/// The smallest and the largest file.
+/// The range of valid file sizes, in bytes.
 pub(crate) const SIZES: std::ops::RangeInclusive<usize> = 1 << 16..=1 << 30;
 
-/// In a [`Kind::State`]: the node does not lead, or no majority has answered it yet.
+/// In a [`Kind::State`]: the node is not the leader, or no majority has answered it yet.
+#[doc(hidden)]
 pub const NEVER_ANSWERED: u32 = u32::MAX;
-/// In a [`Kind::State`]: the leader sends nothing, because nobody uses its group.
+/// In a [`Kind::State`]: the leader sends nothing, because its group is idle.
+#[doc(hidden)]
 pub const ASLEEP: u32 = u32::MAX - 1;
-/// The flag of a [`Kind::State`] that only tells that the process runs. The recorder's own thread writes it while no state is recorded.
+/// The flag of a [`Kind::State`] that only shows that the process is alive. The recorder's own thread writes it while
+/// no state is recorded.
+#[doc(hidden)]
 pub const ALIVE: u8 = 8;
 
 /// Declares an enum that is stored as a number.
@@ -61,7 +71,8 @@ macro_rules! stored {
         }
 
         impl $name {
-            /// The value with this number.
+            /// Decodes a stored number.
+            #[doc(hidden)]
             #[must_use]
             pub fn from_number(number: u8) -> Option<Self> {
                 match number {
@@ -74,48 +85,50 @@ macro_rules! stored {
 }
 
 stored! {
-    /// What a record tells. `a` to `e` are its numbers, `peer` is another node, and `flag` is a small number.
+    /// The type of a raw record. `a` to `e` are its fields, `peer` is another node, and `flag` depends on the type.
+    #[doc(hidden)]
     Kind {
         /// The process started. `a`: its id.
         Started = 1,
-        /// Ten times a second, and at each change: the state of raft. `flag`: see [`State`]; `peer`: the leader that it knows; `a`: term;
-        /// `b`: last entry; `c`: last committed entry; `d`: last applied entry; `e`: in the lower half, for a leader, how many
-        /// microseconds ago a majority had answered it, and in the upper half, how many entries were not on the disk yet. The lower half is
-        /// [`NEVER_ANSWERED`] or [`ASLEEP`] if there is no such time.
+        /// Ten times a second, and at each change: the state of raft. `flag`: see [`State`]; `peer`: the leader that it
+        /// knows; `a`: term; `b`: last entry; `c`: last committed entry; `d`: last applied entry; `e`: in the lower
+        /// half, for a leader, how many microseconds ago a majority had answered it, and in the upper half, how many
+        /// entries were not on the disk yet. The lower half is [`NEVER_ANSWERED`] or [`ASLEEP`] if there is no such
+        /// time.
         State = 2,
         /// A vote is stored. `flag`: 1 if its leader was elected; `peer`: for whom; `a`: term; `d`: see [`Ending`].
         Vote = 3,
-        /// Entries are appended. `flag`: 1 if the next record belongs to the same call, and tells how it ended; `a`: term; `b`: the
-        /// first one; `c`: the last one; `d`: see [`Ending`].
+        /// Entries are appended. `flag`: 1 if the next record belongs to the same call, and tells how it ended; `a`:
+        /// term; `b`: the first one; `c`: the last one; `d`: see [`Ending`].
         Append = 4,
-        /// The log lost its end. `b`: the last entry that stays.
+        /// The log was truncated. `b`: the last entry that remains.
         Truncated = 5,
-        /// The log lost its beginning. `b`: the last entry that went.
+        /// The log was purged. `b`: the last entry that was removed.
         Purged = 6,
         /// Entries are applied. `a`: term; `b`: the first one; `c`: the last one; `d`: see [`Ending`].
         Applied = 7,
-        /// A request to another node. `flag`: see [`Request`]; `peer`: to whom; `a`: term; `b`: the entry before those that it brings; `c`:
-        /// the last one that it brings; `d`: see [`Ending`]; `e`: last committed entry.
+        /// A request to another node. `flag`: see [`Request`]; `peer`: the target; `a`: term; `b`: the entry before
+        /// those that it carries; `c`: the last entry that it carries; `d`: see [`Ending`]; `e`: last committed entry.
         Exchange = 8,
         /// A snapshot was taken. `b`: its last entry; `d`: see [`Ending`].
         SnapshotBuilt = 9,
         /// A snapshot of the leader was installed. `b`: its last entry; `d`: see [`Ending`].
         SnapshotInstalled = 10,
-        /// Who belongs to the group. `b`: a number that grows with each change, such as the index of its entry;
-        /// `c`: after how many milliseconds without its leader this node asks for
-        /// votes at the latest, or 0 if it never does; `d`: the interval of its heartbeats in milliseconds, or 0 without any. It is repeated once a minute, so
-        /// that the ring always has it. `e`: 1 if the calls of the log store are recorded. Text: the positions of the voters' names, those
-        /// of the learners', and the name of the group, if it has one: `0,1,2;3;accounts`. While the voters
-        /// change, a bar separates the old ones from the new ones: `0,1,2|0,1,3`.
+        /// The membership. It is repeated once a minute, so that the ring always has it. `b`: a number that grows with
+        /// each change, such as the index of its entry; `c`: the longest time in milliseconds that this node waits for
+        /// its leader before it campaigns, or 0 if it never does; `d`: its heartbeat interval in milliseconds, or 0
+        /// without heartbeats; `e`: 1 if the calls of the log store are recorded. Text: the positions of the voters'
+        /// names, those of the learners' names, and the name of the group, if it has one: `0,1,2;3;accounts`. In a
+        /// joint configuration, a bar separates the old voters from the new ones: `0,1,2|0,1,3`.
         Members = 11,
-        /// A call of a store has failed, or raft has stopped. The text says what.
+        /// A store call failed, or Raft stopped with an error. The text has the reason.
         Failed = 12,
-        /// More text of the slot before. `flag`: its length; `peer`: its position.
+        /// Continues the text of the previous slot. `flag`: its length; `peer`: its position.
         Text = 13,
-        /// A call of a store took more than 50 ms, or has not returned. `flag`: see [`Call`], or 0 for a flush of the disk, which may be
-        /// that of another group; `d`: see [`Ending`].
+        /// A call of a store took more than 50 ms, or has not returned. `flag`: see [`Call`], or 0 for a flush of the
+        /// disk, which may be that of another group; `d`: see [`Ending`].
         SlowFlush = 14,
-        /// Raft has refused writes of clients since the last state. `a`: how many.
+        /// Raft has refused client writes since the last state. `a`: their number.
         RefusedWrites = 15,
     }
 }
@@ -128,70 +141,74 @@ impl Kind {
 }
 
 stored! {
-    /// The flag of a [`Kind::State`].
+    /// A node's Raft role, or the reason why it has none.
     State {
-        /// Copies the log, and does not vote.
+        /// Replicates the log, but does not vote.
         Learner = 1,
         /// Follows a leader.
         Follower = 2,
-        /// Asks for votes.
+        /// Requests votes.
         Candidate = 3,
-        /// Leads.
+        /// Leads the group.
         Leader = 4,
         /// Raft was shut down, or has failed.
         Stopped = 5,
-        /// The process runs, and has no copy of this group.
+        /// The process is running, but has no replica of this group.
         Absent = 6,
-        /// The process runs, and its raft is about to start.
+        /// The process is running, and Raft is about to start.
         Starting = 7,
     }
 }
 
 stored! {
-    /// The flag of a [`Kind::SlowFlush`]: a method of a log store or of a state machine.
+    /// A call to a log store or a state machine.
     #[non_exhaustive]
     Call {
         /// Appends entries to the log.
         Append = 1,
         /// Stores a vote.
         SaveVote = 2,
-        /// Stores which entry is committed.
+        /// Stores the id of the last committed entry.
         SaveCommitted = 3,
-        /// Removes the end of the log.
+        /// Truncates the end of the log.
         Truncate = 4,
-        /// Removes the beginning of the log.
+        /// Purges the beginning of the log.
         Purge = 5,
         /// Reads entries.
         ReadEntries = 6,
-        /// Reads the vote, the committed entry, or the bounds of the log; or makes a reader.
+        /// Reads the vote, the committed entry or the bounds of the log, or creates a log reader.
         ReadLogState = 7,
         /// Applies entries.
         Apply = 8,
-        /// Reads which entry is applied.
+        /// Reads the id of the last applied entry.
         ReadAppliedState = 9,
-        /// Takes a snapshot, in a task of its own.
+        /// Builds a snapshot, in a separate task.
         BuildSnapshot = 10,
         /// Receives and installs a snapshot.
         InstallSnapshot = 11,
-        /// Reads the current snapshot, or makes a snapshot builder.
+        /// Reads the current snapshot, or creates a snapshot builder.
         GetSnapshot = 12,
     }
 }
 
 impl Call {
-    /// Whether it is a call of the log store, and not of the state machine.
+    /// Whether the call goes to the log store rather than the state machine.
+    #[doc(hidden)]
     #[must_use]
     pub fn is_of_log(self) -> bool {
         (self as u8) < Self::Apply as u8
     }
 
-    /// `the log store` or `the state machine`.
+    /// Returns `the log store` or `the state machine`.
+    #[doc(hidden)]
     #[must_use]
     pub fn store(self) -> &'static str {
         if self.is_of_log() { "the log store" } else { "the state machine" }
     }
 
-    /// What it does, as the words after "to". The names of the methods differ between versions of OpenRaft.
+    /// Describes the call as a verb phrase, such as `append entries`. Method names would not do, because they differ
+    /// between versions of OpenRaft.
+    #[doc(hidden)]
     #[must_use]
     pub fn action(self) -> &'static str {
         match self {
@@ -211,43 +228,42 @@ impl Call {
 }
 
 stored! {
-    /// The flag of a [`Kind::Exchange`].
+    /// The type of a request to another node.
     Request {
-        /// Asks for a vote.
+        /// Requests a vote.
         Vote = 1,
-        /// Asks whether there would be a vote.
+        /// Requests a pre-vote.
         PreVote = 2,
-        /// Brings entries. Without entries, it is a heartbeat.
+        /// Carries log entries. Without entries, it is a heartbeat.
         Append = 3,
-        /// Brings a snapshot.
+        /// Carries a snapshot.
         Snapshot = 4,
-        /// Asks a node to become the leader.
+        /// Transfers the leadership.
         Transfer = 5,
     }
 }
 
-/// How something ended that took time: the field `d` of a record. Its upper byte is the outcome, and the rest is the time that it took,
-/// in nanoseconds. 0 if it had not ended.
+/// The outcome and the duration of a request or a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Ending {
     /// How it ended.
     pub outcome: Outcome,
-    /// What time it took, in nanoseconds.
+    /// How long it took, in nanoseconds.
     pub took_ns: u64,
 }
 
 stored! {
     /// How a request or a call ended.
     Outcome {
-        /// It did what it should do.
+        /// It succeeded.
         Done = 1,
-        /// The other node answered, and refused.
+        /// The peer rejected the request.
         Refused = 2,
-        /// No answer came in time, or the sender stopped waiting for it.
+        /// The request timed out, or the sender stopped waiting for it.
         TimedOut = 3,
-        /// The other node could not be reached.
+        /// The peer was unreachable.
         Unreachable = 4,
-        /// It failed otherwise.
+        /// It failed for another reason.
         Failed = 5,
     }
 }
@@ -255,6 +271,8 @@ stored! {
 impl Ending {
     const TIME: u64 = (1 << 56) - 1;
 
+    /// Encodes the field `d` of a record: the outcome in the upper byte, and the duration in nanoseconds in the rest.
+    /// The field is 0 until the request or the call has ended.
     pub(crate) fn to_field(self) -> u64 {
         self.took_ns.clamp(1, Self::TIME) | (self.outcome as u64) << 56
     }
@@ -277,18 +295,18 @@ impl Ending {
 /// A slot that is half written has a wrong checksum, and counts as empty.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Slot {
-    /// From 1 on.
+    /// The sequence number in its ring, starting at 1.
     pub(crate) number: u64,
     pub(crate) time_ns: u64,
     pub(crate) kind: Kind,
     pub(crate) flag: u8,
-    /// How often the process had started.
+    /// Counts the starts of the node's process.
     pub(crate) start: u16,
     pub(crate) peer: u32,
     pub(crate) fields: [u64; 5],
 }
 
-/// The bits of a slot's first word that are the checksum. They are so many that no damaged slot passes, even among billions.
+/// The checksum bits of a slot's first word. There are enough of them to catch damage even among billions of slots.
 const CHECKSUM: u64 = u64::MAX << 16;
 
 impl Slot {
@@ -340,7 +358,7 @@ pub(crate) struct Place {
 }
 
 impl Place {
-    /// Where the record with this number is.
+    /// The byte offset of the record with this number.
     pub(crate) fn of(self, number: u64) -> usize {
         self.from + ((number - 1) % self.slots) as usize * SLOT
     }
@@ -356,7 +374,7 @@ pub(crate) fn places(size: usize) -> [Place; 2] {
     ]
 }
 
-/// As much of a name as the file has room for.
+/// Truncates a name to the length that the file can store.
 pub(crate) fn short_name(name: &str) -> &str {
     &name[..name.floor_char_boundary(NAME_MAX)]
 }
@@ -380,7 +398,7 @@ pub(crate) fn unpack_name(bytes: &[u8]) -> Option<String> {
     is_whole.then(|| name.to_owned())
 }
 
-/// Bytes as numbers. There must be enough for all of them.
+/// Decodes little-endian words. Panics if `bytes` is too short.
 pub(crate) fn to_words<const N: usize>(bytes: &[u8]) -> [u64; N] {
     std::array::from_fn(|i| {
         let mut word = [0; 8];

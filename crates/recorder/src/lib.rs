@@ -1,18 +1,89 @@
-//! A flight recorder for [OpenRaft](https://docs.rs/openraft): each node keeps its last elections, messages and states in a small file.
-//! After an outage, `shardscope incident` shows what happened, from the files of all nodes.
+//! A flight recorder for [OpenRaft](https://docs.rs/openraft). Each node keeps its recent elections, messages and
+//! states in a small file. After an outage, `shardscope incident` merges the files of all nodes and shows what
+//! happened.
 //!
-//! ```text
-//! let recorder = Recorder::open("n1.flight", &id)?;
-//! let raft = Raft::new(id, config, recorder.network(network), recorder.log(log_store), state_machine).await?;
+//! # Recording a node
+//!
+//! Open a [`Recorder`], wrap your network and your stores, and let it watch your `Raft`:
+//!
+//! ```no_run
+//! use openraft::Raft;
+//! use openraft_recorder::Recorder;
+//! # use openraft::network::{NetSnapshot, RaftNetworkFactory};
+//! # use openraft::storage::{RaftLogStorage, RaftStateMachine};
+//! # use openraft_recorder::RecordedMachine;
+//! # async fn start<C, N, L, S>(
+//! #     id: C::NodeId,
+//! #     config: std::sync::Arc<openraft::Config>,
+//! #     network: N,
+//! #     log_store: L,
+//! #     state_machine: S,
+//! # ) -> Result<Raft<C, RecordedMachine<S>>, Box<dyn std::error::Error>>
+//! # where
+//! #     C: openraft::RaftTypeConfig,
+//! #     N: RaftNetworkFactory<C>,
+//! #     N::Network: NetSnapshot<C, SnapshotData = S::SnapshotData>,
+//! #     L: RaftLogStorage<C>,
+//! #     S: RaftStateMachine<C>,
+//! # {
+//!
+//! let recorder = Recorder::open(format!("{id}.flight"), &id)?;
+//! let (log_store, state_machine) = (recorder.log(log_store), recorder.machine(state_machine));
+//! let raft = Raft::new(id, config, recorder.network(network), log_store, state_machine).await?;
 //! recorder.watch(&raft);
+//! # Ok(raft)
+//! # }
 //! ```
 //!
-//! It works with every runtime, and changes nothing about the network and the stores. Records go to memory, and a thread of the recorder
-//! copies them to the file every 20 ms, so raft never waits for that file. They contain ids of nodes, terms, positions of entries and
-//! times, but no contents.
+//! # Reading a recording
 //!
-//! A feature chooses the version of OpenRaft: `openraft-0.10`, `alpha-25` to `alpha-37` (the default), or `openraft-0.9`, with `storage-v2` if the
-//! application has that feature of OpenRaft.
+//! To explain an outage, copy the files of all nodes into a folder named `flights`, and run
+//! `shardscope incident flights`. To get that program, run `cargo install --locked --path crates/shardscope` in a clone
+//! of the ShardScope repository.
+//!
+//! Your own tools can read a file as a [`Recording`]. [`Content`] lists everything that it can contain.
+//!
+//! ```no_run
+//! use openraft_recorder::{Content, Recording};
+//!
+//! let recording = Recording::read("1.flight")?;
+//! for record in &recording.records {
+//!     if let Content::Vote { term, is_elected: true } = record.content() {
+//!         println!("{:?} was elected in term {term}", recording.names.get(record.peer));
+//!     }
+//! }
+//! # Ok::<(), std::io::Error>(())
+//! ```
+//!
+//! # Features
+//!
+//! | OpenRaft | Features |
+//! | --- | --- |
+//! | 0.10.2 | `openraft-0.10` |
+//! | 0.10.0-alpha.37 | `alpha-37`, the default |
+//! | 0.10.0-alpha.25 to alpha.36 | `alpha-25` to `alpha-36`, without default features |
+//! | 0.9.13 or a later 0.9 | `openraft-0.9`, without default features; add `storage-v2` if you use it in OpenRaft |
+//!
+//! Without any feature, the crate can still read recordings, and does not depend on OpenRaft.
+//!
+//! The recorder changes neither your version of OpenRaft nor its features, so enable `type-alias` yourself if you use
+//! `openraft::alias`. If you take OpenRaft from git or from a path, list it under `[patch.crates-io]`, so that the
+//! recorder uses it too. Any async runtime works, single-threaded or multi-threaded.
+//!
+//! # Overhead and durability
+//!
+//! The wrappers forward every call and every error unchanged. An append costs one allocation. With OpenRaft 0.10, so do
+//! the future and the stream that its network trait requires for each replication stream and heartbeat.
+//!
+//! Records go to memory, and one background thread copies them to the files every 20 ms. So Raft never waits for the
+//! recorder, even if its disk is full or hangs. A file never grows, and the recorder needs as much memory as the file's
+//! size, which is [`SIZE`] by default.
+//!
+//! A normal exit waits up to 250 ms for the last records to be written. `kill -9` loses the last 20 ms, or everything
+//! since the recorder's disk stopped working. A power loss also loses what the operating system has not flushed.
+//!
+//! A file contains node ids, terms, log indexes and times, but no entry payloads, node addresses or client requests.
+//! Its format is documented in this crate's `src/format.rs`.
 
 // Times and sizes fit: 64 bits of nanoseconds last until the year 2554.
 #![allow(clippy::cast_possible_truncation)]
@@ -50,16 +121,21 @@ pub use wrappers::{
 
 use ring::{Entry, Open, Ring};
 
-/// The size of a new file: an hour of elections, and the last 200,000 messages and batches of entries.
+/// The default size of a new file, in bytes. It holds about an hour of elections and states, and the last 200,000
+/// messages and batches of entries.
 pub const SIZE: usize = 16 << 20;
 
-/// The longest time between two states in a recording, while its process runs.
+/// The interval at which the Raft state is sampled.
+#[doc(hidden)]
 pub const TICK: Duration = Duration::from_millis(100);
 
-/// The members are recorded again after so many states.
+/// The number of states after which the membership is recorded again.
+#[doc(hidden)]
 pub const STATES_PER_MEMBERS: u64 = 600;
 
-/// Records what a node does in one raft group. Clones write to the same file.
+/// Records the activity of one node in one Raft group. Clones write to the same file.
+///
+/// See the [crate documentation](crate) for an example.
 #[derive(Clone)]
 pub struct Recorder {
     /// `None` if nothing is recorded.
@@ -68,10 +144,10 @@ pub struct Recorder {
     group: Option<Arc<str>>,
 }
 
-/// What the clones of a recorder share.
+/// The state that all clones of a recorder share.
 struct Shared {
     ring: Arc<Ring>,
-    /// The writes of clients that raft has refused since the last state.
+    /// The number of client writes that Raft has refused since the last state.
     refused_writes: AtomicU64,
     /// Whether a log store is wrapped.
     has_log: AtomicBool,
@@ -80,7 +156,7 @@ struct Shared {
     /// The last committed entry. Only the wrappers for 0.9 need it, because the metrics of that version lack it.
     #[cfg_attr(feature = "alpha-25", allow(dead_code))]
     committed: AtomicU64,
-    /// It comes after the ring, so that the file is closed when it is flushed. `None` without a file.
+    /// Declared after the ring, so that the final flush also closes the file. `None` without a file.
     file: Option<FlushOnDrop>,
 }
 
@@ -93,16 +169,20 @@ impl Drop for FlushOnDrop {
 }
 
 impl Recorder {
-    /// Records into a file, which has [`SIZE`] bytes if it is new. `node` is the id of the node.
+    /// Opens the recording of the node with the id `node`, or creates a file of [`SIZE`] bytes.
+    ///
+    /// Only one process can write to a file, but others can read and copy it at any time. On Unix, the file is locked
+    /// and only its owner can read it. On Windows, which is not tested, it is opened for shared reading instead.
     ///
     /// # Errors
-    /// If the file cannot be opened, if it is not a recording of this node, or if another process records into it. The application can go
-    /// on with [`Recorder::off`].
+    /// If the file cannot be opened, is not a recording of this node, or is in use by another process. To start the
+    /// node anyway, use `.unwrap_or_else(|_| Recorder::off())`.
     pub fn open(path: impl AsRef<Path>, node: impl Display) -> io::Result<Self> {
         Self::with_size(path, node, SIZE)
     }
 
-    /// Like [`open`](Self::open), but a new file gets this size, from 64 KiB to 1 GiB. The recorder needs as much memory.
+    /// Like [`open`](Self::open), but a new file gets this size, from 64 KiB to 1 GiB. The recorder needs as much
+    /// memory.
     ///
     /// # Errors
     /// As for [`open`](Self::open), and if the size is out of range.
@@ -117,11 +197,13 @@ impl Recorder {
         Ok(Self::new(ring, Some(FlushOnDrop)))
     }
 
-    /// Records without a file or a thread, for simulations. `bytes` are those of an earlier recording, or zeros for a new one, and `clock`
-    /// tells the nanoseconds since 1970. Call [`flush`](Self::flush) every 20 ms in place of the thread.
+    /// Records without a file or a thread, for simulations. `bytes` holds an earlier recording, or zeros for a new one.
+    /// `clock` returns nanoseconds since the Unix epoch. Call [`flush`](Self::flush) every 20 ms in place of the
+    /// thread.
     ///
     /// # Errors
-    /// If the bytes are not a recording of this node, or if their number is out of range.
+    /// If `bytes` is not a recording of this node, or if its length is out of range.
+    #[doc(hidden)]
     pub fn in_memory(
         bytes: &[u8],
         node: impl Display,
@@ -142,25 +224,32 @@ impl Recorder {
         Self { shared: Some(Arc::new(shared)), ..Self::off() }
     }
 
-    /// Records nothing.
+    /// Returns a recorder that records nothing. Its wrappers only forward calls.
     #[must_use]
     pub fn off() -> Self {
         Self { shared: None, has_error_texts: false, group: None }
     }
 
-    /// Also records the texts of errors. They can contain whatever your stores write into them.
+    /// Also records error messages, which may contain application data. By default, only the failed call and the
+    /// operating system's error code are recorded.
     #[must_use]
     pub fn with_error_texts(self) -> Self {
         Self { has_error_texts: true, ..self }
     }
 
-    /// Names the raft group, for a process with several. Each group needs a recorder and a file of its own. The first 59 bytes count.
+    /// Names the Raft group, for a process that runs several. Each group needs its own recorder and file, and
+    /// `shardscope incident --group` selects one. The name is truncated to 59 bytes.
+    ///
+    /// `shardscope incident` refuses to merge files whose group names, members or messages do not match, unless you
+    /// pass `--force`. A file does not identify its cluster, so short recordings of two clusters can be mixed up if the
+    /// same nodes led in the same terms. To prevent that, include the cluster's name in the group's name.
     #[must_use]
     pub fn with_group(self, name: impl Display) -> Self {
         Self { group: Some(format::short_name(&name.to_string()).into()), ..self }
     }
 
-    /// Waits until the file has all records so far, but at most 250 ms. So does dropping the last clone, and the exit of the process.
+    /// Blocks until all records so far are written to the file, for at most 250 ms. The same happens when the last
+    /// clone is dropped, and when the process exits normally.
     pub fn flush(&self) {
         match self.shared.as_deref() {
             Some(Shared { file: Some(_), .. }) => writer::flush(),
@@ -169,14 +258,16 @@ impl Recorder {
         }
     }
 
-    /// The recording as it is now, even if its disk hangs. The bytes are those of a file, and empty if nothing is recorded.
+    /// Returns the current contents of the file from memory, so it works even if the disk hangs. The result is empty
+    /// for [`Recorder::off`].
     #[must_use]
     pub fn to_bytes(&self) -> Vec<u8> {
         self.ring().map(Ring::to_bytes).unwrap_or_default()
     }
 
-    /// Writes a record, for hosts that cannot wrap their network and their stores. [`Kind`] says what the numbers mean, and
-    /// [`name`](Self::name) gives that of a `peer`.
+    /// Writes a raw record, for hosts that cannot wrap their network and their stores, such as ShardScope's own server.
+    /// [`Kind`] defines the fields, and [`name`](Self::name) returns the index to pass as `peer`.
+    #[doc(hidden)]
     pub fn record(
         &self,
         kind: Kind,
@@ -189,7 +280,8 @@ impl Recorder {
         OpenRecord(self.shared.as_ref().map(|own| (Arc::clone(own), own.ring.write(&entry))))
     }
 
-    /// The number of a node in the file.
+    /// Returns the index of a node in the file's table of names, and adds the node if it is new.
+    #[doc(hidden)]
     pub fn name(&self, node: &impl Display) -> u32 {
         self.ring().map_or(0, |ring| ring.name(&node.to_string()))
     }
@@ -199,11 +291,13 @@ impl Recorder {
     }
 }
 
-/// A record of [`Recorder::record`]. If it is of something that takes time, it can still get its [`Ending`].
+/// A handle to a record from [`Recorder::record`]. If the record describes a call or a request, the handle adds its
+/// [`Ending`].
+#[doc(hidden)]
 pub struct OpenRecord(Option<(Arc<Shared>, Open)>);
 
 impl OpenRecord {
-    /// Records that it has ended now.
+    /// Records the outcome, and the time since the record was written.
     pub fn end(self, outcome: Outcome) {
         if let Some((shared, open)) = self.0 {
             shared.ring.end(open, outcome);

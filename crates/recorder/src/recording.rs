@@ -1,4 +1,4 @@
-//! Reads the file: also that of a node that still runs, a damaged one, or a part of one.
+//! Reads a recording, even if its file is still being written, damaged or truncated.
 
 use std::io::{self, Read as _};
 use std::path::Path;
@@ -8,48 +8,55 @@ use crate::format::{
     OPEN_CALLS, SIZES, SLOT, Slot, TEXT, newest_check, places, to_words, unpack_name,
 };
 
-/// A record, with the text that follows it.
+/// One event in a recording. [`content`](Self::content) decodes it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record {
-    /// When it began, by the node's own clock: nanoseconds since 1970.
+    /// When the event began, in nanoseconds since the Unix epoch on the node's own clock.
     pub time_ns: u64,
-    /// What it tells. [`content`](Self::content) decodes the other fields.
+    /// The raw type. [`content`](Self::content) decodes it together with the other fields.
+    #[doc(hidden)]
     pub kind: Kind,
-    /// A small number.
+    /// The raw flag, whose meaning depends on the type.
+    #[doc(hidden)]
     pub flag: u8,
-    /// How often the process had started. Within a start, the clock does not jump.
+    /// Which start of the node's process wrote the record, counted from 1. The clock never jumps within one start.
     pub start: u16,
-    /// The position of a node's name in [`Recording::names`].
+    /// The node that the record refers to, as an index into [`Recording::names`]. It has no meaning if the record
+    /// refers to none, and can be out of bounds.
     pub peer: usize,
-    /// The numbers `a` to `e`.
+    /// The raw fields `a` to `e`.
+    #[doc(hidden)]
     pub fields: [u64; 5],
-    /// Its text, for the few kinds that have one.
+    /// The raw text, for the few types that have one.
+    #[doc(hidden)]
     pub text: String,
 }
 
 impl Record {
-    /// How it ended, if it had.
+    /// The outcome and the duration of a request or a call, or `None` if it had not ended. It has no meaning for other
+    /// records.
     #[must_use]
     pub fn ending(&self) -> Option<Ending> {
         Ending::from_field(self.fields[3])
     }
 
-    /// Makes it the record that it was before it ended.
+    /// Removes the ending, as if the request or the call were still in progress.
+    #[doc(hidden)]
     pub fn forget_ending(&mut self) {
         self.fields[3] = 0;
     }
 }
 
-/// A moment by the clock of one process.
+/// A point in time on the clock of one process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timestamp {
-    /// How often the process had started.
+    /// Which start of the node's process it belongs to, counted from 1.
     pub start: u16,
-    /// Nanoseconds since 1970.
+    /// Nanoseconds since the Unix epoch.
     pub time_ns: u64,
 }
 
-/// A time of which records are missing, because they are damaged or overwritten.
+/// An interval whose records are damaged or overwritten.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Gap {
     /// The last record before it; `None` if the beginning is missing.
@@ -58,25 +65,27 @@ pub struct Gap {
     pub to: Option<Timestamp>,
 }
 
-/// What the file of a node tells.
+/// The decoded contents of one node's file.
 #[derive(Clone, Debug, Default)]
 pub struct Recording {
-    /// The names of nodes. The first one is its own.
+    /// The ids of all nodes that the file mentions, starting with the node that wrote it. A file has room for 48 ids
+    /// over its lifetime.
     pub names: Vec<String>,
-    /// All records that can be read, in the order of their times.
+    /// All readable records, sorted by time.
     pub records: Vec<Record>,
-    /// Since when it has messages and entries, if older ones are overwritten.
+    /// The time of the oldest remaining message or batch of entries, if older ones were overwritten.
     pub messages_since: Option<Timestamp>,
-    /// Where other records are missing. A single one is no gap: a process can be killed while it writes one.
+    /// The intervals in which other records are missing. A single missing record is not a gap, because a process can be
+    /// killed while it writes one.
     pub gaps: Vec<Gap>,
 }
 
 impl Recording {
-    /// Reads a file.
+    /// Reads a file, which a running node may still be writing. Damaged records are skipped.
     ///
     /// # Errors
-    /// If it cannot be read, is not a recording, or belongs to a newer version. A damaged file is no error unless the name of its node is
-    /// gone: the damaged records are left out.
+    /// If the file cannot be read, is not a recording, has a newer format, or has lost its header or the id of its
+    /// node.
     pub fn read(path: impl AsRef<Path>) -> io::Result<Self> {
         // This process may record into the file.
         crate::writer::flush();
@@ -86,7 +95,7 @@ impl Recording {
         Self::from_bytes(&bytes).map_err(|text| io::Error::new(io::ErrorKind::InvalidData, text))
     }
 
-    /// Reads the content of a file.
+    /// Decodes the contents of a file.
     ///
     /// # Errors
     /// As for [`read`](Self::read).
@@ -134,7 +143,7 @@ impl Recording {
         Ok(recording)
     }
 
-    /// Notes what is missing of a ring whose newest slot has this number.
+    /// Adds the gaps of a ring, given the number of its newest slot.
     fn add_gaps(&mut self, slots: &[Slot], newest: u64, is_frequent: bool) {
         let (mut from, mut expected) = (None, 1);
         for slot in slots {
@@ -153,7 +162,7 @@ impl Recording {
 
     /// Adds the records of a ring, each with its text.
     fn add(&mut self, slots: &[Slot]) {
-        // The text so far, and the number of the slot that goes on with it.
+        // The text so far, and the number of the slot that continues it.
         let (mut text, mut next) = (Vec::new(), None);
         for slot in slots {
             if slot.kind != Kind::Text {
@@ -312,7 +321,7 @@ mod tests {
         }
     }
 
-    /// Whatever is damaged: records can be missing, and none is invented. The variable `DAMAGES` sets the number of damaged files.
+    /// Damage can remove records, but never creates one. The variable `DAMAGES` sets the number of damaged files.
     #[test]
     fn damage_invents_nothing() {
         let (_folder, path) = file();

@@ -1,4 +1,5 @@
-//! The content of a recording, in memory. Writing a record never waits for a file: another thread copies what has changed.
+//! The content of a recording, in memory. Writing a record never waits for a file: another thread copies what has
+//! changed.
 
 use std::io;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
@@ -10,14 +11,14 @@ use crate::format::{
     pack_name, places, short_name, to_words, unpack_name,
 };
 
-/// Changes are tracked in parts of this size. The first one is the head.
+/// Changes are tracked in pages of this size. The first page is the head.
 const PAGE: usize = HEAD;
 /// While no state is recorded, a sign of life is recorded this often.
 const ALIVE_NS: u64 = 200_000_000;
 /// If the recorder's own thread has not run for this long, the whole process may have been paused.
 const PAUSED_NS: u64 = 100_000_000;
 
-/// Tells the time in nanoseconds since 1970. It never jumps while the process runs.
+/// Returns nanoseconds since the Unix epoch. It never jumps while the process runs.
 pub(crate) type Clock = Box<dyn Fn() -> u64 + Send + Sync>;
 
 /// The recording of a node, which one process writes at a time.
@@ -34,13 +35,13 @@ pub(crate) struct Ring {
     quiet_since_ns: AtomicU64,
     /// When [`note_alive`](Self::note_alive) was last called.
     checked_ns: AtomicU64,
-    /// How often the process has started.
+    /// Counts the starts of the node's process.
     start: u16,
     clock: Clock,
     names: Mutex<Vec<String>>,
 }
 
-/// A record that waits for its ending.
+/// The location of a record whose ending is not written yet.
 #[derive(Clone, Copy)]
 pub(crate) struct Open {
     at: usize,
@@ -102,7 +103,7 @@ impl Ring {
         Ok(ring)
     }
 
-    /// Finds where the last process has stopped, and keeps the calls from which it never returned.
+    /// Continues after the last record of the previous process, and keeps the calls that never returned in it.
     fn take_over(&mut self) {
         let newest = self.load(NEWEST_AT[0]);
         let is_known = self.load(NEWEST_CHECK_AT) == [newest_check(newest)];
@@ -194,7 +195,7 @@ impl Ring {
         Open { at: place.of(number), number, since_ns: time_ns }
     }
 
-    /// Adds to a record how it ended. So a request and its answer need one slot only.
+    /// Adds the outcome and the duration to a record, so that a request and its response share one slot.
     pub(crate) fn end(&self, open: Open, outcome: Outcome) {
         // Meanwhile, another record may have taken its place.
         let Some(mut slot) = self.slot(open.at).filter(|slot| slot.number == open.number) else {
@@ -222,7 +223,8 @@ impl Ring {
         self.open_calls.fetch_and(!(1 << position), Ordering::Release);
     }
 
-    /// Records a sign of life if raft has reported no state for a while. It is called many times a second, by a thread that raft cannot block.
+    /// Records a sign of life if raft has reported no state for a while. It is called many times a second, by a thread
+    /// that raft cannot block.
     pub(crate) fn note_alive(&self) {
         let now_ns = self.now_ns();
         let was_paused = self.checked_ns.swap(now_ns, Ordering::Relaxed) + PAUSED_NS < now_ns;
@@ -240,7 +242,8 @@ impl Ring {
         }
     }
 
-    /// Passes the pages that have changed to `write`, each with its position, and the head last. If that fails, the next call tries again.
+    /// Passes the pages that have changed to `write`, each with its position, and the head last. If that fails, the
+    /// next call tries again.
     pub(crate) fn copy_changes(&self, mut write: impl FnMut(usize, &[u8]) -> io::Result<()>) {
         let head = self.changed[0].swap(false, Ordering::Acquire);
         let (mut has_changed, head) = (head, self.head());

@@ -28,7 +28,7 @@ pub(crate) struct Timeouts {
     pub(crate) heartbeat_ms: u64,
 }
 
-/// Records the states of one raft, and at its end that it has stopped.
+/// Records the states of one Raft instance, and finally that it has stopped.
 pub(crate) struct StateRecorder<Id> {
     pub(crate) recorder: Recorder,
     timeouts: Timeouts,
@@ -91,7 +91,8 @@ impl<Id: Clone + Display + PartialEq> StateRecorder<Id> {
         recorder.write(&Entry { text: &text, ..Entry::new(Kind::Members, fields) });
     }
 
-    /// Raft has stopped. `last` is what its last metrics say about that, and `is_shutdown` tells which error is none.
+    /// Records that Raft has stopped. `last` is the running state from its last metrics, and `is_shutdown` recognizes
+    /// the error of a regular shutdown.
     pub(crate) fn note_stop<E: Display>(
         self,
         last: Result<(), E>,

@@ -1,11 +1,11 @@
-//! The requests of a connection that have no answer yet.
+//! A connection's requests that are still waiting for a response.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use crate::ring::Open;
 
-/// Answers come in the order of their requests.
+/// A queue, because responses arrive in the order of their requests.
 #[derive(Clone, Default)]
 pub(crate) struct WaitingRequests(Arc<Mutex<VecDeque<Open>>>);
 

@@ -1,4 +1,5 @@
-//! The thread that copies recordings from memory to their files. There is one for the whole process, and only it waits for a disk.
+//! The thread that copies recordings from memory to their files. There is one for the whole process, and only it waits
+//! for a disk.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
@@ -11,17 +12,17 @@ use crate::ring::{Clock, Ring, invalid};
 
 /// How often the files are written. A killed process loses the records since then.
 const INTERVAL: Duration = Duration::from_millis(20);
-/// The longest time for which anybody waits for the files.
+/// How long a flush waits for the files at most.
 const FLUSH_MAX: Duration = Duration::from_millis(250);
 
 static SHARED: Mutex<Shared> =
     Mutex::new(Shared { is_running: false, opened: Vec::new(), requested: 0, completed: 0 });
 static CHANGED: Condvar = Condvar::new();
 
-/// What the thread shares with others. It never holds the lock while it writes.
+/// The state that the writer thread shares with the recorders. The thread never holds the lock while it writes.
 struct Shared {
     is_running: bool,
-    /// The files that it has not taken over yet.
+    /// Newly opened files that the thread has not picked up yet.
     opened: Vec<Output>,
     /// How many rounds were requested, and up to which request they are complete.
     requested: u64,
@@ -38,7 +39,8 @@ fn shared() -> MutexGuard<'static, Shared> {
     SHARED.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Opens the existing file of a node, or creates one of this size. The file is written until the last owner drops the ring.
+/// Opens the existing file of a node, or creates one of this size. The file is written until the last owner drops the
+/// ring.
 pub(crate) fn open(path: &Path, size: usize, node: &str, clock: Clock) -> io::Result<Arc<Ring>> {
     if !SIZES.contains(&size) {
         let (least, most) = (SIZES.start() >> 10, SIZES.end() >> 20);
@@ -48,7 +50,8 @@ pub(crate) fn open(path: &Path, size: usize, node: &str, clock: Clock) -> io::Re
     let mut bytes = Vec::new();
     (&file).take(*SIZES.end() as u64 + 1).read_to_end(&mut bytes)?;
     if bytes.is_empty() {
-        // Real zeros, so that the file has its space when the disk becomes full. Half a file would only take that space away.
+        // Writing real zeros reserves the space in case the disk fills up later. A partly written file would only waste
+        // it.
         bytes = vec![0; size];
         file.write_all(&bytes).inspect_err(|_| drop(file.set_len(0)))?;
     }
@@ -115,7 +118,7 @@ fn run() {
     }
 }
 
-/// Has the files written now, without waiting for it. Returns the number of the request.
+/// Asks the thread to write the files now, without waiting for it. Returns the number of the request.
 pub(crate) fn wake() -> u64 {
     let mut shared = shared();
     shared.requested += u64::from(shared.is_running);
@@ -123,13 +126,13 @@ pub(crate) fn wake() -> u64 {
     shared.requested
 }
 
-/// Waits until the files have all records, but not for a disk that hangs.
+/// Waits until all records are written, for at most [`FLUSH_MAX`] in case the disk hangs.
 pub(crate) fn flush() {
     let request = wake();
     drop(CHANGED.wait_timeout_while(shared(), FLUSH_MAX, |shared| shared.completed < request));
 }
 
-/// The last records of a process often tell why it exits.
+/// Flushes when the process exits, because its last records often show why it did.
 fn flush_at_exit() {
     #[cfg(any(unix, windows))]
     {

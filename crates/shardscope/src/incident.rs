@@ -14,20 +14,20 @@ use crate::{flight_files, page};
 /// The recordings to show.
 #[derive(Args)]
 pub struct IncidentArgs {
-    /// The recordings of your nodes, one of each, or folders that contain them
+    /// The recordings of your nodes, one for each node, or folders that contain them
     #[arg(required = true, value_name = "FILE")]
     recordings: Vec<PathBuf>,
-    /// If the files are of several raft groups, show this one
+    /// The Raft group to show, if the files are from several groups
     #[arg(long, value_name = "NAME")]
     group: Option<String>,
-    /// Merge the files even if their records seem to be of different groups or clusters
+    /// Merge the files even if they seem to be from different groups or clusters
     #[arg(long)]
     force: bool,
     /// Write the page to this file, and do not open it
     #[arg(long, value_name = "PAGE")]
     save: Option<PathBuf>,
-    /// Also write a report, with a test that lets the same faults happen to your application. As a page if the name ends with `.html`,
-    /// otherwise as Markdown
+    /// Also write a report, with a test that injects the same faults into your application. It is HTML if the name ends
+    /// with `.html`, and Markdown otherwise
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
 }
@@ -35,7 +35,7 @@ pub struct IncidentArgs {
 /// Reads the recordings, prints what happened, and shows it in the browser.
 ///
 /// # Errors
-/// With a sentence, if a file is not a recording, or the page cannot be written.
+/// If a file is not a recording, or the page cannot be written.
 pub fn run(args: &IncidentArgs) -> Result<(), String> {
     let paths = flight_files::find(&args.recordings)?;
     let inputs: Vec<&Path> = paths.iter().map(PathBuf::as_path).collect();

@@ -1,4 +1,4 @@
-//! What the program `shardscope` does itself. The commands for real processes are in `shardscope-server`.
+//! The commands of the `shardscope` program, except those for real processes, which are in `shardscope-server`.
 //!
 //! ```text
 //! page           the files of the page, which are part of the program

@@ -56,7 +56,7 @@ fn command_line() -> clap::Command {
 }
 
 fn with_cluster_args(command: clap::Command) -> clap::Command {
-    // The arguments bring a description of their own.
+    // `augment_args` would replace the command's description with that of the arguments.
     let about = command.get_about().cloned().unwrap_or_default();
     ClusterArgs::augment_args(command).about(about)
 }

@@ -1,4 +1,4 @@
-//! Makes sure that a command can write its files, and replaces none of its inputs.
+//! Checks that a command can write its output files, and that none of them overwrites an input.
 
 use std::path::{self, Path};
 
@@ -7,7 +7,7 @@ use same_file::is_same_file;
 /// Checks the files that a command is about to write, each with the flag that names it.
 ///
 /// # Errors
-/// With a sentence, if one is an input under any name, is another output, or lies in no folder.
+/// If one is an input under any name, is another output, or lies in no folder.
 pub(crate) fn check_outputs(
     inputs: &[&Path],
     outputs: &[(&str, Option<&Path>)],
@@ -39,7 +39,8 @@ fn folder_of(path: &Path) -> Option<path::PathBuf> {
     Some(path::absolute(path).ok()?.parent()?.to_owned())
 }
 
-/// Also for links, and for files that do not exist yet. Devices and pipes lose nothing, and opening one can block.
+/// Whether two paths name the same file, even through links or if it does not exist yet. Devices and pipes are skipped:
+/// they lose no data, and opening one can block.
 fn is_same(one: &Path, other: &Path) -> bool {
     if one.exists() || other.exists() {
         return one.is_file() && other.is_file() && is_same_file(one, other).unwrap_or(false);

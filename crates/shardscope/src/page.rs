@@ -28,7 +28,7 @@ pub fn all() -> impl Iterator<Item = (&'static str, PageFile)> {
     FILES.iter().map(|(name, gzipped)| (*name, PageFile { gzipped, media_type: media_type(name) }))
 }
 
-/// The file at the path of an address.
+/// The file for the path of a URL.
 #[must_use]
 pub fn find(path: &str) -> Option<PageFile> {
     find_in(FILES, path)
@@ -42,7 +42,7 @@ fn find_in(files: &'static [(&str, &[u8])], path: &str) -> Option<PageFile> {
 }
 
 impl PageFile {
-    /// The content, for the few programs that do not accept gzip.
+    /// The decompressed content, for the few clients that do not accept gzip.
     ///
     /// # Errors
     /// If it is damaged.

@@ -11,7 +11,7 @@ const INTERVAL: Duration = Duration::from_millis(250);
 /// Goes to the start of the line, and erases it.
 const CLEAR: &str = "\r\x1b[K";
 
-/// Does `work`, which prints nothing. Meanwhile, a line on the standard error shows the `status` and the time so far.
+/// Runs `work`, which must print nothing. Meanwhile, a line on stderr shows the `status` and the elapsed time.
 pub(crate) fn with_progress<T>(status: impl Fn() -> String + Send, work: impl FnOnce() -> T) -> T {
     if !io::stderr().is_terminal() {
         return work();

@@ -21,7 +21,8 @@ use shardscope_sim::{
 /// What the lengths in a summary of replays mean.
 const BASIS: &str = "each run counts with its longest outage, or with a longer time without a working leader in which no write was waiting for a while\n";
 
-/// Where `shardscope` and `cargo xtask serve` show the page.
+/// Where `shardscope` and `cargo xtask serve` serve the page by default. The link in a report works only while one of
+/// them does.
 pub const LOCAL_PAGE: &str = "http://127.0.0.1:8080/";
 
 /// A recorded run, and replays of its commands with other seeds.
@@ -34,12 +35,13 @@ pub struct ReplayStudy {
     times: u32,
     /// The outcomes of these replays, once they have run.
     outcomes: OnceLock<Vec<ReplayOutcome>>,
-    /// The measured replays without a change, by number. The search for causes and the comparison of changes share them.
+    /// The measured replays without a change, by number. The search for causes and the comparison of changes share
+    /// them.
     unchanged: Mutex<BTreeMap<u32, MeasuredReplay>>,
     replayed: AtomicUsize,
 }
 
-/// A replay: the time from which on it takes other random choices (`None` for the start), and its number.
+/// A replay: the time from which it makes other random choices (`None` for the start), and its number.
 type Replay = (Option<u64>, u32);
 
 impl ReplayStudy {
@@ -102,7 +104,7 @@ impl ReplayStudy {
         in_parallel(replays, |replay| self.replay(plan, replay))
     }
 
-    /// Replays with a change from the start, and measures what clients felt.
+    /// Replays with a change from the start, and measures the impact on clients.
     fn measure(&self, change: &str, numbers: Range<u32>) -> Result<Vec<MeasuredReplay>, String> {
         let plan = self.changed_plan(change)?;
         let unchanged = || self.unchanged.lock().expect("nothing panics with this lock");
@@ -257,7 +259,7 @@ impl ReplayStudy {
         self.report_with(self.times, None)
     }
 
-    /// The report, which tries each change with so many seeds, and also the user's `own` change.
+    /// The report, which tries each change with `seeds` seeds, including the user's `own` change.
     pub(crate) fn report_with(&self, seeds: u32, own: Option<&str>) -> Result<Report, String> {
         let search = self.search_causes()?;
         let mut measures = search.as_ref().map_or_else(Vec::new, |_| self.plan.countermeasures());
@@ -360,7 +362,7 @@ fn share(part: u32, total: u32) -> String {
     format!("{part} of {total} (probably {} to {} % of all seeds)", low / 10, high.div_ceil(10))
 }
 
-/// A terminal needs no no-break spaces, and they would defeat `grep`.
+/// Replaces no-break spaces, which a terminal does not need and which would defeat `grep`.
 fn plain(text: &str) -> String {
     text.replace('\u{a0}', " ")
 }

@@ -7,9 +7,10 @@ use crate::id::{NodeId, ShardId};
 use crate::traffic::{Endpoint, MessageKind};
 use crate::view::{Activity, ActivityKind};
 
-/// Maximum number of activities that are kept: more than a diagram can name.
+/// Maximum number of activities that are kept. It is more than a diagram can label.
 const ACTIVITIES_MAX: usize = 256;
-/// Messages about a snapshot that follow each other within this time belong to one activity: an offer, the data, and retries.
+/// Messages about a snapshot that follow each other within this time belong to one activity: an offer, the data, and
+/// retries.
 const SNAPSHOT_GAP_NS: u64 = 1_000_000_000;
 
 /// The last activities, in the order of their starts.
@@ -68,7 +69,7 @@ impl Activities {
 
     fn begin(&mut self, kind: ActivityKind, node: NodeId, shard: ShardId, now_ns: u64) {
         let last = self.last(kind, node, shard);
-        // No event says that a leader has given up a snapshot, so one lasts only until its last message.
+        // No event reports that a leader has abandoned a snapshot, so the activity ends with its last message.
         let (to_ns, gap_ns) = if kind == ActivityKind::Snapshot {
             (Some(now_ns), SNAPSHOT_GAP_NS)
         } else {
@@ -90,7 +91,7 @@ impl Activities {
         }
     }
 
-    /// All that are kept.
+    /// The activities that are kept.
     pub fn iter(&self) -> impl Iterator<Item = Activity> {
         self.0.iter().copied()
     }

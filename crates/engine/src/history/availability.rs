@@ -1,9 +1,9 @@
-//! Which keys have a working leader now, and the times in which some had none.
+//! Tracks which keys have a working leader, and the intervals in which some had none.
 //!
-//! This is inferred from the state of the cluster, whatever clients try. A leader works while it has committed an entry in
-//! the newest term, reaches a quorum of each configuration, does not transfer its leadership, is not frozen, and has applied
-//! each split or merge that it has proposed. Writes can fail all the same, for example on lossy links. Everything is computed again only after an event
-//! that may change it.
+//! This is inferred from the state of the cluster, regardless of what clients do. A leader is working if it has
+//! committed an entry in the newest term, reaches a quorum of each configuration, is not transferring its leadership,
+//! is not frozen, and has applied every split or merge that it proposed. Writes can still fail, for example on lossy
+//! links. Availability is recomputed only after an event that may change it.
 
 use std::collections::VecDeque;
 
@@ -27,15 +27,15 @@ pub struct Availability {
     leaders: LiteMap<(NodeId, ShardId), u64>,
     /// The last node that asked for votes in each shard.
     candidates: LiteMap<ShardId, Candidate>,
-    /// The node that was last ordered to ask for votes in each shard, and when, until it does.
+    /// The node that was last ordered to campaign in each shard, and when. The entry is removed once it campaigns.
     ordered: LiteMap<ShardId, (NodeId, Time)>,
     splitting: LiteMap<(NodeId, ShardId), ()>,
     merging: LiteMap<(NodeId, ShardId), ()>,
     frozen: FrozenShards,
     transferring: LiteMap<(NodeId, ShardId), ()>,
-    /// The shards whose leader has woken, and that have had no new one since.
+    /// The shards whose leader has woken up, and that have not elected a new one since.
     waking: LiteMap<ShardId, ()>,
-    /// The term of leaders that were never elected, if there are such.
+    /// The term of the initial leaders, if the cluster starts with leaders that were never elected.
     pub(super) initial_term: Option<u64>,
     is_outdated: bool,
     /// The last changes, oldest first.
@@ -43,7 +43,7 @@ pub struct Availability {
     /// How many older changes are no longer kept.
     dropped: u64,
     pub(super) ended: Kept<Outage>,
-    /// The times without a working leader in which a write succeeded all the same, each until the last such write.
+    /// The intervals without a working leader in which a write still succeeded, each up to the last such write.
     refuted: Kept<Outage>,
     /// The highest term in which each shard has had a leader. A leader that was away may not have heard of it yet.
     newest_terms: LiteMap<ShardId, u64>,
@@ -53,12 +53,12 @@ pub struct Availability {
 /// Maximum number of changes that are kept: more than a screen can show.
 const CHANGES_MAX: usize = 4_096;
 
-/// A node that asks for votes.
+/// A node that is campaigning.
 #[derive(Clone, Copy, Debug)]
 struct Candidate {
     node: NodeId,
     term: u64,
-    /// When somebody ordered that.
+    /// When the election was ordered, if it was.
     ordered: Option<Time>,
 }
 
@@ -71,21 +71,21 @@ pub struct Segment {
     pub writable: bool,
     /// Whether a leader serves reads.
     readable: bool,
-    /// Whether the keys could ever be written. The time before that is no outage.
+    /// Whether the keys have ever been writable. The time before that is not an outage.
     was_writable: bool,
     /// Time of the last change of `writable`.
     pub since: Time,
-    /// The shard that took the last writes.
+    /// The shard that accepted the last writes.
     shard: Option<ShardId>,
-    /// The node that took the last writes.
+    /// The node that accepted the last writes.
     pub leader: Option<NodeId>,
-    /// What the current outage began with, if it was neither a fault nor an election.
+    /// What started the current outage, if it was neither a fault nor an election.
     handover: Option<Handover>,
     /// When a replica first campaigned in the current outage.
     campaign: Option<Time>,
     /// The candidate whose higher term ended the last leadership.
     deposed_by: Option<Candidate>,
-    /// The longest period since the start in which the keys could not be written, without the current one.
+    /// The longest period since the start in which the keys were unwritable, not counting the current one.
     pub longest_ns: u64,
     /// The longest such period since the last call of `forget_gaps`.
     recent_ns: u64,
@@ -143,12 +143,13 @@ struct ReadyLeader {
     range: KeyRange,
     shard: ShardId,
     node: NodeId,
-    /// Why it takes no writes.
+    /// Why it does not accept writes.
     handover: Option<Handover>,
 }
 
 impl Availability {
-    /// Nothing can be written yet. `initial_term` is the term of leaders that were never elected, if there are such.
+    /// Starts with all keys unwritable. `initial_term` is the term of the initial leaders, if the cluster starts with
+    /// leaders that were never elected.
     #[must_use]
     pub fn new(space: KeyRange, initial_term: Option<u64>) -> Self {
         let whole = Segment {
@@ -326,7 +327,8 @@ impl Availability {
         self.transferring.remove(&at);
     }
 
-    /// The leader on a node can take writes once it reaches a quorum, although no event says that it has applied an entry.
+    /// Assumes that the leader on a node can accept writes once it reaches a quorum, even if no event shows that it has
+    /// applied an entry.
     pub fn trust_leader(&mut self, node: NodeId, shard: ShardId) {
         if let Some(term) = self.leaders.get(&(node, shard)).copied() {
             self.ready.insert((node, shard), term);
@@ -334,8 +336,8 @@ impl Availability {
         self.is_outdated = true;
     }
 
-    /// A write to this key that began at `began_ns` has been acknowledged. That can happen without a working leader: if the
-    /// leader commits but applies nothing, a follower answers the client's next attempt.
+    /// A write to this key that began at `began_ns` has been acknowledged. That can happen without a working leader: if
+    /// the leader commits but applies nothing, a follower answers the client's next attempt.
     pub(super) fn note_written(&mut self, key: Key, began_ns: u64, now_ns: u64) {
         let state = self.segments.iter().find(|s| s.range.contains(key)).and_then(Segment::outage);
         let state = state.filter(|state| state.from_ns < began_ns && !state.is_handover(now_ns));
@@ -351,14 +353,15 @@ impl Availability {
         self.refuted.extend(Some(Outage { to_ns: Some(now_ns), ..state }));
     }
 
-    /// When a write to one of these keys last succeeded within the time without a working leader that began at `from_ns`.
+    /// When a write to one of these keys last succeeded within the time without a working leader that began at
+    /// `from_ns`.
     pub(super) fn refuted_until(&self, (first, last): (u64, u64), from_ns: u64) -> Option<u64> {
         let is_it =
             |one: &&Outage| one.from_ns == from_ns && one.first <= last && first <= one.last;
         self.refuted.items.iter().rfind(is_it)?.to_ns
     }
 
-    /// Two outages as one, if they differ only in their keys. A write to one shard proves nothing about its neighbour.
+    /// Joins two outages that differ only in their keys. A write to one shard proves nothing about its neighbour.
     fn joined(&self, one: Option<&Outage>, next: &Outage) -> Option<Outage> {
         let refuted = |it: &Outage| self.refuted_until((it.first, it.last), it.from_ns);
         one.filter(|one| refuted(one) == refuted(next))?.joined(next)
@@ -370,13 +373,13 @@ impl Availability {
         self.frozen.contains(shard)
     }
 
-    /// Makes the next `update` compute everything again.
+    /// Forces the next `update` to recompute availability.
     pub fn invalidate(&mut self) {
         self.is_outdated = true;
     }
 
-    /// Computes everything again if an event may have changed it. `range` returns the range of a leader that
-    /// reaches a quorum now, and `None` for any other leader.
+    /// Recomputes availability if an event may have changed it. `range` returns the range of a leader that currently
+    /// reaches a quorum, and `None` for any other leader.
     pub fn update(&mut self, now: Time, range: impl Fn(NodeId, ShardId) -> Option<KeyRange>) {
         if !std::mem::take(&mut self.is_outdated) {
             return;
@@ -420,7 +423,7 @@ impl Availability {
                 (true, Some(writer)) => {
                     (segment.shard, segment.leader) = (Some(writer.shard), Some(writer.node));
                 }
-                // A new leader has committed entries, and hands over at once: that is another interruption.
+                // A new leader has committed entries and immediately hands over, which is a separate interruption.
                 (false, None) => {
                     let new = reader.filter(|_| !was_readable);
                     if let Some(new) = new.filter(|new| segment.leader != Some(new.node)) {
@@ -499,13 +502,14 @@ impl Availability {
         self.segments.iter().any(|segment| segment.was_writable)
     }
 
-    /// The shard that last took the writes of a key.
+    /// The shard that last accepted writes to a key.
     pub(super) fn shard_of(&self, key: u64) -> Option<u64> {
         let segment = self.segments.iter().find(|segment| segment.range.last().0 >= key)?;
         segment.shard.map(|shard| shard.0)
     }
 
-    /// When a node first started an election by itself, although the leader of its shard took writes.
+    /// The time of the first spurious election: one that a node started on its own while its leader was accepting
+    /// writes.
     #[must_use]
     pub fn first_false_election(&self) -> Option<Time> {
         self.first_false_election
@@ -530,7 +534,7 @@ impl Availability {
         }
     }
 
-    /// Makes [`longest_recent_gap`](Self::longest_recent_gap) start again.
+    /// Resets [`longest_recent_gap`](Self::longest_recent_gap).
     pub fn forget_gaps(&mut self) {
         self.segments.iter_mut().for_each(|s| s.recent_ns = 0);
     }
@@ -540,7 +544,7 @@ impl Availability {
         self.segments.iter().map(|s| s.longest(now)).max().unwrap_or(0)
     }
 
-    /// The length of the longest outage that is over; 0 if there was none.
+    /// The length of the longest outage that has ended; 0 if there was none.
     pub fn longest_ended_gap(&self) -> u64 {
         self.segments.iter().map(|segment| segment.longest_ns).max().unwrap_or(0)
     }
@@ -551,13 +555,15 @@ impl Availability {
         inside.map(|segment| segment.longest(now)).max().unwrap_or(0)
     }
 
-    /// The longest time since [`forget_gaps`](Self::forget_gaps) in which some key could not be written, in nanoseconds.
+    /// The longest time since [`forget_gaps`](Self::forget_gaps) in which some key could not be written, in
+    /// nanoseconds.
     #[must_use]
     pub fn longest_recent_gap(&self, now: Time) -> u64 {
         self.segments.iter().map(|s| s.recent_ns.max(s.open_gap(now))).max().unwrap_or(0)
     }
 
-    /// The worst segment in `range`: an unwritable one, if there is any. Of those of a merged shard, the one that changed last.
+    /// The worst segment in `range`: an unwritable one, if there is any. For a merged shard, it is the one that changed
+    /// last.
     pub fn of(&self, range: KeyRange) -> Option<&Segment> {
         let inside = self.segments.iter().filter(|s| s.range.overlaps(&range));
         inside.min_by_key(|s| (s.writable, std::cmp::Reverse(s.since)))
@@ -578,8 +584,8 @@ mod tests {
     use crate::id::ReplicaId;
     use crate::key::Key;
 
-    /// The last outage after n1, which leads, was replaced by n2, and n2 crashed. `between` happens before n1 follows n2, and `reaches`
-    /// says at which events n1 reaches a quorum.
+    /// The last outage after the leader n1 was replaced by n2, and n2 crashed. `between` happens before n1 follows n2,
+    /// and `reaches` says at which events n1 reaches a quorum.
     fn crash_of_successor(between: Option<EventKind>, reaches: impl Fn(u64) -> bool) -> Outage {
         let keys = KeyRange::inclusive(1, 200);
         let mut availability = Availability::new(keys, Some(5));
@@ -619,7 +625,8 @@ mod tests {
         assert_eq!((last.leader_before, last.deposed_by), (Some(2), None));
     }
 
-    /// Given a paused leader that is replaced and returns, when its successor crashes, then nobody deposed the successor.
+    /// Given a paused leader that is replaced and returns, when its successor crashes, then nobody deposed the
+    /// successor.
     #[test]
     fn a_leader_that_returns_does_not_take_the_writes_of_its_successor() {
         let resumed = EventKind::NodeResumed { node: NodeId(1) };

@@ -1,10 +1,12 @@
-//! What clients observed. This reads only their operations and the borders of shards, and knows nothing of leaders or faults.
+//! Measures outages as clients observe them. This reads only their operations and the shard boundaries, and knows
+//! nothing of leaders or faults.
 //!
-//! A range has an outage while a write to it is waiting and none is acknowledged, if that lasts for [`OUTAGE_MIN_NS`] or longer.
-//! If its clients give up, the outage ends. It continues if another write follows within that time.
+//! A range has an outage while a write to it is waiting and none is acknowledged, if that lasts for [`OUTAGE_MIN_NS`]
+//! or longer. If all waiting writes give up, the outage ends, unless another write follows within that time. A client
+//! that backs off, or waits in a long queue, can cause an outage although its shard has a leader.
 //!
-//! After a merge, the two ranges become one with the next acknowledgement, which ends the outages of both. If no write is waiting,
-//! they do so at once.
+//! After a merge, the two ranges become one with the next acknowledgement, which ends the outages of both. If no write
+//! is waiting, they do so at once.
 
 use litemap::LiteMap;
 
@@ -21,11 +23,11 @@ pub struct ClientHistory {
     pending: LiteMap<(ClientId, u64), Pending>,
     /// The ranges of all shards, in order.
     ranges: Vec<RangeWrites>,
-    /// The shards that were merged away. Replicas that lag still start them, and apply their splits and merges.
+    /// The shards that were absorbed by a merge. Lagging replicas still start them, and apply their splits and merges.
     absorbed: Vec<ShardId>,
     pub(super) ended: Kept<Interruption>,
     throughput: Throughput,
-    /// How many successful operations took each time, rounded down to three digits.
+    /// A histogram of the latencies of successful operations, rounded down to three significant digits.
     latencies: LiteMap<u64, u64>,
     slowest_ns: u64,
     /// How long the last completed operation took; `None` if its start is not known.
@@ -34,18 +36,18 @@ pub struct ClientHistory {
     pub(crate) acknowledged_ns: Option<u64>,
     /// When a write last began or ended.
     pub(crate) attempted_ns: Option<u64>,
-    /// How many operations have ended in each way.
+    /// The number of operations with each outcome.
     pub counts: OperationCounts,
 }
 
-/// How many operations have ended in each way.
+/// The number of operations with each outcome.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize)]
 pub struct OperationCounts {
-    /// They were acknowledged.
+    /// Operations that were acknowledged.
     pub succeeded: u64,
-    /// They had no effect.
+    /// Operations that failed without an effect.
     pub failed: u64,
-    /// They timed out, and may have taken effect.
+    /// Operations that timed out, and may have taken effect.
     pub unknown: u64,
 }
 
@@ -63,14 +65,14 @@ struct RangeWrites {
     waiting: usize,
     /// Since when writes have waited without any acknowledgement.
     since_ns: u64,
-    /// When the last of them gave up, if that was an outage.
+    /// When the last waiting write gave up, if that ended an outage.
     abandoned_ns: Option<u64>,
     /// When a merge put its keys into the same shard as the range before it.
     merged_ns: Option<u64>,
 }
 
 impl RangeWrites {
-    /// The outage that lasts, or that was abandoned last.
+    /// The ongoing outage, or the last abandoned one.
     fn outage(&self, now_ns: u64) -> Option<Interruption> {
         let lasts = self.waiting > 0 && now_ns >= self.since_ns + OUTAGE_MIN_NS;
         (lasts || self.abandoned_ns.is_some()).then(|| Interruption {
@@ -84,7 +86,7 @@ impl RangeWrites {
         })
     }
 
-    /// Fewer writes wait, although none was acknowledged.
+    /// Sets the number of waiting writes, without counting an acknowledgement.
     fn leave(&mut self, waiting: usize, now_ns: u64) {
         if waiting == 0 && self.outage(now_ns).is_some() {
             self.abandoned_ns.get_or_insert(now_ns);
@@ -139,14 +141,14 @@ impl ClientHistory {
         }
     }
 
-    /// All clients have gone, without an end of their operations.
+    /// Drops all pending operations, because their clients have disconnected.
     pub fn abandon(&mut self, now_ns: u64) {
         self.throughput.advance(now_ns, self.pending.len());
         self.pending.clear();
         self.ranges.iter_mut().for_each(|range| range.leave(0, now_ns));
     }
 
-    /// What has waited until now does not count as an outage.
+    /// Excludes the time that writes have waited so far from any outage.
     pub(super) fn excuse(&mut self, now_ns: u64) {
         for range in &mut self.ranges {
             (range.since_ns, range.abandoned_ns) = (now_ns, None);
@@ -204,7 +206,7 @@ impl ClientHistory {
         Some(took_ns)
     }
 
-    /// The shard that began at `key` was merged away.
+    /// Notes that a merge absorbed the shard that began at `key`.
     fn merge(&mut self, shard: ShardId, key: Key, now_ns: u64) {
         let Err(place) = self.absorbed.binary_search(&shard) else { return };
         self.divide(shard, key, now_ns);
@@ -235,7 +237,7 @@ impl ClientHistory {
         true
     }
 
-    /// The shard begins at this key. Both halves inherit the time for which writes have waited.
+    /// Splits a range at the key where a shard begins. Both halves inherit the time for which writes have waited.
     fn divide(&mut self, shard: ShardId, key: Key, now_ns: u64) {
         if self.absorbed.binary_search(&shard).is_ok() {
             return;

@@ -49,7 +49,7 @@ impl Fault {
         })
     }
 
-    /// Clients or placement do not reach a node.
+    /// The fault in which clients or placement cannot reach a node.
     pub(super) fn cut_off(node: NodeId, from: ExternalPeer) -> Self {
         match from {
             ExternalPeer::Clients => Self::NoClients { node: node.0 },
@@ -57,12 +57,12 @@ impl Fault {
         }
     }
 
-    /// Whether data are gone for good.
+    /// Whether the fault destroys data permanently.
     pub(crate) fn is_lost_disk(&self) -> bool {
         matches!(self, Self::Disk { state: DiskFault::Lost, .. })
     }
 
-    /// Whether the node can store nothing, or tell nobody, while the fault lasts.
+    /// Whether the fault keeps the node from storing entries or from reaching any other node.
     pub(super) fn stops_node(&self) -> bool {
         matches!(
             self,

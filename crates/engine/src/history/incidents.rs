@@ -1,9 +1,10 @@
-//! The faults of a run: what failed, whether it still lasts, and which outages it caused.
+//! The faults of a run: what failed, whether the fault is still active, and which outages it is suspected of causing.
 //!
-//! This is an attribution, not a proof: replays prove causes. If an outage began with the loss of a leader, it belongs to the last
-//! fault before that which can have caused it: one of the node that led these keys, or else of a node with a copy. Otherwise it
-//! belongs to all faults of its shard that lasted when it began. If several faults together leave a shard without a majority, it
-//! belongs to all of them, also if the last of them came during the outage.
+//! This is a guess from times and nodes; only replays prove a cause. If an outage began with the loss of a leader, it
+//! is attributed to the last earlier fault that can have caused it: one of the node that led these keys, or else of a
+//! node with a replica. Otherwise it is attributed to all faults of its shard that were active when it began. If
+//! several faults together leave a shard without a majority, it is attributed to all of them, even if the last one came
+//! during the outage.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -18,7 +19,8 @@ use crate::view::{
     DiskFault, Fault, HANDOVER_MAX_NS, IncidentView, Interruption, OUTAGE_MIN_NS, Outage,
 };
 
-/// With this many incidents, a new one replaces the oldest that is over.
+/// Beyond this many incidents, a new one replaces the oldest that has ended. Active ones are always kept, and the
+/// report says how many were dropped.
 const INCIDENTS_MAX: usize = 100;
 
 /// How long after its end a fault can still cause an outage: a node that returns may ask for votes.
@@ -32,9 +34,10 @@ pub struct Incidents {
     pub(crate) omitted: u64,
     /// All nodes.
     nodes: BTreeSet<NodeId>,
-    /// The nodes with a copy of each shard.
+    /// The nodes with a replica of each shard.
     copies: LiteMap<(ShardId, NodeId), ()>,
-    /// The links that are slow, and those that lose, repeat or reorder messages. The incident of a link ends when the link is in neither set.
+    /// The links that are slow, and those that lose, repeat or reorder messages. The incident of a link ends when the
+    /// link is in neither set.
     slow: BTreeSet<Traffic>,
     lossy: BTreeSet<Traffic>,
     /// The left and the right shard of each merge whose freeze is ordered, and neither absorbed nor thawed.
@@ -48,9 +51,9 @@ struct Incident {
     links: Vec<Traffic>,
     at: Time,
     ended: Option<Time>,
-    /// The shards with a copy where it happened. It can stop only their writes.
+    /// The shards with a replica on the affected nodes. The fault can stop only their writes.
     shards: Vec<ShardId>,
-    /// Those of them that had no majority left once it had happened.
+    /// Those of them that the fault left without a majority.
     stranded: Vec<ShardId>,
 }
 
@@ -93,7 +96,7 @@ impl Incidents {
         self.merges.retain(|(_, right)| *right != ended);
     }
 
-    /// Ends the faults that are over with this event.
+    /// Ends the faults that this event repairs.
     fn note_end(&mut self, event: &Event) {
         let at = event.time;
         match event.kind {
@@ -127,7 +130,7 @@ impl Incidents {
                     matches!(fault, Fault::NoClients { .. } | Fault::NoPlacement { .. })
                 });
             }
-            // It has another speed now, and may be slow again.
+            // The disk's speed has changed, which may start a new fault.
             EventKind::DiskSlowed { node, .. } => self.end_disk(at, node, DiskFault::Slow),
             EventKind::DiskReleased { node } | EventKind::StoreReleased { node } => {
                 self.end_disk(at, node, DiskFault::Stuck);
@@ -188,7 +191,7 @@ impl Incidents {
         }
     }
 
-    /// The shards that the last fault, with others that still last, has left without a majority.
+    /// The shards that the last fault, together with other active ones, has left without a majority.
     fn stranded(&self) -> Vec<ShardId> {
         let Some(last) = self.last.back().filter(|last| last.fault.stops_node()) else {
             return Vec::new();
@@ -215,7 +218,7 @@ impl Incidents {
                 last.what = last.describe(&event.kind);
                 return;
             }
-            // A disk that is lost takes its node down with it: that is one fault.
+            // A lost disk takes its node down with it, which counts as one fault.
             let node = fault.node();
             if fault.is_lost_disk()
                 && Some(&last.fault) == node.map(|node| Fault::Crash { node }).as_ref()
@@ -254,10 +257,10 @@ impl Incidents {
         self.end(at, |fault| *fault == Fault::Disk { node: node.0, state });
     }
 
-    /// Ends the incidents of links of which none is broken any more.
+    /// Ends the incidents whose links have all healed.
     fn heal(&mut self, at: Time, is_healed: impl Fn(&Traffic) -> bool) {
         for incident in self.last.iter_mut().filter(|i| i.ended.is_none() && !i.links.is_empty()) {
-            // The fault keeps its links: it is still the same one.
+            // The fault keeps its list of links, because it is still the same fault.
             incident.links.retain(|link| !is_healed(link));
             if incident.links.is_empty() {
                 incident.ended = Some(at);
@@ -324,7 +327,7 @@ impl Incidents {
         self.last.iter().enumerate().filter(has_part).map(|(i, _)| i).collect()
     }
 
-    /// What an outage began with: more than one incident only if they happened at the same moment.
+    /// The incident that started an outage. There are several only if they happened at the same moment.
     fn first_causes(&self, outage: &Outage) -> Vec<usize> {
         let can_cause = |(_, incident): &(usize, &Incident)| incident.can_cause(outage);
         let mut possible: Vec<(usize, &Incident)> =
@@ -348,7 +351,7 @@ impl Incidents {
 }
 
 impl Incident {
-    /// What the event list says of the first link, or of all together.
+    /// The text of the event list for the first link, or for all links together.
     fn describe(&self, event: &EventKind) -> String {
         let verb = if matches!(event, EventKind::LinkHeld { .. }) { "held" } else { "cut" };
         match &self.fault {
@@ -368,12 +371,12 @@ impl Incident {
 
     fn can_cause(&self, outage: &Outage) -> bool {
         let ended_ns = self.ended.map_or(u64::MAX, Time::as_nanos);
-        // Only a fault of that time can delay an election that somebody ordered, and a wrong clock does not.
+        // Only a fault that is active at the time can delay an ordered election, and a wrong clock cannot.
         let is_clock = matches!(self.fault, Fault::Clock { .. });
         if outage.ordered_ns.is_some_and(|ordered_ns| is_clock || ended_ns < ordered_ns) {
             return false;
         }
-        // A split or a leader transfer stops writes for a moment. A fault in this moment makes an outage of it.
+        // A split or a leader transfer pauses writes briefly. A fault during that pause turns it into an outage.
         let moment_ns = if outage.handover.is_some() { HANDOVER_MAX_NS } else { 0 };
         let until_ns = outage.from_ns + moment_ns;
         self.at.as_nanos() <= until_ns
@@ -382,7 +385,7 @@ impl Incident {
             && outage.shard.is_none_or(|shard| self.shards.contains(&ShardId(shard)))
     }
 
-    /// `caused` are the outages that belong to it.
+    /// `caused` are the outages that are attributed to this incident.
     fn view(&self, caused: &[&Interruption]) -> IncidentView {
         let at_ns = self.at.as_nanos();
         let is_over = !caused.is_empty() && caused.iter().all(|outage| outage.to_ns.is_some());
@@ -399,7 +402,7 @@ impl Incident {
             at_ns,
             ended_ns: self.ended.map(Time::as_nanos),
             hit: caused.first().map(|outage| (outage.first, outage.last)),
-            // Of several shards, it is that of the outage whose length stands beside it.
+            // With several shards, this comes from the outage whose length is shown.
             noticed_ns: states
                 .filter(|state| worst.is_none_or(|worst| worst.touches(state.first, state.last)))
                 .filter(|state| at_ns <= state.from_ns)
@@ -415,7 +418,7 @@ impl Incident {
 fn shards_hit(fault: &Fault, copies: &LiteMap<(ShardId, NodeId), ()>) -> Vec<ShardId> {
     let has_copy = |shard: ShardId, node: u16| copies.contains_key(&(shard, NodeId(node)));
     let is_hit = |shard: ShardId, node: u16| match fault {
-        // A link matters to a shard with copies at both ends.
+        // A link matters to a shard with replicas at both ends.
         Fault::Links { links } => {
             links.iter().any(|(from, to)| *from == node && has_copy(shard, *to))
         }
@@ -430,7 +433,7 @@ fn shards_hit(fault: &Fault, copies: &LiteMap<(ShardId, NodeId), ()>) -> Vec<Sha
     shards
 }
 
-/// The fault of broken links: an isolated node, if they are all links of one.
+/// The fault for a set of broken links. It is an isolation if they are all the links of one node.
 fn link_fault(links: &[Traffic], nodes: &BTreeSet<NodeId>) -> Fault {
     let is_broken = |from: NodeId, to: NodeId| links.contains(&Traffic::between(from, to));
     let is_alone = |node: &&NodeId| {

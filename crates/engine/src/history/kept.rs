@@ -2,10 +2,10 @@
 
 use crate::view::{Interruption, Outage};
 
-/// Maximum number of items. A view compares two such lists with each other.
+/// Maximum number of items, which bounds the cost of comparing two such lists for a view.
 const KEPT_MAX: usize = 1_024;
 
-/// Interruptions that are over, in the order of their ends.
+/// Interruptions that have ended, sorted by their end times.
 pub(super) struct Kept<T> {
     pub(super) items: Vec<T>,
     /// How many short ones were removed to make room.
@@ -35,7 +35,7 @@ impl<T> Default for Kept<T> {
 }
 
 impl<T: HasLength> Kept<T> {
-    /// Adds an item, if there is one. A full list loses the shortest of its older half.
+    /// Adds an item, if there is one. A full list drops the shortest item of its older half.
     pub(super) fn extend(&mut self, item: Option<T>) {
         self.items.extend(item);
         if self.items.len() > KEPT_MAX {

@@ -1,7 +1,8 @@
-//! What follows from the events of a cluster, simulated or real.
+//! The history that is derived from the events of a cluster, simulated or real.
 //!
-//! Outages are measured (`clients`). When keys had a working leader is inferred (`availability`): that explains an outage, and stands in
-//! where no write was waiting. It never changes when an outage began or ended.
+//! Outages are measured (`clients`), and the availability of a working leader is inferred (`availability`). The
+//! inference explains an outage, and stands in where no write was waiting. It never changes when an outage began or
+//! ended.
 
 mod activities;
 mod availability;
@@ -46,8 +47,8 @@ pub struct OutageHistory {
 }
 
 impl OutageHistory {
-    /// The empty history of a cluster with these keys. `initial_term` is the term of leaders that were never elected, if
-    /// there are such.
+    /// The empty history of a cluster with these keys. `initial_term` is the term of the initial leaders, if the
+    /// cluster starts with leaders that were never elected.
     #[must_use]
     pub fn new(space: KeyRange, initial_term: Option<u64>) -> Self {
         Self {
@@ -92,13 +93,17 @@ impl OutageHistory {
         self.updated
     }
 
-    /// Whether the cluster still waits for its first leader, and nothing has failed. That is no interruption, and a first election is no outage.
+    /// Whether the cluster is still waiting for its first leader, and nothing has failed. That time counts neither as
+    /// an interruption nor as an outage.
     pub(crate) fn is_starting(&self) -> bool {
         !self.availability.has_started() && self.faults.is_empty()
     }
 
-    /// The measured outages, and then the inferred interruptions that these do not cover. One in which a write succeeded
-    /// counts from that write on.
+    /// The measured outages, followed by the inferred interruptions that they do not cover.
+    ///
+    /// An inferred interruption is listed if the outages leave at least 250 ms of it uncovered, or all of it: for
+    /// example, if no client writes, or if all clients wait for another shard. If a write both began and succeeded
+    /// during it, it counts only from that write on.
     #[must_use]
     pub fn interruptions(&self, now: Time) -> Vec<Interruption> {
         let now_ns = now.as_nanos();
@@ -153,7 +158,7 @@ impl OutageHistory {
         self.clients.ended.omitted + self.availability.ended.omitted
     }
 
-    /// The slowdowns that are more than one of the `interruptions` and its aftermath.
+    /// The slowdowns, except for those that a single one of the `interruptions` explains.
     #[must_use]
     pub fn slowdowns(&self, interruptions: &[Interruption], now: Time) -> Vec<Slowdown> {
         let mut slowdowns = self.clients.slowdowns(now.as_nanos());
@@ -176,7 +181,7 @@ impl OutageHistory {
         self.faults.with_effects(&self.interruptions(now), &self.availability)
     }
 
-    /// The fields of a shard's view that tell its availability.
+    /// The availability fields of a shard's view.
     #[must_use]
     pub fn shard_view(&self, all: &[Interruption], range: KeyRange, now: Time) -> ShardView {
         let (first, last, now_ns) = (range.start.0, range.last().0, now.as_nanos());
@@ -215,13 +220,14 @@ impl OutageHistory {
         }
     }
 
-    /// What became of the run until the last update, without the results of clients and checkers.
+    /// The outcome of the run up to the last update, without the results of clients and checkers.
     #[must_use]
     pub fn outcome(&self) -> OutcomeView {
         self.outcome_at(self.updated)
     }
 
-    /// What became of the run until now, without the results of clients and checkers.
+    /// The outcome of the run up to `now`, without the results of clients and checkers. Its length is that of the
+    /// longest outage, or of the longest inferred interruption if no outage was measured.
     #[must_use]
     pub fn outcome_at(&self, now: Time) -> OutcomeView {
         let (all, now_ns) = (self.interruptions(now), now.as_nanos());

@@ -1,18 +1,20 @@
-//! Finds the times in which throughput fell although clients kept waiting.
+//! Finds the intervals in which throughput fell by more than half although clients kept waiting.
+//!
+//! Throughput is counted in steps of 500 ms, and only if it was at least 20 operations per second before the drop.
 
 use crate::view::Slowdown;
 
 /// Operations are counted in steps of this length.
 const STEP_NS: u64 = 500_000_000;
-/// A shorter dip is no slowdown.
+/// A shorter dip does not count as a slowdown.
 pub(super) const SLOWDOWN_MIN_NS: u64 = 4 * STEP_NS;
-/// With fewer operations in a step, a dip can be chance.
+/// With fewer operations per step, a dip can be random noise.
 const OPERATIONS_MIN: u64 = 10;
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct Step {
     succeeded: u64,
-    /// The time that all clients together spent waiting. It falls if they ask less, and not if answers take longer.
+    /// The total time that clients spent waiting. It falls if they send fewer requests, but not if latency rises.
     waited_ns: u64,
 }
 
@@ -22,7 +24,7 @@ pub(super) struct Throughput {
     current: Step,
     /// The last three steps that were not slow.
     usual: [Step; 3],
-    /// Each takes two seconds or more, except for the last one.
+    /// Each lasts at least two seconds, except for the last one.
     slowdowns: Vec<Slowdown>,
 }
 
@@ -31,10 +33,10 @@ impl Throughput {
         self.current.succeeded += 1;
     }
 
-    /// Counts the time up to now, in which so many operations were `pending`.
+    /// Advances to `now_ns`. `pending` operations were waiting since the last call.
     pub(super) fn advance(&mut self, now_ns: u64, pending: usize) {
         while self.counted_until_ns < now_ns {
-            // Nothing changes while nobody asks.
+            // Nothing changes while no client sends requests.
             let is_idle = pending == 0 && self.current == Step::default();
             if is_idle && self.usual == [self.current; 3] {
                 self.counted_until_ns = now_ns;

@@ -1,4 +1,4 @@
-//! Counts what the cluster did by itself.
+//! Counts the work that the cluster did without a command.
 
 use litemap::LiteMap;
 
@@ -10,7 +10,7 @@ use crate::id::NodeId;
 pub(crate) struct WorkCounts {
     pub(crate) campaigns: u64,
     pub(crate) transfers: u64,
-    /// The moves of a leadership or of a replica that the balancer ordered.
+    /// The leader transfers and replica moves that the balancer ordered.
     pub(crate) balancer_moves: u64,
     /// The snapshots that each node installed.
     pub(crate) snapshots: LiteMap<NodeId, u64>,

@@ -1,8 +1,13 @@
 //! Finds the commands that caused an outcome: replays the run without some of them, with many seeds.
 //!
-//! The search leaves out more and more commands, halving each group without which the outcome stays away. What remains is enough
-//! for the outcome. Each of these is then left out alone: if the outcome stays away, it is a cause, however long before it was given.
-//! Options are only reset one at a time: an option that protects against a fault would otherwise hide that the fault is needed.
+//! The search leaves out more and more commands, and halves each group without which the outcome disappears. What
+//! remains is sufficient for the outcome. Each remaining command is then left out alone: if the outcome becomes rarer,
+//! with 95 % confidence in 4 to 40 replays, the command is a cause, however long before the outcome it was given. So a
+//! command that at most doubles the chance of the outcome is usually missed. Options are reset only one at a time,
+//! because an option that protects against a fault would otherwise hide that the fault is needed.
+//!
+//! The search is about one failure, its [`Subject`]. All replays leave out the faults that came after it. They ignore
+//! outages of other keys, and those that end before the last command that can have caused it.
 //!
 //! The search only holds data, as a [`DecisionSearch`](super::DecisionSearch) does: the caller runs the replays.
 
@@ -15,13 +20,13 @@ use crate::view::OUTAGE_MIN_NS;
 
 /// Replays of the run itself, if most of them have the outcome.
 const FIRST_SAMPLE: u32 = 12;
-/// Replays that should be enough to show that the outcome stays away.
+/// The number of replays that should suffice to show that the outcome has disappeared.
 const SMALL_SAMPLE: u32 = 8;
-/// Most replays with one change.
+/// Maximum number of replays with one change.
 const FULL_SAMPLE: u32 = 40;
-/// Replays with a change between two looks at their results.
+/// The number of replays with a change between two evaluations.
 const STEP: u32 = 4;
-/// Of so few commands, each is left out alone.
+/// With at most this many commands, each is left out alone. With more, whole groups are left out at once.
 const FEW: usize = 4;
 
 /// A search for the commands that caused an outcome.
@@ -39,16 +44,17 @@ pub struct CauseSearch {
     /// The numbers of the commands that came after the failure. All replays leave them out.
     #[serde(default)]
     pub(crate) later: Vec<u32>,
-    /// When the last command before the failure was given, if earlier outages have to be told apart from it; otherwise 0.
+    /// When the last command before the failure was given, if earlier outages have to be told apart from it; otherwise
+    /// 0.
     #[serde(default)]
     since_ns: u64,
-    /// Whether the subject is an outage whose length is not known yet. The run may have stopped before its end, and the longest
-    /// outage of a replay may be another one.
+    /// Whether the subject is an outage whose length is not known yet. The run may have stopped before its end, and the
+    /// longest outage of a replay may be another one.
     #[serde(default)]
     is_unmeasured: bool,
 }
 
-/// What becomes of the outcome if some commands are left out.
+/// What happens to the outcome if some commands are left out.
 #[derive(Clone, Copy, PartialEq)]
 enum Verdict {
     Stays,
@@ -79,7 +85,7 @@ pub struct ReplayCount {
     pub all: u32,
     /// The replays in which no command was refused. Only these count.
     pub counted: u32,
-    /// Those of them that had the outcome.
+    /// The counted replays that had the symptom.
     pub matching: u32,
 }
 
@@ -135,7 +141,8 @@ impl CauseSearch {
         Some(search).filter(|search| !search.removals.is_empty())
     }
 
-    /// Starts a search among the commands of a plan that came before the end of its failure. `outcome` is that of its own seed.
+    /// Starts a search among the commands of a plan that came before the end of its failure. `outcome` is that of its
+    /// own seed.
     #[must_use]
     pub fn of<O: RunOptions>(plan: &ReplayPlan<O>, outcome: &MeasuredReplay) -> Option<Self> {
         let has_time = |_: &Subject| {
@@ -156,7 +163,7 @@ impl CauseSearch {
         Some(Self { subject, later, since_ns, is_unmeasured, ..Self::new(outcome, earlier)? })
     }
 
-    /// What the change of each replay begins with.
+    /// The prefix of every replay's change.
     fn common_change(&self) -> String {
         let later = (!self.later.is_empty()).then(|| Removal::change_for(&self.later) + ";");
         let unmeasured = self.subject.filter(|_| self.is_unmeasured);
@@ -180,7 +187,7 @@ impl CauseSearch {
         serde_json::from_str(text)
     }
 
-    /// What the search calls a failure like that of the run.
+    /// The symptom that a replay must have to count as the same failure.
     #[must_use]
     pub fn symptom(&self) -> Symptom {
         self.symptom
@@ -192,7 +199,8 @@ impl CauseSearch {
         self.unchanged
     }
 
-    /// The replays without each command. Of many commands, most are left out only in groups, and have none.
+    /// The replays without each command. If there are many commands, most are left out only in groups, and have no
+    /// replays here.
     #[must_use]
     pub fn removals(&self) -> &[RemovedCommand] {
         &self.removals
@@ -215,7 +223,7 @@ impl CauseSearch {
         self.removals.iter().filter(has_it).collect()
     }
 
-    /// Commands that are enough for the outcome together, and of which none can be left out. Empty until they are found.
+    /// A minimal set of commands that is sufficient for the outcome. Empty until it is found.
     #[must_use]
     pub fn enough(&self) -> Vec<&Removal> {
         let Ok(Some(left_out)) = self.search() else { return Vec::new() };
@@ -269,7 +277,7 @@ impl CauseSearch {
         !self.shows_absence(FULL_SAMPLE)
     }
 
-    /// Whether so many replays without the outcome show that it has become rarer.
+    /// Whether `all` replays without the outcome would show that it has become rarer.
     fn shows_absence(&self, all: u32) -> bool {
         ReplayCount { all, counted: all, matching: 0 }.is_rarer_than(self.unchanged)
     }
@@ -281,7 +289,8 @@ impl CauseSearch {
         if change.is_empty() { self.unchanged } else { found.unwrap_or_default() }
     }
 
-    /// The whole search, on the replays so far. Returns the commands that can be left out together; `None` if the outcome is too rare.
+    /// The whole search, on the replays so far. Returns the commands that can be left out together; `None` if the
+    /// outcome is too rare.
     fn search(&self) -> Progress<Option<Vec<u32>>> {
         if self.is_unmeasured {
             // The first seed is the run's own.
@@ -457,7 +466,7 @@ mod tests {
         let failed = replay(1);
         let mut search =
             CauseSearch::new(&failed, (1..=3).map(removal).collect()).expect("it failed");
-        // With the command 1, it takes 2 and 3. Without it, 2 is enough.
+        // With command 1, both 2 and 3 are needed. Without it, 2 is enough.
         answer(&mut search, |missing| {
             !missing.contains(&2) && (missing.contains(&1) || !missing.contains(&3))
         });
@@ -496,7 +505,7 @@ mod tests {
         assert!(search.is_too_rare());
     }
 
-    /// It takes the command 5, and one of 1 and 3.
+    /// The failure needs command 5, and one of 1 and 3.
     #[test]
     fn one_of_several_others_is_named_with_the_causes() {
         let failed = replay(1);

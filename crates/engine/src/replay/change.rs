@@ -22,13 +22,13 @@ const SPLIT_NS: u64 = 200_000_000;
 
 /// Before a leader stops, it hands over the shards that it leads.
 pub(super) const DRAIN: &str = "drain";
-/// Before another node stops, all copies catch up.
+/// Before another node stops, all replicas catch up.
 pub(super) const CATCH_UP: &str = "catch_up";
-/// Begins a time in nanoseconds. Outages that end before it do not count.
+/// The prefix of a time in nanoseconds. Outages that end before that time do not count.
 pub(super) const SINCE: &str = "since ";
-/// Only outages of the keys of the run's worst one count.
+/// Only outages on the keys of the run's worst outage count.
 pub(super) const SAME_KEYS: &str = "same_keys";
-/// Begins a command that is given before all faults.
+/// The prefix of a command that is given before all faults.
 pub(super) const FIRST: &str = "first ";
 
 impl<O: RunOptions> ReplayPlan<O> {
@@ -38,9 +38,9 @@ impl<O: RunOptions> ReplayPlan<O> {
     /// * A command is given one second before the last fault, or before the first of several faults
     ///   that follow each other within a second. After the word `first`, it comes before all faults.
     /// * `drain`: each leader hands over its shards one second before it is stopped.
-    /// * `catch_up`: after a crash or a move, no node is stopped until all copies have caught up.
+    /// * `catch_up`: after a crash or a move, no node is stopped until all replicas have caught up.
     /// * `since 5000000000`: outages that end before this time of the run, in nanoseconds, do not count.
-    /// * `same_keys`: only outages of the keys of the run's worst one count.
+    /// * `same_keys`: only outages on the keys of the run's worst outage count.
     /// * `without 3 5` leaves out commands of the run: see [`removals`](Self::removals).
     ///
     /// # Errors
@@ -132,8 +132,8 @@ impl<O: RunOptions> ReplayPlan<O> {
         }
     }
 
-    /// Inserts commands one second before another one, or before a merge that closely precedes it. If there is less room,
-    /// that one and all later ones are delayed.
+    /// Inserts commands one second before another one, or before a merge that closely precedes it. If there is less
+    /// room, that one and all later ones are delayed.
     fn insert_before(&mut self, at: usize, added: Vec<PlannedCommand>) {
         if added.is_empty() {
             return;

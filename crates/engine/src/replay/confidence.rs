@@ -1,5 +1,5 @@
-//! How precise a share is that was counted in a sample: 5 of 200 replays mean 1 to 6 % of all
-//! possible replays.
+//! Confidence intervals for a share that was counted in a sample: 5 of 200 replays mean 1 to 6 % of all possible
+//! replays.
 
 use serde::{Deserialize, Serialize};
 

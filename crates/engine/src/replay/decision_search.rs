@@ -10,18 +10,18 @@ use serde::{Deserialize, Serialize};
 
 use super::{ConfidenceInterval, Question, ReplayOutcome};
 
-/// Replays of a moment before the search draws a conclusion from it.
+/// The number of replays from a moment that the search needs before it draws a conclusion.
 const FIRST_SAMPLE: u32 = 8;
 /// If this many replays in a row match, then at least 85 % of all possible ones do, with 95 %
 /// confidence. The search treats that as all of them.
 const SURE_SAMPLE: u32 = 20;
 /// Replays of each moment at the end of the search.
 const FULL_SAMPLE: u32 = 50;
-/// Maximum number of replays of one search: people do not wait for more.
+/// Maximum number of replays in one search, which bounds how long users wait.
 const REPLAYS_MAX: u32 = 1_500;
 /// How many moments are sampled at first.
 const FIRST_MOMENTS: u64 = 10;
-/// Into how many parts the period with the point of no return is cut at a time.
+/// The number of parts into which each step divides the interval that contains the point of no return.
 const PARTS: u64 = 4;
 /// How precisely the point of no return is located.
 const PRECISION_NS: u64 = 10_000_000;
@@ -118,7 +118,8 @@ impl DecisionSearch {
         self.fault.as_ref()
     }
 
-    /// Whether the commands decided the answer, and not chance. Then most replays match, whichever moment they start from.
+    /// Whether the commands decided the answer, rather than chance. Then most replays match, whichever moment they
+    /// start from.
     #[must_use]
     pub fn is_decided_by_commands(&self) -> bool {
         let at_ns = self.point_of_no_return_ns();

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::{DecisionPoint, DecisionSearch, Question, ReplayOutcome, ReplayRequest};
 use crate::cluster::SimulatedCluster;
 
-/// The search for the moment from which on the outcome of a run is fixed.
+/// The search for the moment after which the outcome of a run is fixed.
 #[derive(Clone, Debug, Serialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS), ts(rename = "DecisionSearch"))]
 #[serde(rename_all = "camelCase")]
@@ -65,7 +65,7 @@ impl DecisionSearchView {
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
 pub struct ReplayFrom {
-    /// The moment from which on the seed was another one; `null` for the whole run.
+    /// The moment from which the replay used another seed; `null` for the whole run.
     pub at_ns: Option<u64>,
     /// Its outcome.
     pub outcome: ReplayOutcome,

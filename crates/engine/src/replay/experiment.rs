@@ -37,12 +37,12 @@ pub struct Countermeasure {
     pub name: String,
     /// The change, as [`ReplayPlan::with_change`] reads it.
     pub change: String,
-    /// What it costs.
+    /// The drawback of the change, in words.
     pub cost: String,
 }
 
 impl Countermeasure {
-    /// Whether it is possible only if somebody stops the node on purpose.
+    /// Whether it applies only if the node is stopped on purpose.
     pub(crate) fn needs_planned_work(&self) -> bool {
         [DRAIN, CATCH_UP].contains(&self.change.as_str())
     }
@@ -53,7 +53,7 @@ impl Countermeasure {
     }
 }
 
-/// Experiments, each with what it costs if it is kept; '' if it prevents nothing.
+/// Experiments, each with the cost of adopting it. The cost is empty if the experiment prevents nothing.
 #[derive(Default)]
 struct Candidates(Vec<(Experiment, &'static str)>);
 
@@ -72,6 +72,10 @@ impl<O: RunOptions> ReplayPlan<O> {
     }
 
     /// The changes that could have prevented a failure of this run.
+    ///
+    /// Depending on the run, these are pre-vote, quorum reads, other timeouts, five replicas, faster replacement of
+    /// lost replicas, and more capacity. For planned work, they also include a leader transfer, and waiting until all
+    /// replicas have caught up. If a change leaves more time between two faults, its cost says so.
     #[must_use]
     pub fn countermeasures(&self) -> Vec<Countermeasure> {
         // Nobody plans a partition or a stuck disk.

@@ -12,16 +12,16 @@ use crate::view::OUTAGE_MIN_NS;
 /// An operation that takes this long is slow. In the queue of a hot shard, it takes a quarter of this.
 pub(crate) const SLOW_OPERATION_NS: u64 = 200_000_000;
 
-/// The outcome of a replay, and what its clients felt.
+/// The outcome of a replay, and its impact on clients.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
 pub struct MeasuredReplay {
     /// Its outcome. It has no events, except for the refusal of a command.
     pub outcome: ReplayOutcome,
-    /// Whether a client read an outdated value.
+    /// Whether a client read a stale value.
     pub has_stale_read: bool,
-    /// Whether a node started an election, although its leader took writes.
+    /// Whether a node started an election while its leader was still accepting writes.
     pub has_false_election: bool,
     /// The median latency of all operations that succeeded; `None` if none did.
     pub latency_ns: Option<u64>,
@@ -72,7 +72,8 @@ pub enum Symptom {
 }
 
 impl Symptom {
-    /// The worst symptom of a replay; `None` if nothing went wrong. In others, an outage need only be two thirds as long, and a wait half.
+    /// The worst symptom of a replay; `None` if nothing went wrong. Another replay has the same symptom if its outage
+    /// is at least two thirds as long, or its wait at least half as long.
     pub(super) fn of(
         MeasuredReplay { outcome, longest_wait_ns, .. }: &MeasuredReplay,
     ) -> Option<Self> {

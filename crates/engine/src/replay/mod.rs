@@ -89,7 +89,7 @@ impl Question {
         Self::Outage { least_ns: (least - least % round).max(round) }
     }
 
-    /// The time from which on the answer is yes in this run; `None` while it is no.
+    /// The time at which the answer became yes in this run; `None` while it is no.
     #[must_use]
     pub fn became_true_ns(&self, run: &impl SimulatedCluster) -> Option<u64> {
         match self {

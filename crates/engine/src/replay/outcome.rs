@@ -1,4 +1,4 @@
-//! What became of one replay.
+//! The outcome of one replay.
 
 use serde::{Deserialize, Serialize};
 
@@ -12,8 +12,9 @@ use crate::view::Interruption;
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
 pub struct ReplayOutcome {
-    /// The length of the longest [`Interruption`]. If `is_over` is false, this is how long the one that did not
-    /// end had lasted when the replay stopped.
+    /// The length of the longest [`Interruption`], measured or inferred, so that a change cannot look worse for
+    /// removing a short outage. If `is_over` is false, this is how long the ongoing one had lasted when the replay
+    /// stopped.
     pub outage_ns: u64,
     /// Whether every key can be written again.
     #[serde(rename = "isRecovered")]
@@ -51,7 +52,8 @@ impl ReplayOutcome {
         Self::between(run, Moment { time_ns, event: from, ..Moment::default() }, u64::MAX, None)
     }
 
-    /// The outcome of a run from a moment on, with the interruptions of `keys`, or of all keys, that began until `until_ns`.
+    /// The outcome of a run from a moment on, with the interruptions of `keys`, or of all keys, that began until
+    /// `until_ns`.
     pub(super) fn between(
         run: &impl SimulatedCluster,
         from: Moment,

@@ -31,13 +31,13 @@ const WAIT_LIMIT: Duration = Duration::from_secs(30);
 /// How long a comparison runs after its last command. With the default timeouts, a shard recovers from a
 /// crash within two to four seconds.
 const RUN_ON: Duration = Duration::from_secs(5);
-/// A replay goes on after its last command for as long as the run did, within these bounds.
+/// A replay continues after its last command for as long as the run did, within these bounds.
 const SPAN_NS: (u64, u64) = (1_000_000_000, 60_000_000_000);
 /// How long a replay then waits for the end of an outage, unless four leases take longer.
 const PATIENCE_NS: u64 = 10_000_000_000;
 /// The cluster has settled if its last interruption ended this long ago: waiting clients have been answered by then.
 const SETTLED_NS: u64 = 500_000_000;
-/// A fault without any effect for three leases, or for this long, has none.
+/// A fault counts as harmless if it has no effect for this long, or for three leases if that is longer.
 const HARMLESS_NS: u64 = 3_000_000_000;
 /// How often a replay checks whether the cluster has recovered.
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
@@ -52,10 +52,10 @@ pub struct ReplayPlan<O> {
     pub(super) commands: Vec<PlannedCommand>,
     /// When phases ended.
     pub(super) phase_ends: Vec<u64>,
-    /// How long the run went on after its last command.
+    /// How long the run continued after its last command.
     #[serde(rename = "rest_ns")]
     run_on_ns: u64,
-    /// How long after its last command something worth seeing still happened: an outage, or a violation.
+    /// How long after the last command the run still had an outage or a violation.
     #[serde(default)]
     eventful_ns: u64,
     /// The leader that the last fault hit.
@@ -96,7 +96,7 @@ pub(super) struct PlannedCommand {
     /// The shards that the node led, if the command harmed a leader.
     #[serde(default)]
     pub(super) led: Vec<ShardId>,
-    /// Whether the next command waits until all copies have caught up.
+    /// Whether the next command waits until all replicas have caught up.
     #[serde(default)]
     pub(super) waits: bool,
     /// The node that then hands over the shards that it leads.
@@ -184,8 +184,8 @@ impl<O: RunOptions> ReplayPlan<O> {
     pub fn remaining_script(&self, moment: &Moment) -> Script {
         let mut before = moment.time_ns;
         let mut is_phase = false;
-        // The last end of a phase that the script need not wait for any more: it was before the moment, or the script has
-        // waited for it already.
+        // The last end of a phase that the script need not wait for any more: it was before the moment, or the script
+        // has waited for it already.
         let mut done = (moment.commands > 0).then_some(before);
         let mut steps = Vec::new();
         for (line, planned) in (1..).zip(&self.commands).skip(moment.commands) {
@@ -258,7 +258,7 @@ impl<O: RunOptions> ReplayPlan<O> {
         Ok(self.finish(&mut options.start()?, &script, Moment::default()).0)
     }
 
-    /// Like [`replay`](Self::replay), but also measures what clients felt.
+    /// Like [`replay`](Self::replay), but also measures the impact on clients.
     ///
     /// # Errors
     /// Those of [`RunOptions::start`]; none if this build made the plan.
@@ -275,8 +275,8 @@ impl<O: RunOptions> ReplayPlan<O> {
         Some(self.measure(seed).ok()?.refusal()?.to_owned())
     }
 
-    /// Replays the rest of the plan in `run`, which stands at a moment of the original run. Each
-    /// `salt` gives other random choices from there on; 0 keeps the original ones.
+    /// Replays the rest of the plan in `run`, which must be at a moment of the original run. Each `salt` gives other
+    /// random choices from there on; 0 keeps the original ones.
     ///
     /// # Errors
     /// [`CommandError::TooManyCommands`].
@@ -293,8 +293,9 @@ impl<O: RunOptions> ReplayPlan<O> {
         Ok(self.finish(run, &script, from).0)
     }
 
-    /// Runs the script, goes on for as long as the run itself did, and waits for the cluster to recover. It stops earlier once
-    /// nothing more can be expected. Returns the outcome since `from`, and the refusal that ended the script, if any.
+    /// Runs the script, continues for as long as the original run did, and waits for the cluster to recover. It stops
+    /// earlier once the cluster has settled. Returns the outcome since `from`, and the refusal that ended the script,
+    /// if any.
     fn finish(
         &self,
         run: &mut O::Cluster,
@@ -341,7 +342,7 @@ impl<O: RunOptions> ReplayPlan<O> {
         )
     }
 
-    /// The time of a replay that stands for `since_ns`: phases take other times there.
+    /// The time in a replay that corresponds to `since_ns`. Phases have other durations there.
     fn since_in(&self, replay: &O::Cluster) -> u64 {
         let Some(last) = self.phase_ends.iter().rposition(|end| *end < self.since_ns) else {
             return self.since_ns;
@@ -364,8 +365,9 @@ fn last_finding_ns(run: &impl SimulatedCluster) -> u64 {
     failures.map(|one| one.to_ns.unwrap_or(now_ns)).chain(found).max().unwrap_or(0)
 }
 
-/// Whether the cluster has recovered since the last fault began or ended, or that had no effect until `harmless_ns`. Only nodes that
-/// are simply gone may be missing: a bad link or disk can stop writes again at any time.
+/// Whether the cluster has recovered since the last fault began or ended, or that fault had no effect until
+/// `harmless_ns`. Only crashes and pauses may still be active, because a faulty link, disk or clock can stop writes
+/// again at any time.
 fn has_settled(run: &impl SimulatedCluster, changed_ns: u64, harmless_ns: u64) -> bool {
     let now = run.log().time();
     let is_steady = |incident: &IncidentView| {
@@ -441,7 +443,8 @@ fn small_shards(time_ns: u64, events: &[Event]) -> Vec<ShardId> {
     shards.chunk_by(ShardId::eq).filter(|voters| voters.len() < 5).map(|voters| voters[0]).collect()
 }
 
-/// The leader that a command harmed, if it harmed one. A replay looks for it among the nodes that run, so a paused one does not count.
+/// The leader that a command harmed, if it harmed one. A replay looks for it among the nodes that run, so a paused one
+/// does not count.
 fn leader_hit_by(command: &Command, time_ns: u64, events: &[Event]) -> Option<FailedLeader> {
     let is_paused = |harmed: &NodeId| {
         let earlier = events.iter().rev().filter(|event| event.time.as_nanos() <= time_ns);

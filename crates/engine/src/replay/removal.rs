@@ -8,7 +8,8 @@ use crate::command::Command;
 use crate::error::{Error, ScriptError};
 use crate::script::{changed_options, command_text, option_text};
 
-/// The options that change how the cluster behaves, or how fast it is. The others describe its size or its load.
+/// The options that change the cluster's behaviour or speed. The others describe its size or its load: the search for
+/// causes does not test those, and the report names them.
 pub(crate) const BEHAVIOURS: [&str; 16] = [
     "link_latency_ns",
     "far_latency_ns",
@@ -28,16 +29,20 @@ pub(crate) const BEHAVIOURS: [&str; 16] = [
     "auto_merge",
 ];
 
-/// A command that a replay can leave out, or an option that it can reset. The command that ends a fault is skipped with it.
+/// A command that a replay can leave out, or an option that it can reset.
+///
+/// A fault is left out together with the command that ends it. Later commands keep their times. If one of them is then
+/// refused, that replay does not count.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
 pub struct Removal {
-    /// Its number among the commands of the run, from 1. Planned faults, and then options, have the numbers after these.
+    /// Its number among the commands of the run, from 1. Planned faults, and then options, have the numbers after
+    /// these.
     pub command: u32,
     /// When it was given.
     pub time_ns: u64,
-    /// The command, as in a script.
+    /// The command, in script syntax.
     pub text: String,
     /// The change that leaves it out, as [`ReplayPlan::with_change`] reads it.
     pub change: String,
@@ -71,8 +76,8 @@ pub(super) fn parse(line: &str) -> Option<Result<Vec<u32>, String>> {
 }
 
 impl<O: RunOptions> ReplayPlan<O> {
-    /// Whether a command can have caused something. Phases and captions belong to the story, and the end of a fault to that fault.
-    /// Clients only observe an outage, but a violation can depend on their operations.
+    /// Whether a command can have caused something. Phases and captions belong to the story, and the end of a fault to
+    /// that fault. Clients only observe an outage, but a violation can depend on their operations.
     fn can_be_cause(&self, command: &Command) -> bool {
         use Command as C;
         match command {
@@ -83,7 +88,7 @@ impl<O: RunOptions> ReplayPlan<O> {
         }
     }
 
-    /// Each option that can be reset, as it is and with its default.
+    /// Each option that can be reset, with its current value and with its default.
     fn resettable_options(&self) -> Vec<[String; 2]> {
         let reset = |(name, value): (String, String)| {
             // The JSON form of the options leaves out some switches that are off, and some numbers that are zero.
@@ -115,7 +120,8 @@ impl<O: RunOptions> ReplayPlan<O> {
         all
     }
 
-    /// Leaves out the commands, planned faults and options with these numbers. Each number comes with the line that names it.
+    /// Leaves out the commands, planned faults and options with these numbers. Each number comes with the line that
+    /// names it.
     pub(super) fn leave_out(&mut self, numbers: &[(u32, u32)]) -> Result<(), Error> {
         if numbers.is_empty() {
             return Ok(());

@@ -1,4 +1,4 @@
-//! The settings that people can change by hand, with the names and the defaults that they have in other systems.
+//! The settings that users can edit, with their names and defaults in other systems.
 
 use serde::Serialize;
 
@@ -11,7 +11,7 @@ use crate::script::option_text;
 pub struct Setting {
     /// The name of the option.
     pub name: &'static str,
-    /// Its value in this run, as a script has it.
+    /// Its value in this run, in script syntax.
     pub value: String,
     /// The same setting in other systems.
     pub elsewhere: Vec<ForeignSetting>,
@@ -29,8 +29,8 @@ pub struct ForeignSetting {
     pub default: &'static str,
 }
 
-/// Each option, and then system, name and default for each system that has it. A tick of TiKV takes a second. TiKV and etcd
-/// draw an election timeout between the configured time and twice that.
+/// Each option, and then system, name and default for each system that has it. A tick of TiKV takes a second. TiKV and
+/// etcd draw an election timeout between the configured time and twice that.
 const SETTINGS: [(&str, &[[&str; 3]]); 6] = [
     (
         "heartbeat_ms",

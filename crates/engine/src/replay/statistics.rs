@@ -11,12 +11,12 @@ use super::{DistinguishingEvent, Question, ReplayOutcome};
 pub struct ReplayStatistics {
     /// The question that the run's own outcome raises.
     pub question: Option<Question>,
-    /// The event that most of these have, and few of the others.
+    /// The event that best separates the replays whose answer is yes from the others.
     pub distinguishing_event: Option<DistinguishingEvent>,
 }
 
 impl ReplayStatistics {
-    /// Of these replays. The first one is the run itself.
+    /// Computes the statistics of these replays. The first one is the run itself.
     #[must_use]
     pub fn of(outcomes: &[ReplayOutcome]) -> Self {
         let question = outcomes.first().map(|own| Question::about(own, outcomes));

@@ -10,7 +10,7 @@ pub(crate) struct Subject {
     pub(crate) from_ns: u64,
     /// When it ended. Later commands cannot have caused it.
     pub(crate) to_ns: Option<u64>,
-    /// Whether it is a time without a working leader, and no outage or violation.
+    /// Whether it is an inferred interval without a working leader, rather than an outage or a violation.
     pub(crate) is_inferred: bool,
     /// Whether another interruption had ended before it began.
     pub(crate) is_preceded: bool,
@@ -20,7 +20,7 @@ pub(crate) struct Subject {
 }
 
 impl Subject {
-    /// The first violation, or else the longest interruption that lasts, or else the longest one.
+    /// The first violation, or else the longest ongoing interruption, or else the longest one.
     pub(super) fn of(run: &impl SimulatedCluster) -> Option<Self> {
         if let Some(violation) = run.violations().first() {
             let at_ns = violation.event.time.as_nanos();

@@ -1,4 +1,4 @@
-//! Summarizes the outcomes of many replays. The page and the command line say the same about them.
+//! Summarizes the outcomes of many replays, for both the page and the command line.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,7 +7,7 @@ use super::ReplayOutcome;
 /// Outages that differ by less count as equal.
 const EQUAL_NS: u64 = 5_000_000;
 
-/// What became of many replays. A replay in which a command was refused does not count.
+/// A summary of many replays. A replay in which a command was refused does not count.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
@@ -20,7 +20,7 @@ pub struct ReplaySummary {
     pub with_outage: u32,
     /// The replays at whose end some key could still not be written. Their outages have no length.
     pub unrecovered: u32,
-    /// Half of the replays had no longer outage; `None` if half or more did not recover.
+    /// The median length of the outages; `None` if half or more of the replays did not recover.
     pub median_ns: Option<u64>,
     /// The shortest outage; `None` if no replay recovered.
     pub shortest_ns: Option<u64>,
@@ -34,7 +34,7 @@ pub struct ReplaySummary {
     pub failed: u32,
 }
 
-/// How many of some replays did worse, and how many did better, than others with the same seeds.
+/// A comparison of replays with and without a change, seed by seed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
@@ -94,7 +94,7 @@ impl ReplaySummary {
         }
     }
 
-    /// How many replays recovered later than one of them, or not at all.
+    /// How many of the replays recovered later than a given one, or not at all.
     #[must_use]
     pub fn slower_than(outcomes: &[ReplayOutcome], own: &ReplayOutcome) -> u32 {
         count(outcomes.iter(), |outcome| !outcome.is_refused && outcome.is_slower_than(own))

@@ -5,7 +5,7 @@ use crate::replay::{CauseSearch, Question, Removal, ReplayCount, Subject, Sympto
 use crate::statements::list;
 use crate::time_text::{clock, span};
 
-/// A symptom, as it follows "had".
+/// Describes a symptom as the object of "had".
 fn outcome(symptom: Symptom) -> String {
     match symptom {
         Symptom::Failure(Question::Outage { least_ns }) => {
@@ -36,7 +36,7 @@ fn names(removals: &[&Removal]) -> String {
     list(&removals.iter().copied().map(name).collect::<Vec<_>>(), "and")
 }
 
-/// What was left out at once.
+/// Names the commands that were left out together.
 fn group(removals: &[&Removal]) -> String {
     match removals.len() {
         0..=4 => names(removals),
@@ -45,7 +45,8 @@ fn group(removals: &[&Removal]) -> String {
 }
 
 impl ReportSection {
-    /// The commands and options without which a failure stays away.
+    /// The section that names the commands and options without which a failure is rarer. If more than a quarter of the
+    /// replays still fail without one, the section says that it "makes it more likely".
     #[must_use]
     pub fn of_causes(search: &CauseSearch) -> Self {
         let found = outcome(search.symptom());
@@ -75,7 +76,7 @@ impl ReportSection {
     }
 }
 
-/// Which failure of the run the search is about, and a space.
+/// A sentence that names the failure under investigation, with a trailing space.
 fn subject(search: &CauseSearch) -> String {
     let keys = search.subject.and_then(|subject| subject.keys);
     let keys =

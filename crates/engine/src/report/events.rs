@@ -12,13 +12,13 @@ use crate::runtime::Time;
 use crate::time_text::clock;
 use crate::view::Interruption;
 
-/// Until then, all shards get their first leaders.
+/// All shards have their first leaders by this time.
 const START_NS: u64 = 100_000_000;
 
 impl Facts {
     pub(super) fn events(&self) -> Option<ReportSection> {
         let longest = Interruption::worst(&self.failures, self.now_ns);
-        // Each with its time and its rank. Of too many, those with the lowest rank are kept.
+        // Each event has a time and a rank. If there are too many, those with the lowest rank are kept.
         let first_ns = self.faults.first().map_or(0, |fault| fault.at_ns);
         let work =
             self.work.iter().map(|(ns, text)| (*ns, 4 + u8::from(*ns < first_ns), text.clone()));
@@ -39,7 +39,7 @@ impl Facts {
         let violations = self.violations.iter().take(VIOLATIONS_MAX).enumerate();
         events.extend(violations.map(|(i, (ns, text))| (*ns, 3 * u8::from(i > 0), text.clone())));
         let mut text = longest.map_or_else(Vec::new, |outage| steps::describe(outage, self));
-        // The worst outage can be a small matter beside a time without writes.
+        // The longest measured outage can be much shorter than an inferred interruption.
         let other = Interruption::longest(&self.failures, self.now_ns).zip(longest);
         let other = other
             .filter(|(one, worst)| one.lasted_ns(self.now_ns) > 2 * worst.lasted_ns(self.now_ns));
@@ -70,7 +70,8 @@ impl Facts {
     }
 }
 
-/// What placement and leaders did, each with its time; and from when on that is known, if the run no longer keeps earlier events.
+/// The actions of placement and leaders, each with its time. If the run has dropped earlier events, also returns the
+/// time from which the list is complete.
 pub(super) fn work(run: &impl SimulatedCluster) -> (Vec<(u64, String)>, Option<Time>) {
     let mut events = run.log().major_events_since(0);
     let first_kept = events.first().filter(|_| events.len() == EVENTS_MAX).map(|event| event.time);

@@ -1,4 +1,4 @@
-//! What the events of a run tell about its failures, and the title that sums them up.
+//! The facts about a run's failures, and the title that sums them up.
 
 use super::events;
 use super::text::counted;
@@ -10,7 +10,7 @@ use crate::statements::{joined, keys_text, number};
 use crate::time_text::{clock, span};
 use crate::view::{IncidentView, Interruption, Slowdown};
 
-/// What a run tells about its failures.
+/// The facts about a run's failures.
 #[derive(Default)]
 pub(super) struct Facts {
     pub(super) has_keys: bool,
@@ -46,10 +46,10 @@ impl Facts {
     pub(super) fn of(run: &impl SimulatedCluster) -> Self {
         let (view, history, all) = (run.view_with(false), run.history(), run.interruptions());
         let mut violations = run.violations();
-        // Two checkers can find the same.
+        // Two checkers can report the same violation.
         violations.dedup_by_key(|violation| (violation.id, violation.event.seq));
         let describe = |Violation { id, name, text, event, .. }| {
-            // Other people's applications have properties without a name.
+            // The properties of users' applications have no names.
             let text =
                 if id.is_empty() { text } else { format!("Violated: {name} ({id}). {text}") };
             (event.time.as_nanos(), text)
@@ -133,7 +133,7 @@ impl Facts {
             let first = text.lines().next().and_then(|line| line.split(". ").next());
             return first.unwrap_or_default().into();
         }
-        // What lasts comes first, then what was measured, and then what cost more time.
+        // Ongoing failures rank first, then measured ones, and then longer ones.
         let mut findings: Vec<((bool, bool, u64), u64, String)> = Vec::new();
         for kind in [(true, true), (true, false), (false, true), (false, false)] {
             let is_kind = |one: &&Interruption| (one.is_open(), one.is_measured()) == kind;
@@ -152,7 +152,7 @@ impl Facts {
             ));
         }
         findings.sort_by_key(|(severity, ..)| *severity);
-        // Readers take two sentences for a sequence.
+        // Readers assume that two sentences are in chronological order.
         let mut worst = findings.split_off(findings.len().saturating_sub(2));
         worst.sort_by_key(|(_, from_ns, _)| *from_ns);
         let worst: Vec<String> = worst.into_iter().map(|(.., text)| text).collect();

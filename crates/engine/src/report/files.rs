@@ -12,7 +12,7 @@ pre{overflow-x:auto;padding:.75rem;background:#8881}svg{max-width:100%;height:au
 
 const LINK: &str = "Open this run in the page";
 
-/// Text that means only itself in HTML and SVG.
+/// Escapes text for HTML and SVG.
 pub(super) fn escape(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for char in text.chars() {
@@ -27,12 +27,12 @@ pub(super) fn escape(text: &str) -> String {
     escaped
 }
 
-/// Text that means only itself in a line of Markdown.
+/// Escapes text for a line of Markdown.
 fn plain(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     let mut chars = text.chars().peekable();
     while let Some(char) = chars.next() {
-        // Within a word, as in `slow_link`, an underscore means nothing.
+        // An underscore within a word, as in `slow_link`, needs no escape.
         let is_in_word = char == '_'
             && escaped.ends_with(char::is_alphanumeric)
             && chars.peek().is_some_and(|next| next.is_alphanumeric());
@@ -46,7 +46,7 @@ fn plain(text: &str) -> String {
     escaped
 }
 
-/// A fence that is longer than all in the code.
+/// A code fence that is longer than any in `code`.
 fn fence(code: &str) -> String {
     let longest = code.split(|char| char != '`').map(str::len).max().unwrap_or(0);
     "`".repeat(3.max(longest + 1))

@@ -1,6 +1,8 @@
-//! A report of an incident, for people who were not there: its impact, what happened, what caused it, and what would have helped.
+//! A report of an incident, for people who were not there: its impact, what happened, what caused it, and what would
+//! have helped.
 //!
-//! It is data: sections with sentences, a table or a picture. [`Report::to_markdown`] and [`Report::to_html`] write it as a file.
+//! It is data: sections with sentences, a table or a picture. [`Report::to_markdown`] and [`Report::to_html`] write it
+//! as a file.
 
 mod causes;
 mod context;
@@ -32,25 +34,25 @@ const LINKED_MAX: u16 = 4_000;
 pub struct Report {
     /// The impact, in a few words.
     pub title: String,
-    /// The parts, in the order in which people read them.
+    /// The sections, in reading order.
     pub sections: Vec<ReportSection>,
 }
 
-/// A part of a report.
+/// A section of a report.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 pub struct ReportSection {
-    /// Its name.
+    /// The section's heading.
     pub heading: String,
-    /// Sentences.
+    /// The section's paragraphs.
     pub text: Vec<String>,
-    /// The table's head and its rows; empty without a table.
+    /// The table's header and its rows; empty without a table.
     pub table: Vec<Vec<String>>,
     /// A picture as SVG; empty without one.
     pub picture: String,
     /// The same picture as text.
     pub sketch: String,
-    /// An address that opens the run; empty without one.
+    /// A URL that opens the run; empty without one.
     pub link: String,
     /// A script or the source of a test; empty without one.
     pub code: String,
@@ -75,13 +77,14 @@ impl From<Report> for ReportView {
     }
 }
 
-/// What replays with other seeds have shown about a run.
+/// The findings from replays of a run with other seeds.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 pub struct ReplayFindings {
-    /// The search for the commands that caused the failure, as [`CauseSearch::to_text`] writes it; empty if there was none.
+    /// The search for the commands that caused the failure, as [`CauseSearch::to_text`] writes it; empty if there was
+    /// none.
     pub causes: String,
-    /// What was tried to prevent it.
+    /// The changes that were tried to prevent the failure.
     pub preventions: Vec<Prevention>,
 }
 
@@ -98,7 +101,7 @@ pub struct Prevention {
 }
 
 impl Report {
-    /// The report of what real nodes have recorded in so many nanoseconds. `notes` say what the recordings lack.
+    /// The report for a recording of real nodes, given its length in nanoseconds. `notes` say what the recordings lack.
     #[must_use]
     pub fn of_recording(
         length_ns: u64,
@@ -106,7 +109,7 @@ impl Report {
         faults: &[IncidentView],
         notes: &[String],
     ) -> Self {
-        // The time before the first leader is no outage.
+        // The time before the first leader is not an outage.
         let outages = outages.iter().filter(|outage| outage.leader_before.is_some());
         let all: Vec<_> = outages.map(|one| Interruption::inferred(*one, length_ns)).collect();
         let facts = Facts::of_recording(length_ns, &all, faults);
@@ -150,7 +153,7 @@ impl Report {
     }
 }
 
-/// How to see the same again.
+/// The section that says how to reproduce the run.
 fn repeat(run: &impl SimulatedCluster, page: Option<&str>) -> ReportSection {
     let last_ns = run.log().commands().last().map_or(0, |timed| timed.time_ns);
     let rest_ms = (run.log().time().as_nanos() - last_ns).div_ceil(1_000_000);

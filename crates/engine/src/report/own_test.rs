@@ -1,4 +1,4 @@
-//! Writes the faults of a run as a test for other people's applications, for the crate `openraft-simulator`.
+//! Writes the faults of a run as an `openraft-simulator` test for a user's application.
 
 use super::ReportSection;
 use super::facts::Facts;
@@ -10,13 +10,13 @@ use crate::traffic::{ExternalPeer, Traffic};
 use crate::view::{DiskFault, Fault, IncidentView};
 
 const MS: u64 = 1_000_000;
-/// Most options and commands that a sentence names.
+/// Maximum number of options and commands that a sentence names.
 const NAMED_MAX: usize = 12;
 /// A cluster has a leader this long after its start, and after a fault.
 const CALM_NS: u64 = 2_000 * MS;
 /// How long before a fault the leader of the original run is chosen.
 const TRANSFER_NS: u64 = 500 * MS;
-/// How long the test goes on after its last command, at most.
+/// How long the test continues after its last command, at most.
 const REST_MAX_NS: u64 = 5_000 * MS;
 
 /// The test with the commands of a simulated run, from its first fault on.
@@ -64,7 +64,8 @@ pub(super) fn commands_of_recording(faults: &[IncidentView]) -> Vec<(u64, Comman
     all
 }
 
-/// The test that gives these commands to an application. `None` if it can take none of them. `left_out` is what else the run had.
+/// The test that applies these commands to an application, or `None` if none of them applies. The section names the
+/// commands that it replaces or leaves out. `left_out` lists the other parts of the run that the test lacks.
 pub(super) fn section(
     commands: &[(u64, Command)],
     mut left_out: Vec<String>,
@@ -152,7 +153,7 @@ fn script(commands: &[(u64, Command)], facts: &Facts) -> Vec<String> {
     lines
 }
 
-/// The command that does the same to an application with one raft group, whatever its stores are.
+/// The equivalent command for an application with one Raft group and arbitrary stores.
 fn for_one_group(command: &Command) -> Option<Command> {
     use Command as C;
     match *command {
@@ -177,7 +178,7 @@ fn for_one_group(command: &Command) -> Option<Command> {
     }
 }
 
-/// A time as scripts have it, to a millisecond.
+/// Formats a time for a script, to the millisecond.
 fn time(ns: u64) -> String {
     let ms = ns.div_ceil(MS);
     match ms % 1_000 {

@@ -35,7 +35,7 @@ struct Trial {
     refusal: Option<String>,
 }
 
-/// What became of many replays.
+/// The aggregated results of many replays.
 #[derive(Clone, Copy)]
 struct Runs {
     summary: ReplaySummary,
@@ -89,7 +89,7 @@ impl Runs {
     }
 }
 
-/// What was tried, the best first. Without a search for causes, it only compares.
+/// The table of changes that were tried, the best first. Without a search for causes, it only compares them.
 pub(super) fn section(
     tried: &[Prevention],
     search: Option<&CauseSearch>,
@@ -102,7 +102,7 @@ pub(super) fn section(
     if search.is_some_and(CauseSearch::is_too_rare) {
         text.push("The failure is so rare that a row without it can be chance.".into());
     } else if let Some(symptom) = search.map(CauseSearch::symptom) {
-        // A change with which most seeds cannot be run has not shown much.
+        // A change proves little if most seeds cannot run with it.
         let helps = |one: &Trial| {
             2 * one.after.summary.counted > before.summary.counted && helps(symptom, one)
         };
@@ -156,7 +156,9 @@ pub(super) fn section(
     })
 }
 
-/// How bad the symptom is: a time in nanoseconds, or a share of the runs in thousandths.
+/// The severity of the symptom: a median time in nanoseconds, or a share of the runs in thousandths. A run counts with
+/// its longest outage, not with the sum of its outages. For a slow operation it counts with the longest wait of a
+/// client, never with its throughput.
 fn harm(symptom: Symptom, runs: &Runs) -> u64 {
     match (failures(symptom, runs), symptom) {
         (Some(count), _) => u64::from(count) * 1_000 / u64::from(runs.summary.counted.max(1)),
@@ -175,7 +177,7 @@ fn failures(symptom: Symptom, runs: &Runs) -> Option<u32> {
     }
 }
 
-/// Whether a change takes away more than a quarter of the harm, and adds no worse one.
+/// Whether a change removes more than a quarter of the harm, and causes nothing worse.
 fn seems_to_help(symptom: Symptom, Trial { before, after, .. }: &Trial) -> bool {
     let is_safe = (after.summary.violated, after.summary.unrecovered)
         <= (before.summary.violated, before.summary.unrecovered);
@@ -183,7 +185,7 @@ fn seems_to_help(symptom: Symptom, Trial { before, after, .. }: &Trial) -> bool 
 }
 
 fn helps(symptom: Symptom, trial @ Trial { before, after, .. }: &Trial) -> bool {
-    // With few seeds, a few failures more or less are chance.
+    // With few seeds, a small difference in failures can be random.
     let interval =
         |runs: &Runs| Some(ConfidenceInterval::of(failures(symptom, runs)?, runs.summary.counted));
     let is_clear =
@@ -196,7 +198,8 @@ fn advice(symptom: Symptom, helpful: &[&Trial]) -> Vec<String> {
     let describe =
         |one: &Trial| format!("\"{}\" helps most: {}.", one.measure.name, effect(symptom, one));
     if symptom == Symptom::Failure(Question::Violation) {
-        // A violation needs a certain order of events. Another order hides it, and cures nothing.
+        // A violation needs a certain order of events. A change that only alters the order hides it, but does not fix
+        // it. Only quorum reads fix stale reads.
         let is_cure = |one: &&Trial| one.measure.prevents_stale_reads() && one.before.stale > 0;
         let (cures, others): (Vec<&Trial>, Vec<&Trial>) =
             helpful.iter().copied().partition(is_cure);

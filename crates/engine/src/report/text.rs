@@ -1,11 +1,11 @@
 //! Tables and counts, as all sections of a report write them.
 
-/// Most rows of a table. A sentence says how many are left out.
+/// Maximum number of rows in a table. A sentence says how many are left out.
 pub(super) const ROWS_MAX: usize = 24;
-/// Most violations that are named. The later ones mostly repeat them.
+/// Maximum number of violations that are named. Later ones mostly repeat them.
 pub(super) const VIOLATIONS_MAX: usize = 3;
 
-/// A table with its head; nothing without rows.
+/// A table with its header; empty if there are no rows.
 pub(super) fn table(heads: &[&str], rows: impl Iterator<Item = Vec<String>>) -> Vec<Vec<String>> {
     let mut table: Vec<Vec<String>> = rows.collect();
     if !table.is_empty() {

@@ -8,15 +8,15 @@ use crate::time_text::clock;
 use crate::view::{IncidentView, Interruption};
 
 const WIDTH: u64 = 720;
-/// The room for names on the left.
+/// The width of the labels on the left.
 const LEFT: u64 = 96;
 const ROW: u64 = 18;
 const TOP: u64 = 22;
-/// At most this wide is a letter, on average.
+/// An upper bound on the average width of a letter.
 const LETTER: u64 = 6;
 /// The width of the timeline as text, in characters.
 const COLUMNS: u64 = 60;
-/// Most ranges of keys. Those with the least harm are left out.
+/// Maximum number of key ranges. The least affected ones are left out.
 const ROWS_MAX: usize = 8;
 
 /// How a kind of period is drawn: its character, its colour, and its name.
@@ -33,7 +33,7 @@ pub(super) struct Timeline<'a> {
     period: Range<u64>,
     faults: &'a [IncidentView],
     rows: Vec<Row>,
-    /// How many ranges of keys have no room.
+    /// How many key ranges were left out.
     pub(super) omitted_rows: usize,
 }
 
@@ -74,7 +74,7 @@ impl<'a> Timeline<'a> {
         Self { period, faults, rows, omitted_rows }
     }
 
-    /// The looks that occur.
+    /// The styles that the timeline uses.
     fn legend(&self) -> impl Iterator<Item = Look> {
         let occurs =
             |look: &Look| self.rows.iter().flat_map(|row| &row.1).any(|one| one.1 == *look);
@@ -135,7 +135,7 @@ impl<'a> Timeline<'a> {
         svg + &text(WIDTH, height - 3, "end", &clock(self.period.end)) + "</svg>"
     }
 
-    /// The same for a font in which all characters are equally wide.
+    /// The timeline as text, for a monospaced font.
     pub(super) fn to_text(&self) -> String {
         let line = |name: &str, periods: &[(Range<u64>, Look)], other: char| {
             let sign = |column| {

@@ -1,4 +1,10 @@
-//! What the records show about requests: which got no answer or a late one, although nothing is known to have hindered either node.
+//! Finds requests that got no response or a late one, although neither node had a known fault.
+//!
+//! Requests are reported if they fail for 250 ms, fail intermittently, or are late for a second. The network is blamed
+//! only if the records show that the receiver could have answered.
+//!
+//! OpenRaft backs off before it retries, so a short link fault may not show, and a link is seen to recover only when it
+//! is next used. A link whose latency exceeds the request timeout looks cut while no entries are sent.
 
 use std::collections::BTreeMap;
 
@@ -14,13 +20,13 @@ const LATE_NS: u64 = 100 * MS;
 const LATE_FACTOR: u64 = 4;
 /// A request without an ending counts as unanswered after this time.
 const UNANSWERED_NS: u64 = 500 * MS;
-/// No timeout is shorter.
+/// A request that is dropped sooner than this was cancelled, because no timeout is that short.
 const CANCELLED_NS: u64 = 10 * MS;
 /// A leader that needs a link tries it again within this time, and a candidate with its next election.
 const UNUSED_NS: u64 = 1_200 * MS;
-/// Late answers are reported if they go on for so long. On a busy machine, a few are usual.
+/// Late responses are reported if they continue for this long. A few are normal on a busy machine.
 const LATE_FOR_NS: u64 = 1_000 * MS;
-/// A link is lossy if so many bursts of failures are shorter than this time, and closer to each other.
+/// A link is lossy if it has this many bursts of failures that are shorter, and closer together, than [`BURST_NS`].
 const BURSTS_MIN: usize = 4;
 const BURST_NS: u64 = 1_000 * MS;
 /// Requests to several nodes that begin to fail within this time have one cause.
@@ -66,7 +72,7 @@ pub(super) fn observe(
             flights.retain(|one| {
                 kind.map_or(one.kind != MessageKind::Snapshot, |kind| one.kind == kind)
             });
-            // What all requests show, some of them need not show again.
+            // Do not report a subset of the requests for a period that is already reported.
             let covered: Vec<Period> = own.iter().map(|one| one.period).collect();
             own.extend(link.runs(&flights, traffic, &covered));
         }
@@ -81,7 +87,7 @@ fn late_ns(flights: &[&Flight]) -> u64 {
     let mut times: Vec<u64> =
         flights.iter().filter_map(|one| Some(one.answered()? - one.sent)).collect();
     times.sort_unstable();
-    // If all answers are slow, that is usual.
+    // If all responses are slow, that is the link's normal latency.
     LATE_NS.max(LATE_FACTOR * times.get(times.len() / 100).copied().unwrap_or(0))
 }
 
@@ -107,7 +113,7 @@ enum Fate {
 }
 
 impl Link<'_> {
-    /// Until when its sender waited.
+    /// When the sender stopped waiting.
     fn until(flight: &Flight) -> u64 {
         flight.ended.map_or(flight.sent + UNANSWERED_NS, |(at, _)| at)
     }
@@ -171,7 +177,7 @@ impl Link<'_> {
         let mut fates: Vec<(&Flight, Fate)> =
             flights.iter().map(|one| (*one, self.fate(one, covered))).collect();
         let is_bad = |fate| matches!(fate, Fate::Late | Fate::Unanswered);
-        // A moment in which a node is hindered does not end a run that goes on afterwards.
+        // A brief fault of either node does not end a run of failures that continues afterwards.
         let parts: Vec<&[(&Flight, Fate)]> =
             fates.chunk_by(|a, b| (a.1 == Fate::Excused) == (b.1 == Fate::Excused)).collect();
         let is_bridged = |i: usize| {
@@ -312,7 +318,7 @@ impl Link<'_> {
 }
 
 impl Observation {
-    /// Takes over the same observation about another peer. Returns whether it did.
+    /// Merges the same observation about another peer into this one. Returns whether it did.
     fn absorb(&mut self, other: &Self) -> bool {
         let ends_alike = match (self.period.to, other.period.to) {
             (Some(one), Some(end)) => {
@@ -350,7 +356,8 @@ impl Observation {
     }
 }
 
-/// When a leader ran, and sent no request although the last ones were answered. Format 1 does not show the call in which it hangs.
+/// The periods in which a running leader sent no request, although its last ones were answered. Format 1 does not show
+/// the call in which it hangs.
 fn silences(
     timeline: &Timeline<'_>,
     presence: &Presence,

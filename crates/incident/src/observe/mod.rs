@@ -18,7 +18,7 @@ pub use safety::SafetyChecks;
 pub struct Observation {
     /// The node.
     pub node: NodeId,
-    /// When it was so. An event has the same start and end.
+    /// When it applied. For a single event, the start and the end are equal.
     pub period: Period,
     /// What was seen.
     pub seen: Seen,
@@ -29,41 +29,43 @@ pub struct Observation {
 #[non_exhaustive]
 #[allow(missing_docs, reason = "each variant says what its fields are")]
 pub enum Seen {
-    /// A violation: its log ended at `has` after a restart, and was durable up to `had` before.
+    /// A violation: the node's log ended at `has` after a restart, although it had been durable up to `had`.
     LostEntries { had: u64, has: u64 },
-    /// A violation: it was in the term `has` after a restart, and had stored a vote of the term `had`.
+    /// A violation: the node was in term `has` after a restart, although it had stored a vote in term `had`.
     LostVote { had: u64, has: u64 },
-    /// A violation: it applied an entry of another term than another node.
+    /// A violation: the node and `other` applied entries of different terms at the same index.
     DifferentEntry { index: u64, term: u64, other: NodeId, other_term: u64 },
-    /// A call of a store failed, or raft stopped with an error.
+    /// A store call failed, or Raft stopped with an error.
     Error { text: String },
-    /// Raft had stopped. Whether the process recorded on is known only with format 2.
+    /// Raft had stopped. Only format 2 shows whether the process kept running.
     RaftStopped { did_process_run: bool },
-    /// Raft recorded nothing, and then ran in a new process. `was_slow` if that needed seconds to start it.
+    /// Raft recorded nothing, and then ran in a new process. `was_slow` is true if that process took seconds to start
+    /// Raft.
     Restarted { was_slow: bool },
-    /// Its recording ends, and the others miss it from then on.
+    /// The node's recording ends, and the other nodes cannot reach it from then on.
     Ended,
-    /// It recorded nothing, and then the same process went on. `during` is a call that had not returned.
+    /// The node recorded nothing, and then the same process continued. `during` is a call that had not returned.
     Paused { during: Option<Call> },
-    /// The recorder's thread ran, but not the tasks of raft.
+    /// The recorder's thread ran, but Raft's tasks did not.
     Blocked,
-    /// Calls of a store took long, one after the other. The longest was `call`; `None` is a flush of the disk.
+    /// Consecutive store calls were slow. The slowest was `call`, or a disk flush if that is `None`.
     SlowCalls { call: Option<Call>, count: u32, longest_ns: u64 },
     /// Entries were appended, and not reported as flushed.
     NotFlushed,
     /// Entries were committed and stored, and none was applied.
     NotApplied,
-    /// It led and ran, but sent no request.
+    /// The node was a running leader, but sent no request.
     NoRequests,
-    /// Its requests to `peers` got no answer. `were_peers_well` if the records show that nothing kept these from answering.
+    /// The node's requests to `peers` got no response. `were_peers_well` is true if the records show that the peers
+    /// could have answered.
     Unanswered { peers: Vec<NodeId>, traffic: Traffic, count: u32, were_peers_well: bool },
-    /// Its requests to `peers` arrived or were answered only after about `delay_ns`, or timed out.
+    /// The node's requests to `peers` arrived or were answered only after about `delay_ns`, or timed out.
     Delayed { peers: Vec<NodeId>, delay_ns: u64, were_peers_well: bool },
-    /// Of its `sent` requests to `peers`, some failed again and again, and others were answered.
+    /// The node's requests to `peers` failed intermittently: `failed` out of `sent`.
     Lossy { peers: Vec<NodeId>, failed: usize, sent: usize },
-    /// It called an election, and no record shows that it won.
+    /// The node started an election, and no record shows that it won.
     Campaigned { term: u64 },
-    /// It became the leader.
+    /// The node became the leader.
     Leads { term: u64 },
 }
 
@@ -126,12 +128,12 @@ impl Observation {
     }
 }
 
-/// Periods in which a node cannot be expected to answer, however short. Its states are missing then, or stand still.
+/// Periods of any length in which a node cannot be expected to answer. Its states are missing or do not change then.
 #[derive(Default)]
 pub(crate) struct Hindrances(Vec<(NodeId, Period)>);
 
 impl Hindrances {
-    /// Those of one node, merged, for fast lookups.
+    /// The periods of one node, sorted and merged for fast lookups.
     pub(crate) fn of(&self, node: NodeId) -> Vec<Period> {
         let mut all: Vec<Period> =
             self.0.iter().filter(|one| one.0 == node).map(|one| one.1).collect();
@@ -141,18 +143,18 @@ impl Hindrances {
     }
 }
 
-/// Whether one of these periods meets a time. They are in order, and do not overlap.
+/// Whether any of the periods overlaps `from..=to`. They must be sorted and disjoint.
 pub(crate) fn any_meets(periods: &[Period], from: u64, to: u64) -> bool {
     let before = periods.partition_point(|period| period.from <= to);
     before.checked_sub(1).is_some_and(|last| periods[last].meets(from, to))
 }
 
-/// For how long two periods both last, if the recordings end at `end`.
+/// The length of the overlap of two periods, if the recordings end at `end`.
 fn overlap(one: Period, other: Period, end: u64) -> u64 {
     one.to.unwrap_or(end).min(other.to.unwrap_or(end)).saturating_sub(one.from.max(other.from))
 }
 
-/// Everything that the records show, in the order of time.
+/// All observations, sorted by time.
 pub(crate) struct Observed {
     pub(crate) all: Vec<Observation>,
     pub(crate) presence: Presence,
@@ -174,7 +176,7 @@ impl Observed {
                 .members(from)
                 .is_none_or(|first| first.has(node) || { later }.any(|next| next.has(node)))
         };
-        // What happens to a node that was removed is no fault of the group.
+        // Faults of a node that is not a member do not affect the group.
         all.retain(|one| matches!(one.seen, Seen::Error { .. }) || is_member(one.node, one.period));
         all.retain(|one| one.period.from <= presence.end || one.seen.is_alarm());
         for one in all.iter_mut().filter(|one| !one.seen.is_alarm()) {
@@ -185,7 +187,8 @@ impl Observed {
     }
 }
 
-/// Who became the leader, and who tried in vain. A restarted leader that goes on in its old term is not elected again.
+/// The elections that were won and lost. A restarted leader that resumes its old term is not elected again. The
+/// election of a leader without records is listed when another node first hears of it.
 fn elections(timeline: &Timeline<'_>) -> Vec<Observation> {
     let mut all: Vec<Observation> = Vec::new();
     for fact in &timeline.facts {

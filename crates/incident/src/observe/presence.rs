@@ -1,4 +1,9 @@
-//! When raft ran on each node, when it did not, and when nothing is known.
+//! Finds when Raft was running on each node, when it was not, and when that is unknown.
+//!
+//! A process that records nothing for 350 ms was paused or blocked, or has ended. If its file just ends, it counts as
+//! ended only if a node that could reach it until then fails to reach it soon after. Otherwise the file may have been
+//! copied early, and a note says so. A process that froze and was killed later counts as down for the whole time. A
+//! node whose recording disk hangs together with Raft looks the same.
 
 use std::collections::BTreeMap;
 
@@ -10,24 +15,24 @@ use super::{Hindrances, Observation, Seen};
 use crate::timeline::{Fact, Flight, MS, NOTABLE_NS, Period, SILENCE_NS, Timeline};
 
 const TICK_NS: u64 = TICK.as_nanos() as u64;
-/// A process that records nothing for so long may miss requests.
+/// A process that records nothing for this long may miss requests.
 const HICCUP_NS: u64 = 3 * TICK_NS / 2;
 /// Files that end within this time were copied together.
 const COPYING_NS: u64 = 5 * TICK_NS;
 /// A process that has just started may not listen yet, and others may wait before they try it again.
 const STARTING_NS: u64 = 1_000 * MS;
-/// A node is missed if a request within this time gets no answer, while those before did.
+/// A node counts as unreachable if a request within this time gets no response, although earlier ones did.
 const MISSED_WITHIN_NS: u64 = 2_500 * MS;
 
 /// What is known about the processes.
 pub(crate) struct Presence {
-    /// The end of the time about which something can be said.
+    /// The end of the interval that can be analysed.
     pub(crate) end: u64,
     /// When a recorded node may have run without records.
     unknown: Vec<(NodeId, Period)>,
     /// The nodes whose files end early without a sign that they failed, and when.
     pub(crate) early_ends: Vec<(NodeId, u64)>,
-    /// When the group ended on the recorded nodes, while their processes went on.
+    /// When the recorded nodes dropped their replicas of the group, while their processes kept running.
     pub(crate) group_end: Option<u64>,
     /// The last sign of life of each process.
     lives: BTreeMap<(NodeId, u16), u64>,
@@ -68,13 +73,14 @@ impl Presence {
         presence
     }
 
-    /// Whether the records tell what a node did at a time.
+    /// Whether the records show what a node did at a given time.
     pub(crate) fn is_known(&self, timeline: &Timeline<'_>, node: NodeId, at: u64) -> bool {
         timeline.of(node).next().is_some()
             && !self.unknown.iter().any(|(of, period)| *of == node && period.has(at))
     }
 
-    /// The end of what a process began and never finished; `None` if it lived until the recordings end.
+    /// The last sign of life of a process, which also ends its unfinished calls; `None` if it lived until the
+    /// recordings end.
     pub(crate) fn end_of(&self, node: NodeId, start: u16) -> Option<u64> {
         self.lives.get(&(node, start)).copied().filter(|last| *last < self.end)
     }
@@ -103,7 +109,7 @@ fn group_end(timeline: &Timeline<'_>) -> Option<u64> {
     departures.iter().map(|(_, at, _)| *at).filter(is_end).min()
 }
 
-/// Goes through the records of one node.
+/// Scans the records of one node.
 struct Scan<'a> {
     timeline: &'a Timeline<'a>,
     node: NodeId,
@@ -149,7 +155,7 @@ impl Scan<'_> {
         self.found.iter().any(|one| one.period.has(at))
     }
 
-    /// Raft runs from now on. Until the node has answered, it may not listen yet.
+    /// Notes that Raft has started. Until the node first answers, it may not be listening yet.
     fn note_start(&mut self, at: u64) {
         let requests = self.timeline.sent(at, at + STARTING_NS).iter();
         let answer = { requests }.find(|one| one.to == self.node && one.answered().is_some());
@@ -183,8 +189,8 @@ impl Scan<'_> {
         }
     }
 
-    /// Until when the node still ran after its record at `from`, by its answers and its election before `limit`. A killed process loses its
-    /// last records.
+    /// How long the node kept running after its record at `from`, judging by its responses and its election before
+    /// `limit`. A killed process loses its last records.
     fn ran_until(&self, from: u64, limit: u64) -> u64 {
         let requests =
             self.timeline.sent(from, limit).iter().rev().filter(|one| one.to == self.node);
@@ -329,7 +335,7 @@ impl Scan<'_> {
             (!leads || last.quorum_ack == QuorumAck::Asleep || latest.iter().any(is_recent))
                 && latest.into_iter().chain(earlier).all(|one| one.answered().is_some())
         };
-        // A leader runs on if others get more entries, or follow it for longer than they would wait.
+        // A leader is still running if others receive more entries, or follow it beyond their election timeout.
         let is_followed = |other: NodeId| {
             let states = timeline
                 .between(other, at + COPYING_NS, until)
@@ -348,8 +354,8 @@ impl Scan<'_> {
             && !(leads && last.quorum_ack != QuorumAck::Asleep && self.is_election_overdue(at))
     }
 
-    /// Whether nobody campaigned in the usual time after the file of an idle leader had ended, although a follower could have. Then it
-    /// probably failed only later. Under load, the end of the writes tells when it did.
+    /// Whether no node campaigned in the usual time after the file of an idle leader ended, although a follower could
+    /// have. Then the leader probably failed later. Under load, the last write shows when it failed.
     fn is_election_overdue(&self, at: u64) -> bool {
         let Self { timeline, node, .. } = *self;
         let Some(election_ns) = timeline.election_ns.filter(|ns| *ns > 0) else { return false };
@@ -377,7 +383,8 @@ impl Scan<'_> {
         })
     }
 
-    /// Whether a node took part in an election. It may still name its old leader: its pre-votes were in vain, or its store hangs.
+    /// Whether a node took part in an election. It may still report its old leader, because its pre-votes failed or its
+    /// store hangs.
     fn has_voted(&self, node: NodeId, after: u64) -> bool {
         self.timeline
             .between(node, after, u64::MAX)

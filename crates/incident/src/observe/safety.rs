@@ -1,4 +1,5 @@
-//! Checks the safety properties that recordings can prove wrong: a restart loses nothing durable, and all nodes apply the same entries.
+//! Checks two safety properties, as far as the records reach: a restart loses no flushed entry and no vote, and all
+//! nodes apply entries of the same term at each index.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +9,7 @@ use shardscope_runtime::id::NodeId;
 use super::{Observation, Seen};
 use crate::timeline::{Fact, Timeline};
 
-/// How much could be checked.
+/// How many safety checks the recordings allowed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct SafetyChecks {
@@ -29,7 +30,8 @@ struct Known {
     log: Vec<(u64, Run)>,
     applied: Option<u64>,
     last_state: Option<RaftState>,
-    /// After a truncation: the last entry that stayed. The states tell nothing about the disk until they pass the second index.
+    /// After a truncation: the last remaining entry. States say nothing about the disk until they pass the second
+    /// index.
     truncated: Option<(u64, u64)>,
     /// The term of the last vote that was stored.
     voted: u64,
@@ -141,7 +143,7 @@ impl Checker {
         }
         known.truncated = known.truncated.filter(|(_, reported)| state.on_disk <= *reported);
         let before = known.applied.replace(state.applied).unwrap_or(state.applied);
-        // Otherwise, a snapshot has brought them.
+        // Otherwise, the entries came from a snapshot.
         if known.log.last().is_some_and(|(_, (_, last))| *last >= state.applied) {
             for &(term, (first, last)) in &known.log {
                 self.compare_entries(
@@ -153,7 +155,7 @@ impl Checker {
         }
     }
 
-    /// Compares the first sign of a new process's log with what the last one left.
+    /// Compares the first known state of a new process's log with what the previous process left.
     fn compare_restart(
         &mut self,
         fact: &Fact<'_>,

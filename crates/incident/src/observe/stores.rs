@@ -1,4 +1,7 @@
-//! What the records show about log stores and state machines: errors, calls that take long, and entries that make no progress.
+//! Finds faults of log stores and state machines: errors, slow calls, and entries that are not flushed or not applied.
+//!
+//! A call is reported if it takes more than 250 ms. So are calls of more than 50 ms that follow each other for a
+//! second.
 
 use openraft_recorder::{Call, Content, QuorumAck, RaftState, State};
 use shardscope_runtime::id::NodeId;
@@ -8,14 +11,14 @@ use super::{Hindrances, Observation, Presence, Seen, any_meets, overlap};
 use crate::sources::printable;
 use crate::timeline::{Fact, Flight, MS, NOTABLE_NS, Period, Timeline};
 
-/// If a store does not get on for so long, others may get no answers in time.
+/// A store that stalls for this long may make its node miss the timeouts of its peers.
 const STALL_NS: u64 = 50 * MS;
 /// Slow calls with less time between them are reported together.
 const TOGETHER_NS: u64 = 200 * MS;
-/// Calls that are shorter than [`NOTABLE_NS`] are reported if they follow each other for so long.
+/// Calls shorter than [`NOTABLE_NS`] are reported if they follow each other for this long.
 const SLOW_FOR_NS: u64 = 1_000 * MS;
 
-/// A call that took long. `None` is a flush of the disk.
+/// A slow call, or a slow disk flush if the call is `None`.
 type SlowCall = (Option<Call>, Period);
 
 pub(super) fn observe(
@@ -66,7 +69,7 @@ pub(super) fn observe(
     }
 }
 
-/// Raft's own report of a store's error adds nothing.
+/// A node's errors. Raft's own report of a store's error is a duplicate, and is dropped.
 fn errors(timeline: &Timeline<'_>, node: NodeId) -> Vec<Observation> {
     let failed = timeline.of(node).filter_map(|fact| match fact.content {
         Content::Failed { reason } => Some((fact, reason)),
@@ -82,7 +85,7 @@ fn errors(timeline: &Timeline<'_>, node: NodeId) -> Vec<Observation> {
     failed.into_iter().map(error).collect()
 }
 
-/// The calls that took long while the process ran, by their start.
+/// The calls that were slow while the process was running, sorted by start time.
 fn slow_calls(
     timeline: &Timeline<'_>,
     presence: &Presence,
@@ -90,7 +93,8 @@ fn slow_calls(
     pauses: &[Period],
 ) -> Vec<SlowCall> {
     let mut calls: Vec<SlowCall> = Vec::new();
-    // The process of the next write to the log that has ended. The writes before it have ended too, even if that is not recorded.
+    // The process of the next write to the log that has ended. The writes before it have ended too, even if that is not
+    // recorded.
     let mut finished = None;
     for fact in timeline.of(node).rev() {
         let (call, is_write) = match fact.content {
@@ -125,7 +129,7 @@ fn slow_calls(
     calls
 }
 
-/// Joins the slow calls of each store that follow each other. Those that alone are notable stay apart from the others.
+/// Groups the consecutive slow calls of each store. Calls that are notable on their own are grouped separately.
 fn chains(node: NodeId, calls: &[SlowCall], end: u64) -> Vec<Observation> {
     let class = |call: Option<Call>, length_ns| {
         (
@@ -196,7 +200,8 @@ fn stalls<'a>(
     periods
 }
 
-/// Whether entries waited for the disk from one state to the next. OpenRaft does not tell when entries of older terms reach it.
+/// Whether entries stayed unflushed from one state to the next. OpenRaft does not report when entries of older terms
+/// are flushed.
 fn is_unflushed(timeline: &Timeline<'_>, before: Sample<'_>, (fact, now): Sample<'_>) -> bool {
     let is_same =
         (before.1.on_disk, before.1.term, before.0.peer) == (now.on_disk, now.term, fact.peer);

@@ -8,7 +8,7 @@ use crate::observe::{Observation, Seen};
 use crate::text::capitalized;
 use crate::timeline::{MS, Period};
 
-/// For so long, an error stays the headline, and so does an outage that has ended.
+/// How long an error, or an outage that has ended, stays in the headline.
 const LINGERS_NS: u64 = 3_000 * MS;
 
 /// What matters most at a time: a violation or an error, then an outage, then any other fault.

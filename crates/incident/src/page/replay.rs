@@ -1,4 +1,4 @@
-//! Repeats what was recorded as a run of the engine, so that its events get causes like those of a simulated one.
+//! Replays the records as a run of the engine, so that its events have causes like those of a simulated run.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -23,7 +23,7 @@ use crate::timeline::Timeline;
 
 /// Above this number of requests, the page only gets those around faults, errors and outages.
 const FLIGHTS_MAX: usize = 20_000;
-/// How far that reaches before and after each of them.
+/// How long before and after each of them requests are kept.
 const AROUND_NS: (u64, u64) = (1_000_000_000, 2_000_000_000);
 
 /// The recorded cluster at a moment.
@@ -34,7 +34,7 @@ struct Replay<'a> {
     cluster: Cluster<'a>,
     analysis: &'a Analysis,
     faults: &'a [IncidentView],
-    /// What the events of faults say, by their numbers. Those of a simulation would claim to know what happened.
+    /// The texts of fault events, by event number. The simulator's own texts would claim to know what happened.
     texts: BTreeMap<u64, String>,
 }
 
@@ -131,7 +131,7 @@ impl Replay<'_> {
             self.texts.extend((log.trace().seq() > before).then(|| (log.trace().seq(), text)));
         }
         history.update(log, |node| cluster.serves_writes(node, at));
-        // The recordings tell when writes completed, so the leader needs no other proof.
+        // The recordings show when writes completed, so the leader needs no other proof.
         let availability = &mut history.outages.availability;
         match cluster.new_leader.take() {
             Some(leader) => availability.trust_leader(leader, ShardId::GROUP),

@@ -7,7 +7,8 @@ use crate::plan::{Kind, Plan};
 use crate::record;
 use crate::world::MS;
 
-/// The page's first two lines, about every 50 ms and after each major event, such as the crash that silences the last node.
+/// The page's first two lines, about every 50 ms and after each major event, such as the crash that silences the last
+/// node.
 fn headlines(recordings: Vec<openraft_recorder::Recording>) -> Vec<(u64, String)> {
     let mut all: Vec<(u64, String)> = Vec::new();
     let mut seen = 0;

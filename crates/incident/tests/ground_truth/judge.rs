@@ -18,7 +18,7 @@ const ARRIVAL_MS: u64 = 10;
 #[derive(Debug, Default)]
 pub(crate) struct Verdict {
     pub(crate) observations: usize,
-    /// Gaps between acknowledged writes that had to be found.
+    /// Gaps between acknowledged writes that the analysis must find.
     pub(crate) gaps: usize,
     pub(crate) outages: usize,
     /// Outages in which no write "was seen to complete". A write does not refute them.
@@ -106,7 +106,8 @@ impl Judge<'_> {
         for &(from, to) in &gaps {
             let periods = self.analysis.outages.iter().map(|outage| self.ms(outage.period));
             let covered: u64 = periods.map(|(a, b)| b.min(to).saturating_sub(a.max(from))).sum();
-            // Without the state machine's records, a write counts when it is committed. A slow log store delays its reply.
+            // Without the state machine's records, a write counts when it is committed. A slow log store delays its
+            // reply.
             let is_blurred = !self.plan.has_machine
                 && self.plan.during(from, to).any(|fault| fault.kind == Kind::SlowAppend);
             if to - from > covered + if is_blurred { 6 * EDGE_MS } else { 3 * EDGE_MS } {
@@ -243,7 +244,8 @@ impl Judge<'_> {
         }
     }
 
-    /// Whether the leader stayed, and the only fault stopped one other node. Without clients, no write can refute such an outage.
+    /// Whether the leader stayed the same, and the only fault stopped one other node. Without clients, no write can
+    /// refute such an outage.
     fn is_groundless(&self, outage: &WriteOutage) -> bool {
         let Some(leader) = outage.leader_before.filter(|node| outage.leader_after == Some(*node))
         else {

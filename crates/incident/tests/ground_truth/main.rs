@@ -1,5 +1,5 @@
-//! Records simulated clusters under random faults, and compares the analysis with what really happened. A cause may be unknown, but never
-//! wrong.
+//! Records simulated clusters under random faults, and compares the analysis with what really happened. A cause may be
+//! unknown, but never wrong.
 //!
 //! `SEEDS` sets the number of runs, and `FIRST_SEED` the first one. A single run prints its plan and its analysis.
 

@@ -11,7 +11,7 @@ pub(crate) enum Kind {
     /// A crash, after which the stores are empty.
     Wipe,
     Pause,
-    /// Raft is shut down, and the process runs on until the fault ends.
+    /// Raft is shut down, and the process keeps running until the fault ends.
     Shutdown,
     /// `append` fails. The process is restarted when the fault ends.
     FullDisk,
@@ -24,7 +24,7 @@ pub(crate) enum Kind {
     Isolate,
     /// Messages to this node are lost.
     Cut(u16),
-    /// Messages to all nodes take so many milliseconds longer.
+    /// Messages to all nodes are delayed by this many milliseconds.
     Delay(u64),
     /// A third of the messages to all nodes are lost.
     Lose,
@@ -85,7 +85,7 @@ impl Plan {
         let mut faults: Vec<Fault> = Vec::new();
         for _ in 0..=rng.below(3) {
             let fault = random_fault(rng, nodes);
-            // A process has one fate at a time.
+            // A process has at most one such fault at a time.
             let is_fate =
                 |kind| matches!(kind, Kind::Crash | Kind::Pause | Kind::Shutdown | Kind::FullDisk);
             let collides = |other: &Fault| {
@@ -138,7 +138,7 @@ impl Plan {
         self.faults.iter().any(|fault| fault.is(node, kind, at_ms))
     }
 
-    /// The faults that last at some time from `from_ms` to `to_ms`.
+    /// The faults that are active at some time between `from_ms` and `to_ms`.
     pub(crate) fn during(&self, from_ms: u64, to_ms: u64) -> impl Iterator<Item = &Fault> + Clone {
         self.faults.iter().filter(move |fault| fault.from_ms <= to_ms && from_ms < fault.to_ms)
     }

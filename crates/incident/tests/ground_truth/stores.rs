@@ -59,7 +59,8 @@ impl RaftLogReader<Types> for Store {
         range: R,
     ) -> io::Result<Vec<EntryOf<Types>>> {
         let disk = self.disk.borrow();
-        // Replication can ask for entries that were just purged, and takes the rest for the whole.
+        // Replication can ask for entries that were just purged, and would mistake the remaining ones for the whole
+        // range.
         let is_purged = disk.purged.is_some_and(|last| range.contains(&last.index));
         Ok(disk.log.range(range).filter(|_| !is_purged).map(|(_, entry)| entry.clone()).collect())
     }

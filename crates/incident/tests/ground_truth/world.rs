@@ -37,7 +37,7 @@ pub(crate) async fn sleep_ms(ms: u64) {
     Types::sleep(Duration::from_millis(ms)).await;
 }
 
-/// What a run leaves.
+/// The results of a run.
 #[derive(Default)]
 pub(crate) struct Outcome {
     /// The copied files.
@@ -207,7 +207,7 @@ impl World {
         }
     }
 
-    /// Lets a message travel. Returns whether it arrives.
+    /// Waits for the latency of a message. Returns whether it arrives.
     async fn travel(&self, from: u16, to: u16) -> bool {
         let mut took = Duration::from_micros(200 + self.latency.borrow_mut().below(600));
         for fault in self.plan.during(now_ms(), now_ms()).filter(|fault| fault.hits_link(from, to))

@@ -1,4 +1,4 @@
-//! Records what a log store does.
+//! Records the calls to a log store.
 
 use std::fmt::Debug;
 use std::io;
@@ -73,7 +73,7 @@ impl<C: RaftTypeConfig, L: RaftLogStorage<C>> RaftLogStorage<C> for RecordedLog<
     }
 }
 
-/// It passes on the methods with a default too, because the store may have its own.
+/// Also forwards the provided methods, because the store may override them.
 impl<C: RaftTypeConfig, L: RaftLogReader<C>> RaftLogReader<C> for RecordedLog<L> {
     async fn leader_bounded_stream<R>(
         &mut self,

@@ -1,4 +1,4 @@
-//! Records what a state machine does.
+//! Records the calls to a state machine.
 
 use std::io;
 
@@ -13,7 +13,7 @@ use crate::format::{Call, Kind};
 use crate::ring::Entry;
 use crate::{RecordedBuilder, RecordedMachine};
 
-/// What the snapshots of a state machine contain.
+/// The snapshot data type of a state machine.
 #[cfg(feature = "alpha-29")]
 macro_rules! data_of {
     ($config:ty, $machine:ty) => {

@@ -37,7 +37,8 @@ fn index_of<C: RaftTypeConfig>(log_id: Option<&LogIdOf<C>>) -> u64 {
     log_id.map_or(0, openraft::LogId::index)
 }
 
-/// The term of a leader whose entries are committed. OpenRaft has no method for it: such an id prints as its term, or as `T3-N1`.
+/// The term of a leader whose entries are committed. OpenRaft has no method for it: such an id prints as its term, or
+/// as `T3-N1`.
 fn term_of_leader<C: RaftTypeConfig>(leader: &CommittedLeaderIdOf<C>) -> u64 {
     #[derive(Default)]
     struct Digits {

@@ -22,7 +22,7 @@ use crate::ring::Entry;
 use crate::waiting::WaitingRequests;
 use crate::{RecordedConnection, RecordedNetwork, Recorder};
 
-// In the alphas, a single append has another type of answer than those of a stream.
+// In the alphas, single and streamed appends have different response types.
 std::cfg_select! {
     feature = "openraft-0.10" => {
         use openraft::raft::{AppendResult, AppendResult as AppendResponse};

@@ -1,4 +1,4 @@
-//! Records the state of raft, ten times a second and at each change. So a gap tells that the process did not run.
+//! Samples the Raft state ten times a second and at each change, so a gap shows that the process was not running.
 
 use std::pin::pin;
 
@@ -17,7 +17,8 @@ use crate::states::{Sample, StateRecorder, Timeouts};
 use crate::{Recorder, TICK};
 
 impl Recorder {
-    /// Spawns a task that records the state of `raft` until it stops.
+    /// Spawns a task that records the state and the membership of `raft` until it stops. Call it once, after
+    /// `Raft::new`.
     pub fn watch<C: RaftTypeConfig, S: RaftStateMachine<C>>(&self, raft: &Raft<C, S>) {
         if self.ring().is_none() {
             return;
@@ -52,8 +53,10 @@ impl Recorder {
         }));
     }
 
-    /// Calls [`Raft::client_write`], and counts the writes that raft refuses. [`watch`](Self::watch) records their number, so a flood of
-    /// retries does not overwrite the messages.
+    /// Calls [`Raft::client_write`], and counts the writes that Raft refuses. `shardscope incident` then reports how
+    /// many each node refused during outages.
+    ///
+    /// [`watch`](Self::watch) records only their number, so a flood of retries cannot overwrite the recorded messages.
     ///
     /// # Errors
     /// As for [`Raft::client_write`].
@@ -94,7 +97,7 @@ fn note<C: RaftTypeConfig>(
         since_quorum_ack: now.last_quorum_acked.as_ref().map(|at| C::now() - **at),
     });
     let (index, members) = (now.membership_config.log_id(), now.membership_config.membership());
-    // The analysis knows only majorities, so it gets no membership of another type.
+    // The analysis assumes majority quorums, so other membership types are not recorded.
     #[cfg(feature = "openraft-0.10")]
     let Some(members) =
         (members as &dyn std::any::Any).downcast_ref::<openraft::Membership<C::NodeId, C::Node>>()

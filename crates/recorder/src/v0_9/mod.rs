@@ -28,7 +28,7 @@ fn span_of<C: RaftTypeConfig>(entries: &[C::Entry]) -> Option<[u64; 3]> {
     Some([term, first, last])
 }
 
-/// What both traits for stores record.
+/// The recording logic that both storage traits share.
 impl Recorder {
     fn begin_saving<N: NodeId>(&self, vote: &Vote<N>) -> Pending<'_> {
         let candidate = vote.leader_id.voted_for().map_or(u32::MAX, |id| self.name(&id));

@@ -1,4 +1,4 @@
-//! Records the state of raft, ten times a second and at each change. So a gap tells that the process did not run.
+//! Samples the Raft state ten times a second and at each change, so a gap shows that the process was not running.
 
 use std::pin::pin;
 use std::time::Duration;
@@ -17,7 +17,8 @@ use crate::{Recorder, TICK};
 type Refusal<C> = ClientWriteError<<C as RaftTypeConfig>::NodeId, <C as RaftTypeConfig>::Node>;
 
 impl Recorder {
-    /// Spawns a task that records the state of `raft` until it stops.
+    /// Spawns a task that records the state and the membership of `raft` until it stops. Call it once, after
+    /// `Raft::new`.
     pub fn watch<C: RaftTypeConfig>(&self, raft: &Raft<C>) {
         if self.ring().is_none() {
             return;
@@ -39,7 +40,8 @@ impl Recorder {
                 let now_ns = states.recorder.now_ns();
                 {
                     let now = metrics.borrow_and_update();
-                    // The metrics have the age of the last answer, which stands still while raft is blocked.
+                    // The metrics hold the age of the last quorum acknowledgement, which is not updated while Raft is
+                    // blocked.
                     if now.has_changed() {
                         let ago_ns =
                             now.millis_since_quorum_ack.map(|ms| ms.saturating_mul(1_000_000));
@@ -60,8 +62,10 @@ impl Recorder {
         }));
     }
 
-    /// Calls [`Raft::client_write`], and counts the writes that raft refuses. [`watch`](Self::watch) records their number, so a flood of
-    /// retries does not overwrite the messages.
+    /// Calls [`Raft::client_write`], and counts the writes that Raft refuses. `shardscope incident` then reports how
+    /// many each node refused during outages.
+    ///
+    /// [`watch`](Self::watch) records only their number, so a flood of retries cannot overwrite the recorded messages.
     ///
     /// # Errors
     /// As for [`Raft::client_write`].

@@ -1,5 +1,5 @@
-//! `shardscope run FILE` and `cargo xtask replay FILE`: repeats a recording, prints its events, and compares the digest at
-//! each checkpoint. A script is run first, and then repeated in the same way.
+//! `shardscope run FILE` and `cargo xtask replay FILE`: repeats a recording, prints its events, and compares the digest
+//! at each checkpoint. A script is run first, and then repeated in the same way.
 
 mod printer;
 mod report;
@@ -21,7 +21,7 @@ use crate::outputs::check_outputs;
 use crate::progress::with_progress;
 use crate::replay_study::ReplayStudy;
 
-/// The end of the help text of the program that is called like `program`.
+/// The end of the help text, with `program` as the command's name.
 #[must_use]
 pub fn examples(program: &str) -> String {
     format!(
@@ -77,7 +77,8 @@ pub struct ReplayArgs {
     /// Compare with another recording, and print the events that differ
     #[arg(long, value_name = "FILE")]
     beside: Option<PathBuf>,
-    /// Run a script with this seed instead of its own, or of 7. Compare a recording with a run of the same commands with this seed
+    /// Run a script with this seed instead of its own, or of 7. Compare a recording with a run of the same commands
+    /// with this seed
     #[arg(long, value_name = "SEED", conflicts_with = "beside")]
     seed: Option<u64>,
     /// Replay the commands with many seeds, and print how often the run ends like this one
@@ -93,8 +94,8 @@ pub struct ReplayArgs {
     /// commands one second before the last fault. With `--report`, it is a row of the report instead
     #[arg(long, value_name = "CHANGE")]
     what_if: Option<String>,
-    /// Write a report for people who were not there: impact, causes, and what would have helped. As a page if the name ends with
-    /// `.html`, otherwise as Markdown
+    /// Write a report with the impact, the causes, and what would have helped. It is HTML if the name ends with
+    /// `.html`, and Markdown otherwise
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
     /// The number of seeds for `--likely` and `--what-if` [default: 200], and for each change in a report [default: 10]
@@ -226,7 +227,8 @@ fn print_study(args: &ReplayArgs, study: &ReplayStudy) -> Result<(), String> {
 /// The number of seeds with which a report tries each change.
 pub const REPORT_SEEDS: u32 = 10;
 
-/// Writes a report as a page if the name of the file ends with `.html`, otherwise as Markdown. Returns a sentence that says so.
+/// Writes a report as HTML if the file name ends with `.html`, and as Markdown otherwise. Returns a message for the
+/// user.
 pub(crate) fn write_report(report: &Report, path: &Path) -> Result<String, String> {
     let is_page = path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("html"));
     let text = if is_page { report.to_html() } else { report.to_markdown() };

@@ -11,10 +11,10 @@ use shardscope_sim::{EventKind, Report, Simulation, Violation};
 
 use super::FileKind;
 
-/// Most outages that are printed as text.
+/// Maximum number of outages that are printed as text.
 const LINES_MAX: usize = 40;
 
-/// The result of a run, as `--json` prints it.
+/// The result of a run, as `--json` prints it. Times are in nanoseconds.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct RunReport {
@@ -27,13 +27,13 @@ pub(super) struct RunReport {
     end_ns: u64,
     phases_completed: u8,
     operations: OperationCounts,
-    /// Measured.
+    /// Measured write outages.
     outages: Vec<Period>,
     slowdowns: Vec<Slowdown>,
-    /// Inferred.
+    /// Inferred intervals without a working leader.
     without_leader: Vec<Period>,
     pauses: Vec<Period>,
-    /// How many short ones a long run no longer keeps.
+    /// How many short interruptions a long run has dropped.
     omitted_periods: u64,
     violations: Vec<Violation>,
 }

@@ -10,7 +10,7 @@ use crate::timeline::{Fact, Flight};
 
 /// A reply that was sent later than this after its request had arrived is a step of its own.
 const AT_ONCE_NS: u64 = 5_000_000;
-/// A vote that arrives so shortly before an election is won has decided it.
+/// A vote that arrives at most this long before an election is won has decided it.
 const DECIDED_WITHIN_NS: u64 = 50_000_000;
 
 /// When a request has arrived: its effect was recorded, or its answer came back.

@@ -55,7 +55,7 @@ pub(crate) struct Cluster<'a> {
     trace: Trace,
     now: u64,
     nodes: Vec<Node>,
-    /// The positions of the faults that last.
+    /// The indexes of the active faults.
     lasting: Vec<usize>,
     in_flight: BTreeMap<u64, MessageView>,
     violation: Option<ViolationView>,
@@ -171,7 +171,7 @@ impl<'a> Cluster<'a> {
         self.trace.record(event);
     }
 
-    /// The links over which a fault lets nothing pass.
+    /// The links that a fault blocks completely.
     fn links_of(&self, fault: &Fault) -> Vec<(u16, u16)> {
         match *fault {
             Fault::Links { ref links } => links.clone(),
@@ -333,7 +333,7 @@ impl<'a> Cluster<'a> {
         }
     }
 
-    /// A node runs on without a replica of the group.
+    /// Removes a node's replica of the group. The node keeps running.
     fn remove_replica(&mut self, id: NodeId) {
         let Some(node) = self.node(id) else { return };
         let had_replica = node.role.is_some();
@@ -356,7 +356,7 @@ impl<'a> Cluster<'a> {
         }
         (node.role, node.term) = (Some(role), term);
         if role == Role::Leader && self.nodes.iter().any(|other| other.term > term) {
-            // OpenRaft lets a restarted leader go on, until it hears of the new one.
+            // OpenRaft lets a restarted leader keep its role until it hears of the new leader.
             return self.note(format!("{id} still believes it is the leader, in term {term}"));
         }
         let Some(node) = self.node(id) else { return };

@@ -30,7 +30,7 @@ pub(super) struct Node {
     /// The terms of its last entries.
     pub(super) entries: BTreeMap<u64, u64>,
     pub(super) votes: Vec<u16>,
-    /// For a leader: what others have confirmed.
+    /// For a leader: the last index that each peer has acknowledged.
     pub(super) matched: BTreeMap<NodeId, u64>,
     /// What it had applied at the times of its states in the last second.
     pub(super) progress: Vec<(u64, u64)>,

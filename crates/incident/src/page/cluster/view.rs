@@ -6,7 +6,7 @@ use shardscope_runtime::id::NodeId;
 
 use super::{Cluster, Node};
 
-/// The properties that recordings can prove wrong.
+/// The number of safety properties that recordings can check.
 const PROPERTIES: u32 = 2;
 
 impl Cluster<'_> {
