@@ -36,9 +36,9 @@ use shardscope_core::trace::Trace;
 
 const SHARD_A: ShardId = ShardId(1);
 const LAST_KEY: u64 = 200;
-/// Election timeouts and the pauses between retries are drawn from it.
+/// The seed of the election timeouts and of the pauses between retries.
 const SEED: u64 = 7;
-/// How often the story looks at the cluster, and the host for new work.
+/// How often `wait_until` polls the cluster, and the host checks for new work.
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
 const PATIENCE: Duration = Duration::from_secs(60);
 
@@ -189,12 +189,12 @@ impl Cluster {
         network
     }
 
-    /// Tells placement what is wanted. It then orders one step at a time until the shard is there.
+    /// Passes a request to placement, which then orders one step at a time until the shard has reached its target.
     fn place<T>(&self, request: impl FnOnce(&Placement) -> T) -> T {
         self.runtime.enter(Owner::WORLD, || request(&self.placement))
     }
 
-    /// Lets the client set each of these keys to `base + key`.
+    /// Makes the client set each of these keys to `base + key`.
     fn write(&mut self, keys: impl Iterator<Item = u64>, base: u64) {
         for (key, value) in keys.map(|key| (Key(key), base + key)) {
             self.enqueue(key, Operation::Write(Change::Put { value }));
@@ -207,7 +207,7 @@ impl Cluster {
             .enter(Owner::WORLD, || self.client.enqueue([ClientTask::exactly(key, operation)]));
     }
 
-    /// Waits until `shard` is as wanted, reads every key, and prints the placement.
+    /// Waits until `shard` has reached its target, reads every key, and prints the placement.
     async fn finish_phase(&self, shard: ShardId) {
         wait_until("placement", || self.placement.is_idle() && self.placement.is_settled(shard))
             .await;

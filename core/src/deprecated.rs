@@ -48,6 +48,7 @@ impl HasRows<Part, RowKey> for ReplicaId {
     }
 }
 
+#[doc(hidden)]
 impl Client {
     #[deprecated(note = "renamed to `continue_after`")]
     pub fn number_operations_behind(&self, last: u64) {
@@ -67,6 +68,7 @@ impl Client {
     }
 }
 
+#[doc(hidden)]
 impl ClientTask {
     #[deprecated(note = "renamed to `put_unique`")]
     pub fn fresh_put(key: Key) -> Self {
@@ -74,6 +76,7 @@ impl ClientTask {
     }
 }
 
+#[doc(hidden)]
 impl<K: Ord + Copy + 'static, V: 'static> Disk<K, V> {
     #[deprecated(note = "renamed to `with_medium`")]
     pub fn on(medium: Rc<dyn Medium<K, V>>) -> Self {
@@ -105,6 +108,7 @@ impl Reply {
     pub const NotNow: Self = Self::NotReady;
 }
 
+#[doc(hidden)]
 impl Node {
     #[deprecated(note = "renamed to `queue`")]
     pub fn line(&self) -> Vec<Endpoint> {
@@ -136,6 +140,7 @@ impl LogTail {
     }
 }
 
+#[doc(hidden)]
 impl Placement {
     #[deprecated(note = "renamed to `open`")]
     pub fn on(
@@ -260,6 +265,7 @@ impl Router {
     }
 }
 
+#[doc(hidden)]
 impl Timeouts {
     #[deprecated(note = "renamed to `forwarded`")]
     pub fn passed_on(&self) -> Duration {

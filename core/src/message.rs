@@ -1,4 +1,6 @@
-//! All messages between nodes, clients and placement.
+//! The messages between nodes, clients and placement.
+//!
+//! A host's wire only has to carry each [`Message`] to its receiver. It need not look inside.
 
 use serde::{Deserialize, Serialize};
 
@@ -64,7 +66,7 @@ pub enum Message {
     DestroyReplicas(Vec<(ShardId, ReplicaId)>),
     /// A client asks placement, or any node, which shard holds a key.
     Locate(Key),
-    /// The reply to [`Self::Locate`]; `None` if the receiver does not know.
+    /// The reply to [`Self::Locate`]; `None` if the receiver knows no such shard.
     #[serde(rename = "LocatedAt")]
     LocateReply(Option<ShardLocation>),
     /// A node that leads idle shards asks another node to put its replicas of them to sleep.
@@ -91,12 +93,13 @@ pub enum Message {
     Retry(Retry),
 }
 
-/// A [`Message::Request`] or [`Message::Forward`] that says whose operation it is, and how old.
+/// A [`Message::Request`] or [`Message::Forward`] with the client and the age of its operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[doc(hidden)]
 pub struct Retry {
     /// The client, also if a node forwards the request.
     pub client: ClientId,
-    /// The time since the operation began.
+    /// The age of the operation.
     pub age_ms: u32,
     /// Whether the receiver must forward the request to the leader.
     pub forward: bool,
@@ -114,6 +117,7 @@ impl Retry {
 
 /// A request to put one replica to sleep, valid only if the replica's state matches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[doc(hidden)]
 pub struct SleepRequest {
     /// The shard.
     pub shard: ShardId,
@@ -129,6 +133,7 @@ pub struct SleepRequest {
 
 /// A client's operation on the shard named in the envelope.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[doc(hidden)]
 pub enum Request {
     /// Writes one key. A retry with the same serial is applied once.
     Write(Write),
@@ -178,6 +183,7 @@ impl Request {
 /// Maximum number of pairs in one reply to a scan. Such a page takes about as long to send as a
 /// snapshot of a small shard. (TiKV limits a raw scan to 10,240 pairs; its clients ask for 256 at a
 /// time.)
+#[doc(hidden)]
 pub const PAGE_PAIRS_MAX: usize = 256;
 
 /// A shard and its leader, as far as the sender knows.
@@ -191,6 +197,7 @@ pub struct ShardLocation {
 
 /// A node's reply to a client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[doc(hidden)]
 pub enum Reply {
     /// The write is applied, by this request or by an earlier attempt.
     Written(WriteAnswer),
@@ -228,6 +235,7 @@ pub enum Reply {
 
 /// An order from placement to a shard's leader, or to the node whose replica is to be destroyed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[doc(hidden)]
 pub enum PlacementOrder {
     /// Report the shard's status.
     Status,
@@ -239,7 +247,7 @@ pub enum PlacementOrder {
         epoch: Epoch,
         /// The id of the new replica, never used before.
         replica: ReplicaId,
-        /// The node that shall hold the replica.
+        /// The node that is to hold the replica.
         node: NodeId,
     },
     /// Turn learners into voters.
@@ -249,9 +257,9 @@ pub enum PlacementOrder {
         /// The learners to promote.
         replicas: Vec<ReplicaId>,
     },
-    /// Transfer leadership. A follower that is to lead passes this on to its leader.
+    /// Transfer leadership. A follower that is the target forwards this to its leader.
     Transfer {
-        /// The replica that shall lead.
+        /// The replica that is to lead.
         to: ReplicaId,
     },
     /// Remove replicas from the membership.
@@ -286,6 +294,7 @@ pub enum PlacementOrder {
 
 /// A node's reply to a [`PlacementOrder`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[doc(hidden)]
 pub enum OrderReply {
     /// The order is carried out, or started if it takes time. Carries the shard's current state.
     Done(ShardReport),
@@ -308,6 +317,7 @@ pub enum OrderReply {
 
 /// The state of a shard, reported by its leader.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[doc(hidden)]
 pub struct ShardReport {
     /// The descriptor that the leader has applied.
     pub descriptor: Descriptor,
@@ -323,6 +333,7 @@ pub struct ShardReport {
 
 /// A node's periodic report to placement.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[doc(hidden)]
 pub struct Heartbeat {
     /// The first replica id that can be on the node's disk; 0 until placement has told the node.
     #[serde(rename = "floor")]
@@ -335,12 +346,13 @@ pub struct Heartbeat {
     pub follows: Vec<(ShardId, ShardLoad)>,
     /// Whether the node's disk or an apply loop is stuck.
     pub stalled: bool,
-    /// The replicas whose rows the node cannot read. They never come back.
+    /// The replicas whose rows the node cannot read. They never recover.
     pub damaged: Vec<ReplicaId>,
 }
 
 /// A shard in the heartbeat of the node that leads it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[doc(hidden)]
 pub struct LedShard {
     /// The descriptor that the leader has applied.
     pub descriptor: Descriptor,
@@ -355,6 +367,7 @@ pub struct LedShard {
 
 /// The client operations on a shard that one of its nodes received in one interval.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[doc(hidden)]
 pub struct ShardLoad {
     /// Average rate of reads, writes and scans.
     pub operations_per_second: u32,
@@ -363,6 +376,7 @@ pub struct ShardLoad {
 }
 
 /// Maximum number of samples in one [`ShardLoad`] (TiKV: `split.sample-num`).
+#[doc(hidden)]
 pub const SAMPLES_MAX: usize = 20;
 
 /// Size of a descriptor in a message.

@@ -1,6 +1,6 @@
 //! How long clients and nodes wait for each other, derived from the network's latency.
 //!
-//! OpenRaft's own timeouts are in `raft::config`.
+//! OpenRaft's own timeouts are in the module `raft::config`.
 
 use std::time::Duration;
 
@@ -17,7 +17,7 @@ const ONE_WAY_TRIPS: u32 = 5;
 /// Timeouts of clients and nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Timeouts {
-    /// How long a client waits for a reply before it takes the node for down or cut off.
+    /// How long a client waits for a reply before it considers the node down or cut off.
     pub answer: Duration,
     /// Maximum response time of a node. If the outcome is still unknown, the node replies `NotYet`.
     /// No request waits longer, neither in a queue nor for other nodes.
@@ -34,8 +34,8 @@ impl Timeouts {
         Self { answer, serve }
     }
 
-    /// No round trip between two nodes takes longer, unless a fault slows it down. The heartbeat interval is chosen
-    /// so that two thirds of it are enough.
+    /// The longest round trip between two nodes without a fault. The heartbeat interval is chosen so that two thirds of
+    /// it are enough.
     pub(crate) fn usual_round_trip_max(&self, raft: &Config) -> Duration {
         let heartbeat = Duration::from_millis(raft.heartbeat_interval);
         (self.serve * 2 / ONE_WAY_TRIPS).min(heartbeat * 2 / 3)
@@ -50,6 +50,7 @@ impl Timeouts {
 
     /// How long a node waits for the leader after forwarding a request to it. Longer than `answer`, because
     /// the node still hears from the leader: the leader is slow, not down.
+    #[doc(hidden)]
     pub fn forwarded(&self) -> Duration {
         self.answer * 2
     }

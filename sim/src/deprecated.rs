@@ -95,6 +95,7 @@ pub type Seat = observer::ClientSnapshot;
 #[deprecated(note = "renamed to `SCENARIOS`")]
 pub const STORIES: &[Scenario] = SCENARIOS;
 
+#[doc(hidden)]
 impl Simulation {
     #[deprecated(note = "renamed to `message_history`")]
     #[must_use]
@@ -230,6 +231,7 @@ impl PhasePlan {
     }
 }
 
+#[doc(hidden)]
 impl Options {
     #[deprecated(note = "renamed to `supports_phases`")]
     #[must_use]

@@ -1,35 +1,57 @@
-//! A deterministic simulation of a range-sharded, multi-raft key-value cluster that runs the real
-//! OpenRaft.
+//! Tests a range-sharded, multi-raft key-value cluster under faults, in a deterministic simulation.
 //!
-//! Start with [`Simulation`]. The page, the tests and the native tools all drive it.
-//! `shardscope_core` is the cluster itself; this crate simulates its network, disks and clocks,
-//! injects faults and checks properties.
+//! The cluster is `shardscope-core`, which runs the real OpenRaft. This crate simulates its network, disks and clocks,
+//! injects faults, and checks its properties. The same options and commands always give the same run.
 //!
 //! ```
 //! use std::time::Duration;
-//! use shardscope_sim::{Options, Script, Simulation};
+//! use shardscope_sim::{Options, Run, Script, Simulation};
 //!
+//! // Put one shard under load, and crash its leader.
 //! let mut simulation = Simulation::new(&Options::seeded(7))?;
 //! let script = Script::parse("phase 1\nafter 100 ms crash leader of shard_a\nwait 5 s")?;
 //! script.run(&mut simulation, Duration::from_secs(10))?;
+//!
+//! // No property is violated, and another node takes over within four seconds.
 //! assert!(simulation.violations().is_empty());
+//! assert!(Duration::from_nanos(simulation.outcome().outage_ns) < Duration::from_secs(4));
+//!
+//! // The recording repeats the run exactly.
+//! let replay = Run::replay(&simulation.recording())?;
+//! assert_eq!(replay.simulation().digest(), simulation.digest());
 //! # Ok::<(), shardscope_sim::Error>(())
 //! ```
 //!
-//! The modules, from the outside in. No module imports one above it.
+//! # Where to start
 //!
-//! ```text
-//! engine         sessions, runs, recordings, replays and scripts: those of the engine, for this cluster
-//! simulation     the façade: submit, step, advance, view, digest, recording
-//! scenario       carries out the four phases and the built-in scenarios
-//! observer       load, availability and the page's view      checker   one property a file
-//! phase          what the four phases do, and their captions
-//! cluster        nodes, clients, placement and network; carries out commands
-//! medium         simulated disks, with their faults
-//! ```
+//! | to | use |
+//! | --- | --- |
+//! | start a cluster | [`Simulation::new`] with [`Options`] |
+//! | inject a fault, or split, merge or move a shard | [`Simulation::submit`] with a [`Command`] |
+//! | give commands as text | [`Script`], or [`ScriptFile`] if the text also sets options |
+//! | advance virtual time | [`Simulation::advance`], [`Simulation::run_until`] |
+//! | check the result | [`Simulation::violations`], [`Simulation::outcome`] |
+//! | inspect the cluster | [`Simulation::view`], [`Simulation::events_since`] |
+//! | repeat a run | [`Recording`], [`Run`] |
 //!
-//! This is not a database: there is no real network or disk, values are integers, and all nodes
-//! share one thread and one virtual clock.
+//! `docs/scripts.md` in the repository lists the commands of a script. To test your own OpenRaft application, use the
+//! crate `openraft-simulator` instead.
+//!
+//! # Limits
+//!
+//! There is no real network or disk, keys and values are integers, and all nodes share one thread and one virtual
+//! clock.
+
+// The modules, from the outside in. No module imports one above it.
+//
+// engine         sessions, runs, recordings, replays and scripts: those of the engine, for this cluster
+// simulation     the façade: submit, step, advance, view, digest, recording
+// scenario       carries out the four phases and the built-in scenarios
+// observer       load, availability and the page's view
+// checker        one property a file
+// phase          what the four phases do, and their captions
+// cluster        nodes, clients, placement and network; carries out commands
+// medium         simulated disks, with their faults
 
 #![forbid(unsafe_code)]
 
@@ -60,42 +82,58 @@ pub use shardscope_core::operation::{
     Answer, Change, Operation, ReadFrom, ReadPolicy, WriteAnswer,
 };
 pub use shardscope_core::placement::hot::AutoSplit;
-pub use shardscope_core::plant::{Plant, PlantError};
 pub use shardscope_core::runtime::{Time, WakeOrder};
 pub use shardscope_core::trace::Digest;
 pub use shardscope_core::traffic::{Endpoint, ExternalPeer, LinkFaults, MessageKind, Traffic};
 
 pub use shardscope_engine::cluster::{Checkpoint, EVENTS_MAX, TimedCommand};
-pub use shardscope_engine::difference::{ComparedEvent, Comparison, Difference, RunSummary};
-pub use shardscope_engine::export::Export;
-pub use shardscope_engine::rust_test::TestAssertions;
 
-pub use checker::LinearizabilityChecker;
 pub use command::Command;
-pub use deprecated::*;
-pub use engine::{Recording, ReplayPlan, Run, ScriptFile, Session};
+pub use engine::{Recording, Run, ScriptFile};
 pub use error::{CommandError, Error, ScriptError};
 pub use moment::{Moment, RunOutcome, SeekTarget};
-pub use observer::{
-    CheckerSummary, ClientSnapshot, ClusterHistory, ClusterSnapshot, Narration, Violation,
-};
+pub use observer::Violation;
 pub use options::Options;
-pub use phase::{CaptionTimes, ExpectedReplica, ObservedReplica, PhasePlan, PlacementMismatch};
-pub use replay::{
-    CauseSearch, CauseSearchView, ChangedReplay, ChangedReplays, ConfidenceInterval,
-    Countermeasure, DecisionPoint, DecisionSearch, DecisionSearchView, DistinguishingEvent,
-    Experiment, MeasuredReplay, Question, Removal, RemovedCommand, ReplayComparison, ReplayCount,
-    ReplayEvent, ReplayFrom, ReplayOutcome, ReplayRequest, ReplayStatistics, ReplaySummary,
-    Setting, Symptom,
-};
-pub use report::{Prevention, ReplayFindings, Report, ReportSection, ReportView};
-pub use run::{
-    BRANCHES_MAX, Branch, BranchTree, RecordedCommand, StartedScript, StopConditions, StopReason,
-};
+pub use run::{StopConditions, StopReason};
 pub use scenario::{SCENARIOS, Scenario};
-pub use script::{
-    CommandReference, EventMatcher, MessageMatcher, NodeBinding, RoleSelector, Script, ScriptStep,
+pub use script::Script;
+pub use simulation::{Budget, Condition, Progress, Simulation};
+pub use version::{OPENRAFT_VERSION, VERSION};
+
+// Only the page, the tools and older programs need the rest.
+
+#[doc(hidden)]
+pub use shardscope_core::plant::{Plant, PlantError};
+
+#[doc(hidden)]
+pub use shardscope_engine::{
+    difference::{ComparedEvent, Comparison, Difference, RunSummary},
+    export::Export,
+    rust_test::TestAssertions,
 };
-pub use session::{BranchView, Position, SeekPlan, Timeline};
-pub use simulation::{Budget, Condition, NodeUsage, Progress, Simulation, Usage};
-pub use version::{OPENRAFT_VERSION, SOURCE_DIGEST, VERSION};
+
+#[doc(hidden)]
+pub use deprecated::*;
+
+#[doc(hidden)]
+pub use self::{
+    checker::LinearizabilityChecker,
+    engine::{ReplayPlan, Session},
+    observer::{CheckerSummary, ClientSnapshot, ClusterHistory, ClusterSnapshot, Narration},
+    phase::{CaptionTimes, ExpectedReplica, ObservedReplica, PhasePlan, PlacementMismatch},
+    replay::{
+        CauseSearch, CauseSearchView, ChangedReplay, ChangedReplays, ConfidenceInterval,
+        Countermeasure, DecisionPoint, DecisionSearch, DecisionSearchView, DistinguishingEvent,
+        Experiment, MeasuredReplay, Question, Removal, RemovedCommand, ReplayComparison,
+        ReplayCount, ReplayEvent, ReplayFrom, ReplayOutcome, ReplayRequest, ReplayStatistics,
+        ReplaySummary, Setting, Symptom,
+    },
+    report::{Prevention, ReplayFindings, Report, ReportSection, ReportView},
+    run::{BRANCHES_MAX, Branch, BranchTree, RecordedCommand, StartedScript},
+    script::{
+        CommandReference, EventMatcher, MessageMatcher, NodeBinding, RoleSelector, ScriptStep,
+    },
+    session::{BranchView, Position, SeekPlan, Timeline},
+    simulation::{NodeUsage, Usage},
+    version::SOURCE_DIGEST,
+};

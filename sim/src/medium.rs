@@ -30,7 +30,7 @@ struct State {
     stall: Stall,
     /// The number of crashes, so that a flush from before a crash does not end after it.
     crashes: u64,
-    /// The flush in progress, if it has taken its time while the medium is held.
+    /// The flush in progress, if its latency elapsed while the medium was held.
     overdue: Option<FlushCallback>,
 }
 

@@ -21,6 +21,9 @@ use shardscope_core::timeouts::Timeouts;
 use shardscope_core::wire::{LinkOptions, Locations};
 
 /// The options of a run. The defaults are those of the four phases.
+///
+/// To change some of them, write `Options { nodes: 3, ..Options::seeded(7) }`. A script sets them by the same names, as
+/// in `option nodes = 3`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Options {
@@ -51,7 +54,7 @@ pub struct Options {
     pub heartbeat_ms: u64,
     /// Shortest and longest election timeout.
     pub election_timeout_ms: (u64, u64),
-    /// Whether a replica whose election timeout has passed asks if it could win, before it raises its term.
+    /// Whether a replica holds a pre-vote after an election timeout, before it raises its term.
     #[serde(skip_serializing_if = "Clone::clone")]
     pub pre_vote: bool,
     /// How long a shard is idle before it sleeps; 0 means never.
@@ -108,12 +111,13 @@ pub struct Options {
     /// Largest clock offset of a node, in either direction. Each node's offset is drawn from the
     /// seed.
     pub clock_offset_ns: u64,
-    /// The order in which tasks run that are ready at the same instant.
+    /// The order of tasks that are ready at the same instant.
     pub wake_order: WakeOrder,
     /// The name of a built-in scenario; empty for the four phases.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub scenario: String,
-    /// The planted bug to switch on. Only builds with the cargo feature `plants` have planted bugs.
+    /// The planted bug to switch on, for tests of the checkers. Only builds with the cargo feature `plants` have
+    /// planted bugs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub plant: Option<Plant>,
 }
@@ -178,13 +182,13 @@ impl Options {
     pub const NODES_MAX: u16 = 9;
     /// Maximum number of clients.
     pub const CLIENTS_MAX: u16 = 8_192;
-    /// About the length of a leader's message with an entry.
+    /// The approximate size of a leader's message with one entry.
     const HEARTBEAT_BYTES: u64 = 200;
     /// Maximum number of initial shards.
     pub const INITIAL_SHARDS_MAX: u16 = 1_024;
     /// Maximum number of log entries between two snapshots, and before one.
     pub const ENTRIES_MAX: u64 = 1 << 20;
-    /// Longest time of any option: one hour.
+    /// Maximum of any option that is a duration: one hour.
     pub const TIME_MAX_NS: u64 = 3_600_000_000_000;
     /// Highest node capacity, in operations a second. No node reaches it.
     pub const NODE_CAPACITY_MAX: u32 = 1_000_000;
@@ -220,15 +224,15 @@ impl Options {
         let latency = Duration::from_nanos(self.max_latency_ns());
         let hop = latency + Duration::from_nanos(self.flush_latency_ns);
         let timeouts = Timeouts::of(hop, operation);
-        // A client must outwait the queue, two rounds of replication and its own round trip. Otherwise it would take a busy
-        // leader for down, and lose its turn.
+        // A client must wait longer than the queue, two rounds of replication and its own round trip. Otherwise it
+        // would consider a busy leader down, and lose its turn.
         let queued = timeouts.serve.min(operation * self.clients.into());
         let replication = hop * 2;
         let longest = queued + timeouts.serve.min(replication * 2) + latency * 2;
         Timeouts { answer: timeouts.answer.max(longest), ..timeouts }
     }
 
-    /// What placement does by itself.
+    /// The policy for placement's automatic changes.
     pub(crate) fn placement_policy(&self) -> Policy {
         let replace_after = Duration::from_millis(self.replace_after_ms);
         Policy {
@@ -247,6 +251,7 @@ impl Options {
 
     /// Whether placement changes healthy shards without a command.
     #[must_use]
+    #[doc(hidden)]
     pub fn changes_shards_automatically(&self) -> bool {
         self.balance || self.auto_merge || self.auto_split == AutoSplit::Split
     }
@@ -258,6 +263,7 @@ impl Options {
 
     /// The options for OpenRaft.
     #[must_use]
+    #[doc(hidden)]
     pub fn raft(&self) -> RaftOptions {
         RaftOptions {
             heartbeat_ms: self.heartbeat_ms,

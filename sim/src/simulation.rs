@@ -35,7 +35,11 @@ use shardscope_engine::statements::add_own_captions;
 /// has far fewer timers between two events.
 const SILENT_TIMERS_MAX: u64 = 100_000;
 
-/// One run of the cluster.
+/// One run of the sharded cluster, in virtual time.
+///
+/// Time passes only in [`step`](Self::step), [`advance`](Self::advance) and [`run_until`](Self::run_until), or while a
+/// script runs. Inject faults with [`submit`](Self::submit), and check the result with
+/// [`violations`](Self::violations), [`outcome`](Self::outcome) and [`view`](Self::view).
 pub struct Simulation {
     cluster: Cluster,
     observer: Observer,
@@ -47,7 +51,7 @@ pub struct Simulation {
 struct Wait {
     /// The last event.
     seen: u64,
-    /// A shard that was not settled. It is looked at first, because looking at all shards takes longer than a step.
+    /// A shard that was not settled. It is checked first, because checking all shards takes longer than a step.
     unsettled: Option<ShardId>,
 }
 
@@ -104,6 +108,7 @@ impl Simulation {
     ///
     /// # Errors
     /// See [`new`](Self::new).
+    #[doc(hidden)]
     pub fn without_checkers(options: &Options) -> Result<Self, Error> {
         Self::start(options, false)
     }
@@ -172,7 +177,7 @@ impl Simulation {
         Progress { time: self.time(), steps: self.steps(), done, violations }
     }
 
-    /// Advances until `condition` holds, by at most `limit`.
+    /// Advances virtual time until `condition` holds, by at most `limit`. Returns the time at which it holds.
     ///
     /// # Errors
     /// [`Error::TimedOut`] describes the cluster at the limit.
@@ -244,21 +249,23 @@ impl Simulation {
         self.log.moment()
     }
 
-    /// The outcome so far.
+    /// The outcome so far: the longest outage, and the numbers of failed operations and of violations.
     #[must_use]
     pub fn outcome(&self) -> RunOutcome {
         SimulatedCluster::outcome(self)
     }
 
-    /// How many operations of all clients have ended, successfully or not. A view has only the first clients.
+    /// How many operations have ended, successfully or not. Unlike a view, this counts all clients.
     #[must_use]
+    #[doc(hidden)]
     pub fn operations_ended(&self) -> u64 {
         let clients = self.cluster.clients.iter().map(Client::activity);
         clients.map(|client| client.ok + client.failed + client.unknown).sum()
     }
 
-    /// The outcome so far, as users felt it.
+    /// The outcome so far, as the page shows it.
     #[must_use]
+    #[doc(hidden)]
     pub fn outcome_view(&self) -> OutcomeView {
         let clients = self.cluster.clients.iter().map(Client::activity);
         OutcomeView {
@@ -268,8 +275,8 @@ impl Simulation {
         }
     }
 
-    /// The times in which some keys could not be written: past ones by their end time, then
-    /// ongoing ones. [`interruptions`](Self::interruptions) also tells which were measured.
+    /// The periods in which some keys could not be written: past ones ordered by their end, then ongoing ones.
+    /// [`interruptions`](Self::interruptions) also says which were measured.
     #[must_use]
     pub fn outages(&self) -> Vec<Outage> {
         self.observer.history.outages.outages(self.time())
@@ -287,7 +294,7 @@ impl Simulation {
         &self.cluster.options
     }
 
-    /// The view that the page draws.
+    /// The state of nodes, shards, replicas and clients as plain data. The page draws this.
     #[must_use]
     pub fn view(&self) -> View {
         self.view_with(true)
@@ -295,6 +302,7 @@ impl Simulation {
 
     /// The view, with or without the replicas' logs. With many shards, logs are most of the data.
     #[must_use]
+    #[doc(hidden)]
     pub fn view_with(&self, logs: bool) -> View {
         let mut narration = self.phases.view(&self.cluster, &self.observer);
         let Narration { phase, scenario, captions } = &mut narration;
@@ -318,18 +326,21 @@ impl Simulation {
 
     /// The events of [`major_events_since`](Self::major_events_since) as the page lists them.
     #[must_use]
+    #[doc(hidden)]
     pub fn event_views_since(&self, seq: u64) -> Vec<EventView> {
         self.major_events_since(seq).iter().map(EventView::from).collect()
     }
 
     /// A summary for comparisons with other runs.
     #[must_use]
+    #[doc(hidden)]
     pub fn summary(&self) -> RunSummary {
         RunSummary::of(self)
     }
 
-    /// When which keys lost or got a working leader, from change number `from` on.
+    /// The changes in whether keys have a working leader, starting with change number `from`.
     #[must_use]
+    #[doc(hidden)]
     pub fn availability_since(&self, from: u64) -> Vec<AvailabilityChange> {
         self.observer.history.availability_since(from)
     }
@@ -366,6 +377,7 @@ impl Simulation {
     /// A shard that would have no quorum if only the nodes `up` ran. During a membership change,
     /// the old and the new members count. `None` if every shard would have a quorum.
     #[must_use]
+    #[doc(hidden)]
     pub fn shard_without_quorum(&self, up: &[NodeId]) -> Option<ShardId> {
         shard_without_quorum(&self.cluster, up)
     }
@@ -389,11 +401,13 @@ impl Simulation {
     }
 
     /// Extends an earlier recording of this run up to now.
+    #[doc(hidden)]
     pub fn extend_recording(&self, recording: &mut Recording<Options>) {
         self.log.extend_recording(recording);
     }
 
-    /// The causes of an event, the nearest first: see [`RunLog::causes_of`].
+    /// The chain of causes of the event with this sequence number, the nearest first. The last one started the chain,
+    /// unless the trace has already dropped that event. Only recent events have causes.
     #[must_use]
     pub fn causes_of(&self, event: u64) -> Vec<CauseView> {
         self.log.causes_of(event)
@@ -402,12 +416,14 @@ impl Simulation {
     /// The messages that were in flight between nodes during the last `span_ns` nanoseconds, as far
     /// as the trace keeps their events.
     #[must_use]
+    #[doc(hidden)]
     pub fn message_history(&self, span_ns: u64) -> MessageHistoryView {
         self.log.message_history(span_ns)
     }
 
     /// The messages between nodes in a period of any length, in nanoseconds, with its elections, splits and snapshots.
     #[must_use]
+    #[doc(hidden)]
     pub fn message_diagram(&self, period: std::ops::RangeInclusive<u64>) -> MessageDiagram {
         self.log.message_diagram(&period, &self.observer.history.outages.activities)
     }

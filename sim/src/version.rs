@@ -1,4 +1,4 @@
-//! The names of this build, for recordings and the page.
+//! The version and name of this build, for recordings and the page.
 
 /// The version of OpenRaft that this build runs.
 pub const OPENRAFT_VERSION: &str = "0.10.2";

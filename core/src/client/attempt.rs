@@ -104,7 +104,7 @@ impl Client {
                 state.silent.remove(&node);
                 if reply.is_done() {
                     state.refusing.remove(&node);
-                    // Without a known leader, the client would turn to a dead voter as soon as it stops avoiding it.
+                    // Without a known leader, the client would retry a dead voter as soon as it stops avoiding it.
                     if needs_leader && !forward {
                         state.router.set_leader(op.key, node);
                     }

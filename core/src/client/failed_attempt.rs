@@ -32,8 +32,8 @@ enum FailureReason {
 }
 
 impl FailedAttempt {
-    /// The failure that `reply` stands for; `None` if it is a success. Without a reply, the attempt
-    /// timed out after `after`.
+    /// The failure that `reply` reports; `None` if it is a success. Without a reply, the attempt timed out after
+    /// `after`.
     pub(super) fn new(target: Target, reply: Option<&Reply>, after: Duration) -> Option<Self> {
         let reason = match reply {
             Some(Reply::Written(_) | Reply::Value(_) | Reply::Page { .. }) => return None,

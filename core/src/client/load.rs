@@ -66,13 +66,14 @@ impl ClientTask {
     }
 
     /// A task that writes a value that no client has written before.
+    #[doc(hidden)]
     pub fn put_unique(key: Key) -> Self {
         Self { key, kind: TaskKind::FreshPut }
     }
 }
 
 impl LoadOptions {
-    /// For a client that creates no load of its own, and only carries out the tasks that it is given.
+    /// Options for a client that generates no background load, and only runs the tasks in its queue.
     #[must_use]
     pub fn manual(nodes: u16, timeouts: Timeouts) -> Self {
         Self {

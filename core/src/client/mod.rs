@@ -1,8 +1,11 @@
-//! A client: runs operations one after the other and retries them until they succeed or time out.
+//! A client, which runs one operation at a time and retries it until it succeeds or times out.
 //!
-//! All attempts of an operation carry the same serial, so a retried write is applied once, even
-//! across a split. A client learns everything from replies and never reads a node's state.
-//! `attempt` has a single attempt, `load` the background load.
+//! Give a [`Client`] its work with [`Client::enqueue`]. It records each result as a `Completed` event in its trace.
+//!
+//! All attempts of an operation carry the same serial number, so a retried write is applied once, even across a split.
+//! A client learns where shards are from replies, and never reads a node's state.
+
+// `attempt` has a single attempt of an operation, and `load` the background load.
 
 mod attempt;
 mod failed_attempt;
@@ -99,7 +102,7 @@ impl State {
         self.refusing.get(&node).is_some_and(|at| now.since(*at) < AVOIDED_FOR)
     }
 
-    /// Whether the client has to measure how far away the node is.
+    /// Whether the client has to measure the round trip to the node.
     fn must_measure(&self, node: NodeId, now: Time) -> bool {
         let waits = |at: &Time| now.since(*at) < SILENT_NODE_CHECKED_AFTER;
         !self.round_trips.has_distance(node) && !self.silent.get(&node).is_some_and(waits)
@@ -108,6 +111,7 @@ impl State {
 
 /// A client's complete state, for observers in this or another process.
 #[derive(Clone, Debug, Serialize, Deserialize)]
+#[doc(hidden)]
 pub struct ClientStatus {
     /// The current operation, and counters.
     pub activity: ClientActivity,
@@ -121,6 +125,7 @@ pub struct ClientStatus {
 
 /// What a client is doing, and how its operations ended.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[doc(hidden)]
 pub struct ClientActivity {
     /// The operation in progress.
     pub pending: Option<PendingOperation>,
@@ -144,6 +149,7 @@ pub struct ClientActivity {
 
 /// A client's operation in progress.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[doc(hidden)]
 pub struct PendingOperation {
     /// Its serial number.
     pub serial: u64,
@@ -185,8 +191,8 @@ impl Client {
         self.0.id
     }
 
-    /// Gives the next operations greater serials than `last`. A client needs that if its id was used before, because
-    /// shards take a write with a known serial for a retry.
+    /// Makes the serial numbers of the next operations greater than `last`. Call this if the client's id was used
+    /// before, because a shard treats a write with a known serial number as a retry.
     pub fn continue_after(&self, last: u64) {
         self.0.state.borrow_mut().serial = last;
     }
@@ -203,6 +209,7 @@ impl Client {
     }
 
     /// Starts or stops the background load.
+    #[doc(hidden)]
     pub fn set_background_load(&self, on: bool) {
         self.0.state.borrow_mut().generates_load = on;
         self.wake();
@@ -220,11 +227,13 @@ impl Client {
     }
 
     /// What the client is doing, and how its operations ended.
+    #[doc(hidden)]
     pub fn activity(&self) -> ClientActivity {
         self.0.state.borrow().activity.clone()
     }
 
     /// The client's complete state.
+    #[doc(hidden)]
     pub fn status(&self) -> ClientStatus {
         let state = self.0.state.borrow();
         ClientStatus {
@@ -310,6 +319,7 @@ impl Client {
 
     /// The client and serial that generated `value`; `None` if no client generated it.
     #[must_use]
+    #[doc(hidden)]
     pub fn author_of(value: u64) -> Option<(ClientId, u64)> {
         let client = ClientId(value >> 32);
         (client.0 > 0).then_some((client, value & u64::from(u32::MAX)))

@@ -1,8 +1,8 @@
 //! Keeps the members of shards up to date for clients that read from followers.
 //!
-//! Nodes refuse a request only if its shard was split. After a move, a client would go on to read from the
-//! old members that are left, even if a new one is much nearer. So it asks for the members regularly, and
-//! measures how far away the new ones are, and those that had failed to answer.
+//! Nodes refuse a request only if its shard was split. After a move, a client would keep reading from the remaining old
+//! members, even if a new one is much nearer. So it asks for the members regularly, and measures the round trip to new
+//! members and to those that had failed to answer.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use crate::operation::ReadFrom;
 use crate::router::Route;
 use crate::traffic::Endpoint;
 
-/// How long a client that uses a shard relies on its members.
+/// How long a client caches the members of a shard that it uses.
 const INTERVAL: Duration = Duration::from_secs(1);
 
 impl Client {
@@ -46,14 +46,14 @@ impl Client {
         }
     }
 
-    /// The nodes with a voter of the shard of `key` that the client has to measure.
+    /// The nodes with a voter of the shard of `key` whose round trip the client has to measure.
     fn nodes_to_measure(&self, key: Key) -> Vec<NodeId> {
         let (state, now) = (self.0.state.borrow(), self.0.runtime.now());
         let voters = state.router.locate(key).into_iter().flat_map(Route::voters);
         voters.filter(|node| state.must_measure(*node, now)).collect()
     }
 
-    /// Asks a node for the shard of `key`, and measures how far away the node is if necessary.
+    /// Asks a node for the shard of `key`, and measures the round trip to the node if necessary.
     async fn locate_at(&self, node: NodeId, key: Key) -> Option<ShardLocation> {
         let (from, to) = (Endpoint::Client(self.0.id), Endpoint::Node(node));
         let (asked, ttl) = (self.0.runtime.now(), self.0.load.timeouts.answer);

@@ -14,9 +14,9 @@ use crate::runtime::Time;
 /// Round-trip times, in nanoseconds.
 #[derive(Clone, Debug, Default)]
 pub(super) struct RoundTrips {
-    /// Each with the time of its last reply.
+    /// The estimates by shard and node, each with the time of its last reply.
     reads: LiteMap<ShardId, LiteMap<NodeId, (u64, Time)>>,
-    /// How far away each node is. A read takes at least as long.
+    /// The network round trip to each node. A read takes at least as long.
     distances: LiteMap<NodeId, u64>,
 }
 
@@ -25,8 +25,9 @@ const REPLY_WEIGHT: u64 = 8;
 /// Each reply lowers the shard's estimates of all other nodes by this fraction. A node that takes twice as
 /// long is tried again after about a hundred replies.
 const DECAY: u64 = 128;
-/// While a client reads from a far node, the estimates of nodes at less than half that distance expire after this time. Such
-/// a node was slow only because its leader was far away, and the leader can move long before the estimate has decayed.
+/// While a client reads from a far node, the estimates of nodes at less than half that distance expire after this time.
+/// Such a node was slow only because its leader was far away, and the leader can move long before the estimate has
+/// decayed.
 const NEAR_ESTIMATE_LIFETIME: Duration = Duration::from_secs(3);
 
 impl RoundTrips {
@@ -46,12 +47,12 @@ impl RoundTrips {
         estimates.insert(node, (last - last / REPLY_WEIGHT + took / REPLY_WEIGHT, now));
     }
 
-    /// Records how far away a node is.
+    /// Records the network round trip to a node.
     pub(super) fn record_distance(&mut self, node: NodeId, took: Duration) {
         self.distances.insert(node, nanoseconds(took));
     }
 
-    /// Forgets all about a node that did not answer, because its last times no longer hold.
+    /// Drops the estimates of a node that did not answer, because they are out of date.
     pub(super) fn forget(&mut self, node: NodeId) {
         for (_, estimates) in self.reads.iter_mut() {
             estimates.remove(&node);

@@ -44,7 +44,7 @@ pub trait Medium<K, V> {
     /// * No caller waits for these batches (`awaited` is false). They become durable with the next ones.
     fn flush(&self, awaited: bool, done: FlushCallback) -> bool;
 
-    /// The node crashed: a flush in progress must not complete.
+    /// Called when the node crashes. A flush in progress must not complete.
     fn crashed(&self);
 }
 
@@ -52,6 +52,7 @@ pub trait Medium<K, V> {
 pub type FlushCallback = Box<dyn FnOnce()>;
 
 /// Observes what happens to batches. It must not access the disk.
+#[doc(hidden)]
 pub trait DiskObserver<K, V> {
     /// A batch was written. It is not durable yet.
     fn written(&self, changes: &[RowChange<K, V>]);
@@ -149,6 +150,7 @@ impl<K: Ord + Copy + 'static, V: 'static> Disk<K, V> {
     }
 
     /// Sets the observer of all later batches.
+    #[doc(hidden)]
     pub fn set_observer(&self, observer: Rc<dyn DiskObserver<K, V>>) {
         self.0.borrow_mut().observer = Some(observer);
     }
@@ -181,6 +183,7 @@ impl<K: Ord + Copy + 'static, V: 'static> Disk<K, V> {
     }
 
     /// Writes a batch at once. The returned future completes when the batch is durable.
+    #[doc(hidden)]
     pub fn write_durable(&self, batch: Batch<K, V>) -> impl Future<Output = ()> + use<K, V> {
         self.write_durable_then(batch, || ())
     }
@@ -188,6 +191,7 @@ impl<K: Ord + Copy + 'static, V: 'static> Disk<K, V> {
     /// Like [`Self::write_durable`], but also calls `durable` at that moment. These calls happen in
     /// the order of the writes, while the waiting tasks may resume in any order. If the node
     /// crashes or the future is dropped first, `durable` is not called.
+    #[doc(hidden)]
     pub fn write_durable_then<F: FnOnce() + 'static>(
         &self,
         batch: Batch<K, V>,
@@ -241,6 +245,7 @@ impl<K: Ord + Copy + 'static, V: 'static> Disk<K, V> {
     }
 
     /// Drops all batches that are not durable, as a crash does. Returns their number.
+    #[doc(hidden)]
     pub fn crash(&self) -> u32 {
         let mut guard = self.0.borrow_mut();
         let inner = &mut *guard;
@@ -265,6 +270,7 @@ impl<K: Ord + Copy + 'static, V: 'static> Disk<K, V> {
     }
 
     /// Erases the disk, as if it were replaced with a new one. Its faults stay.
+    #[doc(hidden)]
     pub fn erase(&self) {
         self.crash();
         let mut inner = self.0.borrow_mut();
@@ -283,12 +289,14 @@ impl<K: Ord + Copy + 'static, V: 'static> Disk<K, V> {
     }
 
     /// Whether all written rows are durable.
+    #[doc(hidden)]
     pub fn is_flushed(&self) -> bool {
         let inner = self.0.borrow();
         inner.flushing.is_empty() && inner.waiting.is_empty()
     }
 
     /// Whether all changes of the rows in `range` are durable.
+    #[doc(hidden)]
     pub fn has_flushed(&self, range: &impl RangeBounds<K>) -> bool {
         let inner = self.0.borrow();
         let mut changed = inner.flushing.iter().chain(&inner.waiting).flat_map(|batch| &batch.undo);
@@ -296,6 +304,7 @@ impl<K: Ord + Copy + 'static, V: 'static> Disk<K, V> {
     }
 
     /// The number of completed flushes, if a caller waits for another one.
+    #[doc(hidden)]
     pub fn flush_backlog(&self) -> Option<u64> {
         let inner = self.0.borrow();
         let mut batches = inner.flushing.iter().chain(&inner.waiting);
@@ -303,6 +312,7 @@ impl<K: Ord + Copy + 'static, V: 'static> Disk<K, V> {
     }
 
     /// The number of written rows, and of durable rows.
+    #[doc(hidden)]
     pub fn row_counts(&self) -> (usize, usize) {
         let inner = self.0.borrow();
         (inner.rows.len(), inner.durable_count)

@@ -20,8 +20,7 @@ pub(super) enum Admission {
     Admitted,
     /// The replica was destroyed or replaced.
     Gone,
-    /// Not now, but perhaps later: an older replica may still be a member, or the node has not joined the
-    /// cluster yet.
+    /// The sender may retry later: an older replica may still be a member, or the node has not joined the cluster yet.
     NotNow,
 }
 
@@ -54,11 +53,11 @@ impl Node {
 
     /// Decides whether a message of `sender` may reach `replica`, and creates the replica if necessary.
     ///
-    /// An older replica of the shard that has data is destroyed only if the sender has applied a newer
-    /// membership than is in the older one's log: then it was removed. OpenRaft sends to new members before
-    /// their membership is committed. So without this rule, a deposed leader could destroy a voter's data in
-    /// favour of a replica that never becomes a member. (TiKV destroys the older peer for any greater id:
-    /// there a membership is in force only when it is applied.)
+    /// An older replica of the shard that has data is destroyed only if the sender has applied a newer membership than
+    /// the older replica's log contains, which proves that it was removed. OpenRaft sends to new members before their
+    /// membership is committed. So without this rule, a deposed leader could destroy a voter's data in favour of a
+    /// replica that never becomes a member. (TiKV destroys the older peer for any greater id, because its memberships
+    /// take effect only when they are applied.)
     pub(super) fn admit(
         &self,
         shard: ShardId,
@@ -106,6 +105,7 @@ impl Node {
     }
 
     /// Whether the node has joined the cluster and `replica` was not lost with an older disk.
+    #[doc(hidden)]
     pub fn may_hold(&self, replica: ReplicaId) -> bool {
         rows::min_replica_id(&self.0.context.disk).is_some_and(|min| replica >= min)
     }
@@ -115,8 +115,8 @@ impl Node {
         rows::catalog(&self.0.context.disk).into_iter().filter(|(_, r)| r.shard == shard).collect()
     }
 
-    /// Another shard whose replica on this node holds a part of `range`, or is installing a snapshot that
-    /// does (TiKV: `check_snapshot` and `pending_snapshot_regions`). Replicas that the snapshot `replaces` do not count.
+    /// Another shard whose replica on this node holds a part of `range`, or is installing a snapshot that does (TiKV:
+    /// `check_snapshot` and `pending_snapshot_regions`). Replicas that the snapshot `replaces` do not count.
     pub(super) fn find_overlap(
         &self,
         shard: ShardId,
@@ -155,13 +155,13 @@ impl Node {
             .then_some("the left shard must absorb the replica first")
     }
 
-    /// Destroys a replica: one batch deletes its rows and writes a tombstone. Returns a future that waits
-    /// until the batch is durable.
+    /// Destroys a replica: one batch deletes its rows and writes a tombstone. Returns a future that waits until the
+    /// batch is durable.
     ///
-    /// The tombstone prevents that a late message creates the replica again. So even a replica that never
-    /// existed on this node gets one. There is no tombstone if the node refuses such a message anyway:
-    /// because its disk has a newer replica of the shard, or because the disk itself is newer than the
-    /// replica. An older replica of the shard stays.
+    /// The tombstone prevents a late message from creating the replica again, so even a replica that never existed on
+    /// this node gets one. No tombstone is needed if the node refuses such a message anyway, because its disk has a
+    /// newer replica of the shard, or because the disk itself is newer than the replica. An older replica of the shard
+    /// stays.
     pub(super) fn destroy(&self, address: ReplicaAddress) -> impl Future<Output = ()> + use<> {
         let ReplicaAddress { shard, replica, .. } = address;
         let context = &self.0.context;
@@ -202,7 +202,7 @@ impl Node {
         self.0.context.trace.record(EventKind::ReplicaDestroyed { node, shard, replica, epoch });
     }
 
-    /// Stops a replica for good. Returns whether the node held it.
+    /// Stops a replica permanently. Returns whether the node held it.
     pub(super) fn stop_replica(&self, address: ReplicaAddress) -> bool {
         plant!(DestroyedGoesOn => return false);
         let here = self.replica(address.shard).filter(|here| here.address() == address);
@@ -221,6 +221,7 @@ impl Node {
     }
 
     /// The replicas destroyed since `since`, as far as the node remembers them.
+    #[doc(hidden)]
     pub fn destroyed_since(&self, since: Time) -> Vec<(Time, ReplicaAddress)> {
         self.0.destroyed.borrow().iter().filter(|(at, _)| *at >= since).copied().collect()
     }

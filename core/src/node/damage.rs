@@ -6,6 +6,7 @@ use crate::raft::rows;
 
 impl Node {
     /// Fences off replicas whose rows cannot be read. Must be called before the node starts.
+    #[doc(hidden)]
     pub fn fence_off(&self, damaged: Vec<ReplicaId>) {
         damaged.iter().for_each(|replica| rows::fence_off(self.disk(), *replica));
         self.0.damaged.replace(damaged);

@@ -1,5 +1,8 @@
 //! Cancels merges that take too long. Reads and writes must not depend on placement, which may have crashed after the
 //! freeze. So each node with a frozen replica takes the same two steps as placement would.
+//!
+//! The right shard stays frozen while the left one has no working leader, because only the left shard's log can decide
+//! the outcome.
 
 use std::time::Duration;
 

@@ -1,7 +1,7 @@
 //! A node: one machine with its disk and its replicas (TiKV: the store).
 //!
-//! The node owns the map from shard to replica, routes messages, and does what concerns several replicas.
-//! [`crate::replica`] has what one replica does by itself.
+//! A [`Node`] owns the map from shard to replica. It routes messages, creates and destroys replicas, and does all other
+//! work that concerns several of them.
 
 mod catalog;
 mod damage;
@@ -20,6 +20,7 @@ mod receive;
 mod serve;
 mod sleep;
 mod split;
+#[doc(hidden)]
 pub mod status;
 #[cfg(test)]
 mod test_cluster;
@@ -34,6 +35,7 @@ use std::time::Duration;
 
 use litemap::LiteMap;
 
+#[doc(hidden)]
 pub use crate::replica::FaultError;
 
 use load::OperationCounter;
@@ -69,7 +71,7 @@ const INBOX_MAX: usize = 4_096;
 pub enum NodeStatus {
     /// The node is running.
     Up,
-    /// The node is frozen. Messages wait until it resumes.
+    /// The node is paused. Messages wait until it resumes.
     Paused,
     /// The node is not running. Only its disk is left.
     Down,
@@ -107,14 +109,16 @@ struct NodeState {
     neighbours: RefCell<Neighbours>,
     /// The damaged replicas, which the node does not start.
     damaged: RefCell<Vec<ReplicaId>>,
-    /// Whether its disk completes flushes.
+    /// Detects that the disk completes no flushes.
     disk_stall: StallDetector,
     /// When the stalled node next tries to transfer its leaderships, and how long it pauses after that.
     next_hand_over: Cell<(Time, Duration)>,
 }
 
 impl Node {
-    /// A node with that disk. It is down until it is [started](Self::start).
+    /// Creates a node on `disk`. It is down until it is [started](Self::start).
+    ///
+    /// The node records its events in the trace. Pass `Probe::default()` unless checkers observe the node.
     pub fn new(
         id: NodeId,
         runtime: Runtime,
@@ -172,7 +176,8 @@ impl Node {
         self.0.status.get()
     }
 
-    /// How often the node has been started.
+    /// How many times the node has been started.
+    #[doc(hidden)]
     pub fn starts(&self) -> u32 {
         self.0.starts.get()
     }
@@ -182,8 +187,9 @@ impl Node {
         &self.0.context.disk
     }
 
-    /// Starts the node from its disk. If `leads` is true for a shard, its replica campaigns at once. Must be
-    /// called within the runtime's context.
+    /// Starts the node from its disk. If `leads` is true for a shard, its replica campaigns at once.
+    ///
+    /// Call this inside [`Runtime::enter`].
     pub fn start(&self, origin: Origin, leads: impl Fn(ShardId) -> bool) {
         let context = &self.0.context;
         self.0.status.set(NodeStatus::Up);
@@ -228,7 +234,8 @@ impl Node {
         context.trace.record(EventKind::NodeCrashed { node: context.node, unflushed });
     }
 
-    /// Freezes the node: its tasks stop, and messages wait until it resumes.
+    /// Pauses the node: its tasks stop, and messages wait until it resumes.
+    #[doc(hidden)]
     pub fn pause(&self) {
         let context = &self.0.context;
         context.runtime.pause_node(context.node.0);
@@ -237,6 +244,7 @@ impl Node {
     }
 
     /// Resumes a paused node, and delivers the messages that have waited.
+    #[doc(hidden)]
     pub fn resume(&self) {
         let context = &self.0.context;
         self.0.status.set(NodeStatus::Up);
@@ -268,7 +276,7 @@ impl Node {
             ToNode::Absorbed(address, epoch) => return self.remove_replica(address, epoch),
             _ => {}
         }
-        // In a task of its own, so that the replica first finishes what it is doing.
+        // A separate task, so that the replica first finishes what it is doing.
         let node = self.clone();
         self.0.context.spawn(async move {
             match event {
@@ -279,7 +287,7 @@ impl Node {
                     }
                 }
                 ToNode::Removed(address) => node.destroy_removed(address),
-                // The replica may still lead, cut off from the majority that removed it. Nobody needs it.
+                // The replica may still lead, cut off from the majority that removed it. It is safe to destroy.
                 ToNode::Expelled(address) => drop(node.destroy(address)),
                 ToNode::CannotAbsorb(address) => node.mark_damaged(address),
                 ToNode::BecameLeader(_) | ToNode::Absorbed(..) => {}

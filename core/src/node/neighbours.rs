@@ -1,8 +1,8 @@
-//! The nodes with which this one shares shards.
+//! Tracks the nodes with which this one shares shards.
 //!
-//! Sleeping replicas exchange no heartbeats. Instead, each node regularly sends its neighbours one `NodeUp`
-//! message, which counts as a heartbeat of every sleeping leader on that node. If these messages stop, the
-//! followers wake in time to campaign when awake followers would.
+//! Sleeping replicas exchange no heartbeats. Instead, each node regularly sends its neighbours one `NodeUp` message,
+//! which counts as a heartbeat of every sleeping leader on that node. If these messages stop, the followers wake early
+//! enough to campaign at the same time as if they had been awake.
 
 use std::time::Duration;
 
@@ -32,7 +32,7 @@ impl Neighbours {
         (neighbour.last_heard_at, neighbour.is_missing) = (now, false);
     }
 
-    /// Records a `NodeUp` message. Returns whether the node has got a new disk since its last one.
+    /// Records a `NodeUp` message. Returns whether the node's disk was replaced since its last one.
     pub(super) fn record_node_up(
         &mut self,
         node: NodeId,
@@ -76,7 +76,7 @@ impl Neighbours {
         }
     }
 
-    /// The nodes, each with whether it is missing.
+    /// The nodes, and whether each is missing.
     pub(super) fn nodes(&self) -> impl Iterator<Item = (NodeId, bool)> {
         self.0.iter().map(|(node, neighbour)| (*node, neighbour.is_missing))
     }

@@ -24,8 +24,8 @@ const QUEUE_MAX: usize = 1 << 14;
 /// wait for a slow disk or a missing quorum.
 pub(super) const SERVING_MAX: usize = 1 << 14;
 
-/// How long a rejected client keeps its turn, as a multiple of the longest wait in the queue. Before it returns, it may try
-/// the other voters, and wait in vain for one of them or for placement.
+/// How long a rejected client keeps its turn, as a multiple of the longest wait in the queue. Before it returns, it may
+/// try the other voters, and wait in vain for one of them or for placement.
 const TURN_LIFETIME_WAITS: u32 = 6;
 
 /// The queue of client operations.
@@ -82,13 +82,15 @@ impl OperationQueue {
         }
     }
 
-    /// Maximum number of operations that may wait; at least one. They also wait for the one that has left the queue.
+    /// Maximum number of operations that may wait; at least one. Their wait includes the operation that is being
+    /// served.
     fn queue_limit(&self) -> usize {
         let turns = self.wait_max.as_nanos().checked_div(self.service_time.as_nanos()).unwrap_or(0);
         usize::try_from(turns.saturating_sub(1)).unwrap_or(QUEUE_MAX).clamp(1, QUEUE_MAX)
     }
 
-    /// Whether an operation of this age could be turned away, or would be older than half of the longest wait when it is served.
+    /// Whether an operation of this age could be rejected, or would be older than half of the longest wait when it is
+    /// served.
     fn would_delay(&self, age: Duration) -> bool {
         let turns = u32::try_from(self.queued() + 1).unwrap_or(u32::MAX);
         self.service_time.saturating_mul(turns) >= (self.wait_max / 2).saturating_sub(age)
@@ -174,16 +176,19 @@ impl Node {
     }
 
     /// Number of client operations in the queue.
+    #[doc(hidden)]
     pub fn queued(&self) -> usize {
         self.0.operations.queued()
     }
 
     /// The senders of the operations in the queue, in order.
+    #[doc(hidden)]
     pub fn queue(&self) -> Vec<Endpoint> {
         self.0.operations.queue.borrow().iter().map(|queued| queued.reply_to.requester()).collect()
     }
 
     /// Number of client operations that the node served in the last second.
+    #[doc(hidden)]
     pub fn operations_per_second(&self) -> u32 {
         self.0.load.borrow().operations_per_second(self.0.context.runtime.now())
     }

@@ -1,4 +1,8 @@
-//! Regular checks of all replicas: leaders without a quorum step down, sick ones hand over, and followers without a leader campaign.
+//! Regular checks of all replicas: leaders without a quorum step down, stalled or slow ones transfer their leadership,
+//! and followers without a leader campaign.
+//!
+//! A leader steps down when no quorum has answered it for the length of a lease. If its node was paused, it first gets
+//! one heartbeat interval to reach its followers.
 
 use std::time::Duration;
 
@@ -16,8 +20,8 @@ impl Node {
             let before = context.runtime.now();
             context.runtime.sleep(interval).await;
             self.check_sleeping_shards();
-            // A node that was paused has sent no heartbeats, and its followers may still wait for it. So a late check deposes
-            // only the leaders that had no quorum before the pause.
+            // A node that was paused has sent no heartbeats, and its followers may still wait for it. So a late check
+            // deposes only the leaders that had no quorum before the pause.
             let elapsed = context.runtime.now().since(before);
             let pause = if elapsed > interval * 2 { elapsed } else { Duration::ZERO };
             self.depose_leaders_without_quorum(pause);

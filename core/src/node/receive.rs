@@ -125,7 +125,7 @@ impl Node {
             return;
         };
         let context = &self.0.context;
-        // An offer names no version. The snapshot does, and is checked again.
+        // An offer carries no version. The snapshot does, and is checked again.
         let may_be_absorbed =
             |other| frozen::merge_of(self.disk(), other).is_some_and(|merge| merge.left == shard);
         let deadline = context.runtime.now() + OFFER_TIMEOUT;

@@ -13,7 +13,7 @@ use crate::replica::Replica;
 use crate::runtime::Time;
 use crate::traffic::Endpoint;
 
-/// The replica that served a request, its reply, and what proves the reply.
+/// The replica that served a request, its reply, and the proof that the reply is correct.
 type Served = (Replica, Reply, ReplyProof);
 
 impl Node {

@@ -1,13 +1,18 @@
 //! Puts idle shards to sleep and wakes them (TiKV: hibernated regions; CockroachDB: quiesced ranges).
 //!
-//! The leader decides. Its shard must have had no request for a while, and every member whose node is up must
-//! have the whole log. Then the leader's node asks the other nodes to put their replicas to sleep, for many
-//! shards at once. When all of them sleep, the leader falls asleep too. If one refuses, or a request arrives
-//! meanwhile, the leader's next heartbeat wakes the others. When a missing node returns, the shards wake in
-//! which it lacks a replica or entries.
+//! A sleeping replica has stopped its raft, so it needs no timer and sends no message. `replica/sleep.rs` decides
+//! whether a replica is idle, and `replica/wake.rs` starts it again. Nodes that share shards exchange one heartbeat for
+//! all of them (`neighbours.rs`).
 //!
-//! Any message wakes a replica. Unless the message is from its leader, a follower that wakes also wakes the
-//! leader, which wakes all others.
+//! The leader decides when its shard sleeps. The shard must have had no request for a while, and every member whose
+//! node is up must have the whole log. Then the leader's node asks the other nodes to put their replicas to sleep, for
+//! many shards at once. When all of them sleep, the leader falls asleep too. If one refuses, or a request arrives
+//! meanwhile, the leader's next heartbeat wakes the others.
+//!
+//! Any message wakes a replica, and waits until the replica is awake. Unless the message is from its leader, a follower
+//! that wakes also wakes the leader, which wakes all others. When a missing node returns, it wakes the shards in which
+//! it lacks a replica or entries. A node that restarts leads nothing, so it wakes the followers of the shards that it
+//! led.
 
 use std::time::Duration;
 
@@ -227,7 +232,8 @@ impl Node {
             && vote().is_some_and(|vote| vote.committed && vote.leader_id.voted_for == id)
     }
 
-    /// Wakes the followers of a former leader. Otherwise, they would take the `NodeUp` messages of its node for heartbeats.
+    /// Wakes the followers of a former leader. Otherwise they would mistake the `NodeUp` messages of its node for
+    /// heartbeats.
     pub(super) fn wake_followers(&self, replica: &Replica) {
         if let Some(descriptor) = replica.descriptor() {
             self.wake_members(&descriptor, |_| true);
@@ -348,7 +354,7 @@ impl Node {
     }
 
     /// Wakes leaders whose shards fell asleep without a member that is up now. Otherwise that member would lack
-    /// entries, or not even exist, until somebody uses the shard.
+    /// entries, or not even exist, until a client uses the shard.
     fn wake_for_returned_nodes(&self) {
         self.wake_where(WakeReason::Needed, |state| {
             state.leads() && state.lagging_members().any(|member| !self.is_missing(member.node))
@@ -378,6 +384,7 @@ impl Node {
     }
 
     /// Makes the replica of `shard` campaign now, in the next term and without a pre-vote.
+    #[doc(hidden)]
     pub fn elect(&self, shard: ShardId) -> Result<(), FaultError> {
         let replica = self.replica(shard).ok_or(FaultError::NoReplica)?;
         replica.force_election()?;
@@ -388,12 +395,13 @@ impl Node {
 
     /// If `hold`, the replica of `shard` stops applying entries, but still appends them to its log. Otherwise
     /// it applies them again.
+    #[doc(hidden)]
     pub fn hold_apply(&self, shard: ShardId, hold: bool) -> Result<(), FaultError> {
         self.replica(shard).ok_or(FaultError::NoReplica)?.hold_apply(hold)
     }
 }
 
-/// The members on other nodes than `own`.
+/// The members on nodes other than `own`.
 fn other_members(descriptor: &Descriptor, own: NodeId) -> impl Iterator<Item = &Member> {
     descriptor.members.iter().filter(move |member| member.node != own)
 }

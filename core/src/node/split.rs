@@ -39,8 +39,9 @@ impl Node {
         unanswered.into_iter().flatten().for_each(|envelope| self.receive(envelope));
     }
 
-    /// Makes the children of `parent` campaign, whose new leader is on this node. If the old leader had not
-    /// applied the split, no child has campaigned yet (TiKV: `uncampaigned_new_regions` in `fsm/peer.rs`).
+    /// Makes the children of `parent` campaign, after the parent's replica on this node has become leader. If the old
+    /// leader had not applied the split, no child has campaigned yet (TiKV: `uncampaigned_new_regions` in
+    /// `fsm/peer.rs`).
     pub(super) fn campaign_for_children(&self, parent: ShardId) {
         let mut children = self.replicas();
         children.retain(|replica| replica.is_untouched_child_of(parent));

@@ -29,6 +29,7 @@ pub struct NodeReport {
 
 impl Node {
     /// The node's status, with the last `entries` of each log.
+    #[doc(hidden)]
     pub fn report(&self, entries: usize) -> NodeReport {
         NodeReport {
             replicas: self.replica_statuses(),
@@ -55,6 +56,7 @@ impl Node {
     }
 
     /// The status of the replicas on the disk of a node that is down, by id; none while it runs.
+    #[doc(hidden)]
     pub fn stored_replicas(&self) -> Vec<ReplicaStatus> {
         if self.status() != NodeStatus::Down {
             return Vec::new();
@@ -66,6 +68,7 @@ impl Node {
 
     /// The last `entries` of the log of each replica that has started, or is on the disk of a node that is
     /// down.
+    #[doc(hidden)]
     pub fn logs(&self, entries: usize) -> Vec<LogTail> {
         let disk = &self.0.context.disk;
         let addresses: Vec<ReplicaAddress> = match self.status() {
@@ -79,12 +82,14 @@ impl Node {
     }
 
     /// The shard that is to absorb `shard`, if its replica on this node is frozen at that epoch.
+    #[doc(hidden)]
     pub fn merge_target(&self, shard: &Descriptor) -> Option<ShardId> {
         let merge = self.replica(shard.shard)?.frozen()?;
         (merge.right_epoch == shard.epoch).then_some(merge.left)
     }
 
     /// The newest membership that the replica of `shard` has applied.
+    #[doc(hidden)]
     pub fn applied_membership(&self, shard: ShardId) -> Option<StoredMembership> {
         let replica = self.replica(shard)?;
         match replica.raft() {
@@ -94,6 +99,7 @@ impl Node {
     }
 
     /// The newest membership in the log of the replica of `shard`. Raft uses it, applied or not.
+    #[doc(hidden)]
     pub fn newest_membership(&self, shard: ShardId) -> Option<Membership> {
         let replica = self.replica(shard)?;
         match replica.raft() {
@@ -103,20 +109,23 @@ impl Node {
         }
     }
 
-    /// Whether the replica of `shard` cannot install a snapshot that it has received, because its apply loop is stuck. Until
-    /// it can, it neither stores entries nor votes.
+    /// Whether the replica of `shard` cannot install a snapshot that it has received, because its apply loop is stuck.
+    /// A snapshot cannot overtake the entries in that loop's queue. Until it is installed, the replica neither stores
+    /// entries nor votes, and so drops out of the quorum.
+    #[doc(hidden)]
     pub fn has_stuck_snapshot(&self, shard: ShardId) -> bool {
         self.replica(shard).is_some_and(|replica| replica.has_stuck_snapshot())
     }
 
     /// The log id of the last entry of `replica`.
+    #[doc(hidden)]
     pub fn last_log_id(&self, address: ReplicaAddress) -> Option<LogId> {
         LogStore::new(self.0.context.disk.clone(), address.replica).last_log_id()
     }
 }
 
-/// The shards, each by the newest descriptor that any replica has applied, by range. A shard that was merged away
-/// is left out, even if some of its replicas remain.
+/// The newest descriptor of each shard that any replica has applied, sorted by range. A shard that was absorbed in a
+/// merge is left out, even if some of its replicas remain.
 pub fn shards(applied: impl Iterator<Item = Descriptor>) -> Vec<Descriptor> {
     let mut newest: Vec<Descriptor> = Vec::new();
     // All nodes list their shards in the same order. So the next shard is usually the one after the last match.

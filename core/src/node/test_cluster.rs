@@ -1,4 +1,5 @@
-//! A few nodes in virtual time, for the tests of a single node. Messages arrive at once, and writes are durable at once.
+//! A few nodes in virtual time, for the tests of a single node. Messages arrive at once, and writes are durable at
+//! once.
 
 use std::cell::RefCell;
 use std::rc::Rc;

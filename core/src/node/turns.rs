@@ -1,8 +1,8 @@
-//! The order in which an overloaded node admits the clients that it has turned away.
+//! The order in which an overloaded node admits the clients that it has rejected.
 //!
-//! A client that was turned away pauses longer each time. Without this order, each free place in the queue would go to
-//! a client that has only just begun to try, and some would never get one. The order is that of the operations' ages, so a
-//! client keeps its place if another node becomes the leader.
+//! A rejected client backs off for longer each time. Without this order, each free slot in the queue would go to a
+//! client that has only just begun to try, and some clients would starve. The oldest operation comes first, so a client
+//! keeps its position if another node becomes the leader.
 
 use std::time::Duration;
 
@@ -14,11 +14,11 @@ use crate::traffic::Endpoint;
 const TURNS_MAX: usize = 1 << 12;
 /// A client that still wants its turn usually tries again within this time.
 const RETRY_GAP_MAX: Duration = Duration::from_millis(200);
-/// How many such clients another one may overtake at an idle node. A slow node has a short queue, and so is often idle while
-/// the first client pauses. Without this limit, new operations would take those places.
+/// How many waiting clients another one may overtake at an idle node. A slow node has a short queue, and so is often
+/// idle while the first client backs off. Without this limit, new operations would take those slots.
 const OVERTAKEN_MAX: usize = 3;
 
-/// A client's claim to a place in the queue.
+/// A client's claim to a slot in the queue.
 #[derive(Clone, Copy)]
 pub(super) struct Turn {
     pub(super) client: Endpoint,
@@ -33,12 +33,12 @@ impl Turn {
     }
 }
 
-/// The turns of the clients that were turned away, oldest first, each with the time of its last attempt.
+/// The turns of the rejected clients, oldest first, each with the time of its last attempt.
 #[derive(Default)]
 pub(super) struct Turns(Vec<(Turn, Time)>);
 
 impl Turns {
-    /// Ends the turns of the clients that have not tried for `patience`.
+    /// Removes the turns of the clients that have not retried for `patience`.
     pub(super) fn expire(&mut self, now: Time, patience: Duration) {
         self.0.retain(|(_, tried)| now.since(*tried) <= patience);
     }
@@ -47,8 +47,8 @@ impl Turns {
         self.0.is_empty()
     }
 
-    /// Whether a client gets one of the `free` places in the queue. The clients before it have the first right to them.
-    /// A node that `is_idle` waits for them only if one is sure to come soon.
+    /// Whether a client gets one of the `free` slots in the queue. Clients with older operations have priority. A node
+    /// that `is_idle` waits for them only if one is sure to retry soon.
     pub(super) fn admit(&mut self, turn: Turn, free: usize, is_idle: bool, now: Time) -> bool {
         let known = self.0.iter().position(|(other, _)| other.client == turn.client);
         let place =

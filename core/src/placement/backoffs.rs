@@ -1,5 +1,4 @@
-//! When to try nodes again that failed to take a replica or a leadership. The pause grows with each failure
-//! in a row.
+//! Exponential backoff for nodes that failed to take a replica or a leadership.
 
 use std::time::Duration;
 

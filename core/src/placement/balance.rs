@@ -19,7 +19,7 @@ const TOLERANCE_PART: u32 = 5;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Activity {
     Moving,
-    /// There has been no move for a while. Loads may then be just short of one, and vary by chance.
+    /// There has been no move for a while. The loads may be just below the threshold for a move, and vary randomly.
     AtRest,
 }
 
@@ -66,7 +66,7 @@ impl ShardPlacement {
 enum Measure {
     /// The operations per second of its shard.
     Load,
-    /// Itself.
+    /// One for each leader.
     Leaders,
 }
 
@@ -84,7 +84,7 @@ impl Measure {
         nodes.iter().map(|node| (led_by(*node).map(|s| self.of(s)).sum(), *node)).collect()
     }
 
-    /// Whether it is worth it to move a leader with this `share` from a node with `most` to one with `less`.
+    /// Whether it pays to move a leader with this `share` from a node with `most` to one with `less`.
     fn is_uneven(self, most: u32, less: u32, share: u32) -> bool {
         match self {
             Self::Load => {

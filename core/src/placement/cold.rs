@@ -1,7 +1,14 @@
 //! Merges small, cold neighbours (PD: `merge_checker.go`).
 //!
-//! A shard's time as a cold one starts again with each new version, and when placement restarts. So placement never undoes
-//! a fresh split.
+//! Placement merges two neighbours if all of this holds:
+//!
+//! * Both have been cold for the configured time (`load.rs` defines cold). That time restarts with each new version,
+//!   after a cancelled merge, and when placement restarts. So placement never undoes a fresh split.
+//! * They have at most [`SMALL_KEYS_MAX`] keys together.
+//! * They have equal numbers of voters and of learners. Their nodes may differ, so a merge can undo a move of the right
+//!   shard.
+//! * Their nodes are live, and neither impaired nor unstable (`outages.rs`). In an idle shard, placement may notice a
+//!   stuck or isolated replica only after the merge has started.
 
 use std::time::Duration;
 

@@ -48,7 +48,7 @@ pub(super) struct DriverHandle {
     wake: Sender<()>,
     /// What the driver is doing or waiting for. Never empty: without a note, placement counts as idle.
     pub(super) note: String,
-    /// When it last made a step, or was created.
+    /// When the driver last took a step, or was created.
     pub(super) advanced_at: Time,
     /// Whether it waits until the shard has a leader.
     is_leaderless: bool,
@@ -79,11 +79,11 @@ struct Driver {
     refused: Option<(PlacementStep, Refusal)>,
 }
 
-/// How a learner that lags gets on.
+/// The progress of a lagging learner.
 struct LearnerProgress {
     /// The index up to which it matches the leader, and when that last grew.
     matched: (u64, Time),
-    /// The fewest entries that it has lacked, and when.
+    /// Its smallest lag so far, in entries, and when that was measured.
     least_lag: (u64, Time),
 }
 
@@ -328,7 +328,7 @@ impl Driver {
             if now.since(progress.matched.1) >= learner_timeout {
                 overdue.insert(m.replica);
             }
-            // A learner that stores entries more slowly than they come stays, unless another node can take its place.
+            // A learner that stores entries more slowly than they arrive stays, unless another node can take its place.
             if now.since(progress.least_lag.1) >= learner_timeout {
                 self.placement.record_node_failure(m.node);
             }
@@ -354,8 +354,8 @@ impl Driver {
         }
     }
 
-    /// Whether it is too early to repeat `step`, which was ordered in the same `state` before. If not, the
-    /// caller orders the step now, and this records it.
+    /// Whether it is too early to repeat `step`, which was ordered in the same `state` before. If not, this records the
+    /// attempt, and the caller must order the step.
     fn must_wait(
         &mut self,
         step: &PlacementStep,
@@ -524,12 +524,12 @@ impl Driver {
     }
 }
 
-/// The nodes because of which a leader has refused a step.
+/// The nodes that caused a leader to refuse a step.
 fn failed_nodes<'a>(step: &'a PlacementStep, why: Refusal, shard: &Descriptor) -> &'a [NodeId] {
     let voters_now = shard.members.iter().filter(|member| member.voter).count();
     match (step, why) {
         (PlacementStep::Transfer { to }, _) => std::slice::from_ref(to),
-        // The present voters have a quorum, so the learners are too slow.
+        // The current voters have a quorum, so the learners are too slow.
         (PlacementStep::Promote { nodes }, Refusal::NoQuorum { voters, .. })
             if usize::from(voters) > voters_now =>
         {

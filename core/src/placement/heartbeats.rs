@@ -92,12 +92,12 @@ impl Placement {
         nodes.into_iter().collect()
     }
 
-    /// Whether the node has had several outages of late.
+    /// Whether the node has had several recent outages.
     pub(super) fn is_unstable(&self, node: NodeId) -> bool {
         self.0.heartbeats.borrow().outages.is_unstable(node, self.0.runtime.now())
     }
 
-    /// Records that a node is back after an outage. A node that placement has not heard before may be new.
+    /// Records that a node is back after an outage. A node that placement has not heard from before may be new.
     fn record_return(&self, node: NodeId) {
         let mut heartbeats = self.0.heartbeats.borrow_mut();
         if heartbeats.last_heartbeats.contains_key(&node) {

@@ -1,9 +1,8 @@
 //! Detects hot shards and finds the key at which to split them.
 //!
-//! This is TiKV's load-based split (`components/raftstore/src/store/worker/split_controller.rs`). A
-//! shard is hot if its load exceeds a threshold for several reports in a row. A split key is good
-//! if about as many sampled requests are left of it as right of it, and few span it. Ratios are in
-//! thousandths.
+//! This is TiKV's load-based split (`components/raftstore/src/store/worker/split_controller.rs`). A shard is hot if its
+//! load exceeds a threshold for several reports in a row. A split key is good if it has about as many sampled requests
+//! on each side, and few requests span it.
 
 use std::collections::VecDeque;
 
@@ -15,7 +14,7 @@ use crate::message::ShardLoad;
 #[doc(hidden)]
 pub use crate::deprecated::hot::*;
 
-/// Load from which on a shard is hot by default (TiKV: `split.qps-threshold`, scaled down to a few clients).
+/// The default threshold for a hot shard (TiKV: `split.qps-threshold`, scaled down to a few clients).
 pub const HOT_OPERATIONS_PER_SECOND: u32 = 120;
 /// Number of consecutive hot reports, one every half a second, before a shard counts as hot (TiKV:
 /// `split.detect-times`).
@@ -44,6 +43,7 @@ pub enum AutoSplit {
 
 /// A shard's consecutive hot reports.
 #[derive(Clone, Debug, Default)]
+#[doc(hidden)]
 pub struct HotStreak(VecDeque<Vec<KeyRange>>);
 
 impl HotStreak {
@@ -68,6 +68,7 @@ impl HotStreak {
 }
 
 /// The best key at which to split `range`, judged by the samples; `None` if no key is good enough.
+#[doc(hidden)]
 pub fn best_split_key(range: &KeyRange, samples: &[KeyRange]) -> Option<Key> {
     if samples.len() < SAMPLES_MIN {
         return None;

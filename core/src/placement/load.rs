@@ -29,14 +29,18 @@ const FIRST_MOVE_DELAY: Duration = Duration::from_millis(2_500);
 /// Balancing is at rest when it could have made a move for this long, and has made none.
 const AT_REST_AFTER: Duration = Duration::from_secs(5);
 
-/// A shard's load is the average of about so many reports, eight seconds' worth. Over a shorter time, chance would make
-/// one node seem busier than another again and again.
+/// Roughly how many reports a shard's load is averaged over: eight seconds' worth. With a shorter window, noise would
+/// keep making one node seem busier than another.
 const REPORTS_AVERAGED: u32 = 16;
 
 /// A follower's report counts for this long. Heartbeats arrive every half a second.
 const FOLLOWER_LOAD_TTL: Duration = Duration::from_millis(750);
 
-/// A shard is cold while its average load is at most this part of a hot shard's. So two cold shards together are far from hot.
+/// A shard is cold while its average load is at most a tenth of the threshold for a hot shard, and no report exceeds
+/// half of that threshold. So two cold shards together are far from hot.
+///
+/// The average takes several seconds to fall. Load counts only served operations, so a shard on a very slow node can be
+/// cold although clients are waiting.
 const COLD_PART: u32 = 10;
 
 /// The reported load.
@@ -50,14 +54,14 @@ pub(super) struct LoadTracker {
 }
 
 impl LoadTracker {
-    /// How long the shard has been cold at its present version.
+    /// How long the shard has been cold at its current version.
     pub(super) fn cold_for(&self, shard: &Descriptor) -> Option<Duration> {
         let entry =
             self.shards.get(&shard.shard).filter(|entry| entry.version == shard.epoch.version)?;
         entry.cold.map(|(first, last)| last.since(first))
     }
 
-    /// Makes the shard's time as a cold one start again.
+    /// Resets the time for which the shard has been cold.
     pub(super) fn restart_cold_time(&mut self, shard: ShardId) {
         if let Some(entry) = self.shards.get_mut(&shard) {
             entry.cold = None;
@@ -76,7 +80,7 @@ struct ShardLoadTracker {
     streak: HotStreak,
     average: AverageLoad,
     proposed: Option<Key>,
-    /// The first and the last of the reports that have shown the shard as cold, without a break.
+    /// The times of the first and the last of the consecutive reports in which the shard was cold.
     cold: Option<(Time, Time)>,
     /// The last report of each follower, and when it arrived.
     followers: LiteMap<NodeId, (Time, ShardLoad)>,
@@ -257,6 +261,7 @@ impl Placement {
     }
 
     /// The suggested splits of hot shards, one sentence each, if placement may not split by itself.
+    #[doc(hidden)]
     pub fn proposals(&self) -> Vec<String> {
         if self.0.policy.get().auto_split != AutoSplit::Propose {
             return Vec::new();

@@ -1,5 +1,5 @@
-//! Remembers where a leader's log ended a moment ago. Under load, a distant replica never has the whole log, so that
-//! earlier end shows whether it keeps up.
+//! Remembers where a leader's log ended a moment ago. Under load, a distant replica never has the whole log, so
+//! placement compares it with that earlier end to see whether it keeps up.
 
 use std::collections::VecDeque;
 

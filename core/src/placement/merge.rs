@@ -1,13 +1,44 @@
-//! Merges two adjacent shards. As in CockroachDB, every replica must be ready first, so no data travel.
+//! Merges two adjacent shards. The *left* shard, which has the smaller keys, absorbs the *right* one.
 //!
-//! 1. Placement stores its intent, and moves the right shard to the nodes of the left one.
-//! 2. An entry *freezes* the right shard.
-//! 3. When every replica has confirmed that durably, an entry in the left shard *absorbs* it.
-//! 4. If anything fails, an entry *fences* the left shard, and only then another one *thaws* the right shard.
+//! 1. **Prepare** (`merge_started`). Placement stores its intent, moves the right shard to the nodes of the left one,
+//!    and waits until every replica of both shards is ready. Only this move sends data.
+//! 2. **Freeze** (`shard_frozen`). An entry freezes the right shard. A replica that has applied it serves no read or
+//!    write, and accepts no split or membership change.
+//! 3. **Absorb** (`merge_applied`). When every replica is durably frozen, an entry in the left shard absorbs the right
+//!    one. Each replica takes the data and the client sessions from the copy on its own node, and writes a tombstone in
+//!    the same batch. The new version exceeds those of both shards.
 //!
-//! The left shard's log decides: whichever of the absorb and the fence comes first makes the other one stale. Neither shard
-//! is split until the merge is over, so the left shard's version shows the outcome. Nodes rely on that when they cancel a merge
-//! without placement (`node/merge.rs`).
+//! The event `merge_proposed` precedes each entry. Every replica reports the entries that it applies, and applies the
+//! freeze again when it is loaded from its disk. `replica/merge.rs` proposes the entries, and
+//! `raft/state_machine/merge.rs` applies them.
+//!
+//! A replica is *ready* if it has answered its leader within the shortest election timeout, has caught up as a learner
+//! must before its promotion, and confirms that it can flush and apply entries. A replica that was cut off only a
+//! moment ago can still pass, and the merge then fails after the freeze.
+//!
+//! TiKV's `CommitMerge` carries the entries that lagging replicas lack, so it needs only a quorum. This protocol waits
+//! for all replicas, as CockroachDB does. That is simpler, but one unhealthy replica prevents the merge.
+//!
+//! # Cancellation
+//!
+//! Placement makes one attempt, and cancels it in these cases:
+//!
+//! * The move takes longer than the policy's `learner_timeout` (10 s by default, two minutes with real processes), or a
+//!   node of the left shard is silent for [`STUCK_AFTER`] meanwhile. A restart of placement resets both timers. The
+//!   right shard then keeps its voters, and loses its learners on the left shard's nodes. If its new replicas have
+//!   already been promoted, the move continues instead, and dead ones among them count as voters until spare nodes
+//!   replace them or an operator moves the shard back.
+//! * A shard has no leader, or a replica is not ready. Placement starts new checks for [`STUCK_AFTER`], and waits for
+//!   the last one. Nothing is frozen meanwhile.
+//! * After the freeze was ordered, a leader or a replica does not confirm its step, or placement restarts.
+//!
+//! In the last case, an entry first *fences* the left shard (`shard_fenced`): it raises the version, so a late absorb
+//! has no effect. Only then does another entry *thaw* the right shard (`shard_thawed`), or fence it too if it was never
+//! frozen. Placement records `merge_cancelled` when it has learned of both steps, which can be seconds after the thaw.
+//!
+//! The left shard's log decides: whichever of the absorb and the fence comes first makes the other one stale. Neither
+//! shard is split until the merge is over, so the left shard's version shows the outcome. Nodes rely on that when they
+//! cancel a merge without placement (`node/merge.rs`).
 
 use std::time::Duration;
 
@@ -25,10 +56,11 @@ use crate::message::{OrderReply, PlacementOrder};
 use crate::raft::entry::Merge;
 use crate::runtime::Time;
 
-/// Delay before placement looks at the shards again. While it cancels a merge, the delay doubles up to the maximum.
+/// Delay before placement checks the shards again. While it cancels a merge, the delay doubles up to the maximum.
 const RETRY_DELAY: Duration = Duration::from_millis(50);
 const RETRY_DELAY_MAX: Duration = Duration::from_secs(4);
-/// How often placement sends a step while nodes reply that they do not lead. That outlasts a transfer of leadership.
+/// How many times placement sends a step while nodes reply that they do not lead. That usually outlasts a leadership
+/// transfer, but not an election after a failure.
 const ORDERS_MAX: u32 = 6;
 /// The pause between these orders starts at zero, and grows by this much each time.
 const ORDER_DELAY_STEP: Duration = Duration::from_millis(20);
@@ -43,11 +75,14 @@ pub(super) struct MergeHandle {
 }
 
 impl Placement {
-    /// Requests a merge of two adjacent shards that have `keys` keys together. The one with the smaller keys remains, on
-    /// its nodes. Placement makes one attempt, once the request is durable.
+    /// Requests a merge of two adjacent shards that have `keys` keys together. The one with the smaller keys remains,
+    /// on its nodes.
+    ///
+    /// Placement makes one attempt, once the request is durable. The outcome is the event `MergeCompleted` or
+    /// `MergeCancelled`. If placement crashes before the request is durable, neither follows.
     ///
     /// # Errors
-    /// Why the shards cannot be merged now.
+    /// [`MergeError`] says why the shards cannot be merged now.
     pub fn request_merge(&self, one: ShardId, other: ShardId, keys: u64) -> Result<(), MergeError> {
         let [left, right] = self.check_merge(one, other)?;
         if keys > MERGED_KEYS_MAX {
@@ -69,7 +104,8 @@ impl Placement {
         self.0.active.borrow().merges.iter().any(|merge| merge.shards.contains(&shard))
     }
 
-    /// Whether placement knows that the shard was merged away.
+    /// Whether placement knows that the shard was absorbed in a merge.
+    #[doc(hidden)]
     pub fn is_absorbed(&self, shard: ShardId) -> bool {
         self.0.store.is_absorbed(shard)
     }
@@ -134,8 +170,8 @@ impl Placement {
         self.order_merge_step(MergeStep::Absorb, merge).await
     }
 
-    /// Waits until both shards have a leader, and up-to-date replicas on the same nodes. So nothing is frozen for a merge
-    /// that cannot succeed.
+    /// Waits until both shards have a leader, and up-to-date replicas on the same nodes. So nothing is frozen for a
+    /// merge that cannot succeed.
     async fn wait_until_ready(
         &self,
         shards: [ShardId; 2],
@@ -144,7 +180,7 @@ impl Placement {
         // A learner's snapshot is the longest part of a move.
         let deadline = runtime.now() + self.0.policy.get().learner_timeout;
         while shards.iter().any(|shard| self.0.active.borrow().drivers.contains_key(shard)) {
-            // Until the merge ends, nobody can move the left shard off a dead node.
+            // Until the merge ends, the left shard cannot be moved off a dead node.
             let left = self.0.store.shard(shards[0]);
             let mut nodes = left.iter().flat_map(|left| &left.members).map(|member| member.node);
             let dead = nodes.find(|node| self.silence(*node) > STUCK_AFTER);
@@ -214,7 +250,8 @@ impl Placement {
         ready.try_into().ok().filter(is_colocated).ok_or(MergeFailure::NotColocated)
     }
 
-    /// Asks all members at once to confirm their state. The error has all that do not, because one sick node can hold up others.
+    /// Asks all members at once to confirm their state. The error lists all that do not, because one unhealthy node can
+    /// hold up others.
     async fn confirm_all(&self, known: &Descriptor, is_frozen: bool) -> Result<(), Vec<NodeId>> {
         let Descriptor { shard, epoch, ref members, .. } = *known;
         let (failed, mut failures) = channel(0);

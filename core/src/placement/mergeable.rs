@@ -1,4 +1,4 @@
-//! Which shards can be merged.
+//! Checks whether two shards can be merged.
 
 use std::sync::Arc;
 
@@ -9,8 +9,8 @@ use crate::id::{NodeId, ShardId};
 use crate::key::Descriptor;
 use crate::message::{OrderReply, PlacementOrder};
 
-/// Maximum number of keys in two shards that an operator merges. Each replica writes the frozen shard to its disk, which
-/// must take less than an election timeout.
+/// Maximum number of keys in two shards that an operator merges. Each replica writes the frozen shard to its disk,
+/// which must take less than an election timeout.
 pub const MERGED_KEYS_MAX: u64 = 1_000_000;
 
 /// Why placement does not start a merge. Nothing has changed.
@@ -64,7 +64,7 @@ impl Placement {
     /// Asks the nodes how many keys the merged shard would have.
     ///
     /// # Errors
-    /// Why the shards cannot be merged now.
+    /// [`MergeError`] says why the shards cannot be merged now.
     pub async fn count_merged_keys(&self, one: ShardId, other: ShardId) -> Result<u64, MergeError> {
         let mut sum = 0;
         for known in self.check_merge(one, other)? {

@@ -1,27 +1,28 @@
-//! The cluster's scheduler (TiKV: PD): allocates ids, stores each shard's target layout, and orders
-//! the steps towards it.
+//! The cluster's scheduler (TiKV: PD), which splits, merges and moves shards.
 //!
-//! Placement communicates with nodes only by messages: it receives heartbeats and sends orders. If
-//! it crashes, it continues from what `store` holds and from new heartbeats.
+//! [`Placement`] allocates ids, stores each shard's target [`Layout`], and orders one step at a time until the shard
+//! has reached it. Clients ask it which shard holds a key, but reads and writes continue without it.
 //!
-//! ```text
-//! store       the durable state: ids, targets, descriptors, replicas to destroy
-//! heartbeats  which nodes are live, and who leads each shard
-//! driver      a task for each shard that has not reached its target
-//! plan        chooses the next step
-//! log_history where a leader's log ended a moment ago
-//! quorum      refuses steps that would leave a shard without a live quorum
-//! destroy     a task for each replica that must be destroyed
-//! load        splits hot shards and balances the nodes
-//! merge       a task for each merge
-//! mergeable   which shards can be merged
-//! cold        merges small, cold neighbours
-//! replace     replaces the replicas on nodes that stay down
-//! unreachable moves leaderships away from nodes that placement cannot reach
-//! outages     which nodes fail again and again
-//! backoffs    when to try nodes again that failed to take a replica or a leadership
-//! policy      what placement does by itself
-//! ```
+//! Placement communicates with nodes only by messages: it receives heartbeats and sends orders. After a crash, it
+//! continues from its disk and from new heartbeats.
+
+// store       the durable state: ids, targets, descriptors, replicas to destroy
+// heartbeats  which nodes are live, and who leads each shard
+// driver      a task for each shard that has not reached its target
+// plan        chooses the next step
+// log_history where a leader's log ended a moment ago
+// quorum      refuses steps that would leave a shard without a live quorum
+// destroy     a task for each replica that must be destroyed
+// load        splits hot shards and balances the nodes
+// merge       a task for each merge
+// mergeable   checks whether two shards can be merged
+// cold        merges small, cold neighbours
+// replace     replaces the replicas on nodes that stay down
+// unreachable moves leaderships away from nodes that placement cannot reach
+// outages     detects nodes that fail repeatedly
+// suspects    keeps the balancer away from slow nodes while shards sleep
+// backoffs    when to retry nodes that failed to take a replica or a leadership
+// policy      the settings for automatic changes
 
 mod backoffs;
 mod balance;
@@ -50,8 +51,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 pub use mergeable::{MERGED_KEYS_MAX, MergeError};
-pub use plan::{LEARNER_LAG_MAX, Layout};
+#[doc(hidden)]
+pub use plan::LEARNER_LAG_MAX;
+pub use plan::Layout;
 pub use policy::Policy;
+#[doc(hidden)]
 pub use quorum::voters_after;
 
 use litemap::LiteMap;
@@ -68,20 +72,23 @@ use crate::traffic::Endpoint;
 use backoffs::Backoffs;
 use driver::DriverHandle;
 use heartbeats::HeartbeatState;
+pub use store::PlacementDisk;
 use store::Store;
-pub use store::{PlacementDisk, first_rows};
+#[doc(hidden)]
+pub use store::first_rows;
 
 #[doc(hidden)]
 pub use crate::deprecated::placement::*;
 
 /// The owner of placement's tasks and timers. A crash drops them.
+#[doc(hidden)]
 pub const OWNER: Owner = Owner { scope: u64::MAX, ..Owner::WORLD };
 
 /// How long placement waits for the reply to an order.
 const ORDER_TTL: Duration = Duration::from_secs(2);
 
-/// A shard that has made no step towards its target for this long is stuck. Most steps take
-/// milliseconds, and a snapshot takes less than a second.
+/// A shard that has taken no step towards its target for this long is stuck. Most steps take milliseconds, and a
+/// snapshot takes less than a second.
 const STUCK_AFTER: Duration = Duration::from_secs(3);
 
 /// Maximum number of shards in the status text.
@@ -119,7 +126,7 @@ struct ActiveTasks {
     drivers: LiteMap<ShardId, DriverHandle>,
     /// The replicas that are being destroyed.
     destroying: BTreeSet<ReplicaId>,
-    /// The replicas that a command makes leaders.
+    /// The targets of the leadership transfers that an operator has requested.
     transferring: BTreeSet<ReplicaId>,
     /// The merges in progress.
     merges: Vec<merge::MergeHandle>,
@@ -161,8 +168,8 @@ impl Placement {
         placement
     }
 
-    /// Starts placement on an empty disk, for a cluster with the `known` shards. Replica ids from
-    /// `next_replica` on are free.
+    /// Starts placement on an empty disk, for a cluster with the `known` shards. `next_replica` is the first unused
+    /// replica id.
     pub fn new(
         runtime: Runtime,
         network: Network<Message>,
@@ -214,11 +221,13 @@ impl Placement {
     }
 
     /// Whether placement is running.
+    #[doc(hidden)]
     pub fn is_up(&self) -> bool {
         self.0.up.get()
     }
 
     /// Crashes placement. It loses everything that is not durable.
+    #[doc(hidden)]
     pub fn crash(&self) {
         self.0.network.detach(Endpoint::Placement);
         self.0.runtime.kill_scope(OWNER);
@@ -234,6 +243,7 @@ impl Placement {
     }
 
     /// Restarts placement after a crash.
+    #[doc(hidden)]
     pub fn restart(&self) {
         self.0.trace.record(EventKind::PlacementRestarted {});
         self.start();
@@ -266,7 +276,7 @@ impl Placement {
         });
     }
 
-    /// Sets what placement does by itself.
+    /// Sets the policy for automatic splits, balancing and repairs.
     pub fn set_policy(&self, policy: Policy) {
         self.0.policy.set(policy);
         self.0.load.take();
@@ -283,8 +293,8 @@ impl Placement {
         self.0.active.borrow().drivers.contains_key(&shard) || self.is_merging(shard)
     }
 
-    /// Whether placement has made no progress towards the target of `shard` for a while. Such a shard must
-    /// not keep it from changing others.
+    /// Whether placement has made no progress towards the target of `shard` for a while. Such a shard must not block
+    /// changes to others.
     fn is_stuck(&self, shard: ShardId) -> bool {
         plant!(StuckChangeAwaited => return false);
         let active = self.0.active.borrow();
@@ -314,6 +324,7 @@ impl Placement {
     }
 
     /// The nodes in the target layout of `shard`, if placement is changing the shard now.
+    #[doc(hidden)]
     pub fn unreached_target(&self, shard: ShardId) -> Option<BTreeSet<NodeId>> {
         let is_changing = self.is_changing(shard);
         let layout = self.0.store.layout(shard);
@@ -321,6 +332,7 @@ impl Placement {
     }
 
     /// The nodes of the voters in the target layout, if there is one.
+    #[doc(hidden)]
     pub fn target_voters(&self, shard: ShardId) -> Option<BTreeSet<NodeId>> {
         self.target(shard).map(|wanted| wanted.voters.iter().copied().collect())
     }
@@ -350,6 +362,7 @@ impl Placement {
     }
 
     /// The number of tasks, and of rows on disk.
+    #[doc(hidden)]
     pub fn usage(&self) -> (usize, usize) {
         (self.0.runtime.scope_task_count(OWNER), self.0.store.row_count())
     }

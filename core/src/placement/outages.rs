@@ -1,4 +1,4 @@
-//! Finds the nodes that fail again and again. Each leader that such a node got would soon cost its shard an election
+//! Detects nodes that fail repeatedly. Moving a leader to such a node would soon cost its shard an election
 //! (redpanda#18497).
 
 use std::time::Duration;
@@ -34,7 +34,7 @@ impl Outages {
         }
     }
 
-    /// Whether the balancer must give `node` nothing now.
+    /// Whether the balancer must avoid `node` now.
     pub(super) fn is_unstable(&self, node: NodeId, now: Time) -> bool {
         self.0.get(&node).is_some_and(|last| last.is_repeated && now.since(last.at) < UNSTABLE_FOR)
     }

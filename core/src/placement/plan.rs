@@ -14,11 +14,11 @@ use crate::message::ShardReport;
 
 use serde::{Deserialize, Serialize};
 
-/// A learner that lacks at most this many entries has caught up. A learner that lacks more has also caught up
-/// if all of them are new: under load, a distant replica always lacks the entries that are on their way.
+/// A learner that lacks at most this many entries has caught up. A learner that lacks more has also caught up if all of
+/// them are recent: under load, a distant replica always lacks the entries that are in flight.
 pub const LEARNER_LAG_MAX: u64 = shardscope_runtime::status::LEARNER_LAG_MAX;
 
-/// The nodes that must have the shard's replicas.
+/// The target of a shard: the nodes of its voters and of its learners.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Layout {
     /// The nodes of the voters. The first one gets the leadership if the leader has to move.
@@ -76,7 +76,7 @@ pub(super) struct Obstacles {
     pub(super) unneeded_learner: Option<NodeId>,
     /// Nodes that recently failed to take a replica or a leadership. Placement does not try them now.
     pub(super) backing_off: BTreeSet<NodeId>,
-    /// Nodes that have had several outages of late. They get the leadership only if no other node is ready for it.
+    /// Nodes that have had several recent outages. They get the leadership only if no other node is ready for it.
     pub(super) unstable: BTreeSet<NodeId>,
     /// The last index of the leader's log some time ago (`Policy::learner_lag_max`). Every replica that keeps
     /// up has this entry.

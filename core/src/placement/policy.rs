@@ -1,17 +1,17 @@
-//! What placement does by itself. The operator chooses it.
+//! The operator's settings for automatic splits, balancing and repairs.
 
 use std::time::Duration;
 
 use super::hot::{AutoSplit, HOT_OPERATIONS_PER_SECOND};
 
-/// What placement does by itself.
+/// The settings for the changes that placement makes without a request.
 #[derive(Clone, Copy, Debug)]
 pub struct Policy {
-    /// What it does about hot shards.
+    /// What placement does about hot shards.
     pub auto_split: AutoSplit,
-    /// A shard with at least so many client operations per second is hot (TiKV: `split.qps-threshold`).
+    /// A shard with at least this many client operations per second is hot (TiKV: `split.qps-threshold`).
     pub hot_operations_per_second: u32,
-    /// Whether it balances leaders and replicas over the nodes.
+    /// Whether placement balances leaders and replicas over the nodes.
     pub balance: bool,
     /// Placement replaces the replicas on a node that has been down for this long. `None` means never (PD:
     /// `max-store-down-time`; CockroachDB: `server.time_until_store_dead`).

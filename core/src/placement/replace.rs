@@ -78,8 +78,7 @@ impl Placement {
         target.nodes().find(|node| lacks_role(node) && impaired.contains(node))
     }
 
-    /// The healthy node with the fewest replicas, among those that neither have a replica of this shard nor
-    /// are to get one.
+    /// The healthy node with the fewest replicas, among those that are in neither the shard's members nor its target.
     fn spare_node(&self, shard: &Descriptor, target: &Layout) -> Option<NodeId> {
         let impaired = self.impaired_nodes();
         let mut spare = self.live_nodes();

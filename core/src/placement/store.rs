@@ -40,7 +40,8 @@ pub enum PlacementRowKey {
     Removed(ReplicaId),
     /// A requested merge into this shard that is neither done nor cancelled.
     Merge(ShardId),
-    /// The tombstone of a shard that was merged away. Its last replicas may still report it.
+    /// The tombstone of a shard that was absorbed in a merge, whose last replicas may still report it. It is kept for
+    /// ever, and the shard's id is never reused.
     Absorbed(ShardId),
 }
 
@@ -95,8 +96,8 @@ struct IdAllocator {
 }
 
 impl IdAllocator {
-    /// Returns the next id. If it is not reserved yet, adds the reservation of the next range to
-    /// `batch`. The id must not be sent to anyone before the batch is durable.
+    /// Returns the next id. If it is not reserved yet, adds the reservation of the next range to `batch`. The id must
+    /// not be sent in a message before the batch is durable.
     fn allocate(
         &self,
         disk: &PlacementDisk,
@@ -118,7 +119,7 @@ impl IdAllocator {
         }
     }
 
-    /// Continues after the reserved range, because a crash loses which of its ids were used.
+    /// Continues after the reserved range, because a crash loses the record of which ids in it were used.
     fn recover(&self, disk: &PlacementDisk) {
         self.next.set(self.reserved(disk));
     }
@@ -191,7 +192,7 @@ impl Store {
         self.disk.row_counts().0
     }
 
-    /// Allocates a replica id. It must not be sent to anyone before it is durable.
+    /// Allocates a replica id. It must not be sent in a message before it is durable.
     pub(super) fn allocate_replica(&self) -> ReplicaId {
         let mut batch = Batch::default();
         let replica = ReplicaId(self.replica_ids.allocate(&self.disk, &mut batch));
@@ -315,7 +316,7 @@ impl Store {
         self.disk.write(batch, None);
     }
 
-    /// Whether the shard was merged away.
+    /// Whether the shard was absorbed in a merge.
     pub(super) fn is_absorbed(&self, shard: ShardId) -> bool {
         self.disk.get(&PlacementRowKey::Absorbed(shard)).is_some()
     }

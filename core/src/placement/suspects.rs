@@ -1,7 +1,7 @@
 //! Keeps the balancer away from slow nodes while shards sleep.
 //!
-//! Only a leader that is awake reports a follower as slow. So before the balancer turns to a node that was slow, it wakes
-//! one of that node's leaders, and waits for its reports.
+//! Only a leader that is awake reports a follower as slow. So before the balancer chooses a node that was slow, it
+//! wakes a leader with a follower on that node, and waits for its reports.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

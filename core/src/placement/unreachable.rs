@@ -16,10 +16,10 @@ use crate::runtime::Time;
 
 /// Interval of the checks. Each check looks at all shards.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// Placement acts when a shard's leader has not reported for this long, and again after each such time. By then, a shard
-/// whose leader has died has a new one.
+/// Placement acts when a shard's leader has not reported for this long, and again after each such time. By then, a
+/// shard whose leader has died has a new one.
 const UNREPORTED_MAX: Duration = Duration::from_secs(4);
-/// The same if placement reaches no quorum of the shard, and has asked before. It could do little with a new leader,
+/// The interval if placement reaches no quorum of the shard, and has asked before. A new leader would help little then,
 /// and each transfer interrupts the clients.
 const UNREPORTED_WITHOUT_QUORUM_MAX: Duration = Duration::from_secs(60);
 
@@ -33,7 +33,8 @@ pub(super) struct Reports {
 struct LastReport {
     /// When the leader reported, or placement last asked a follower.
     at: Time,
-    /// How many followers placement has asked. A report does not reset it: a slow follower may hand the leadership back.
+    /// How many followers placement has asked. A report does not reset it: a slow follower may hand the leadership
+    /// back.
     asked: usize,
 }
 
@@ -49,7 +50,7 @@ impl Reports {
 }
 
 impl Placement {
-    /// For each shard that may have its leader on a silent node, turns to the next voter on a live one.
+    /// For each shard whose leader may be on a silent node, asks the next voter on a live node to take over.
     pub(super) fn replace_unreachable_leaders(&self) {
         plant!(UnreachableLeaderStays => return);
         let now = self.0.runtime.now();

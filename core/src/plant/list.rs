@@ -21,7 +21,7 @@ macro_rules! plants {
                 }
             }
 
-            /// What it breaks, as a sentence.
+            /// What the bug breaks, as a sentence.
             #[must_use]
             pub fn breaks(self) -> &'static str {
                 match self {

@@ -20,12 +20,14 @@ use crate::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
 use crate::key::{Descriptor, Epoch, Key, KeyRange, Member};
 
 /// Term of a new shard's initial log id and vote.
+#[doc(hidden)]
 pub const INITIAL_TERM: u64 = 5;
 /// Index of a new shard's initial log id.
+#[doc(hidden)]
 pub const INITIAL_INDEX: u64 = 5;
 
-/// The shards of a new cluster: `count` equal parts of `keys`, each on the first `voters` nodes. Replica ids
-/// from `count * voters + 1` on are free.
+/// The shards of a new cluster: `count` equal parts of `keys`, each on the first `voters` nodes. The first unused
+/// replica id is `count * voters + 1`.
 #[must_use]
 pub fn first_shards(count: u16, voters: u16, keys: KeyRange) -> Vec<Descriptor> {
     let count = u64::from(count);
@@ -57,8 +59,9 @@ pub fn first_leader(shard: &Descriptor) -> Option<Member> {
     members.get(turn).copied()
 }
 
-/// The rows for a node's empty disk in a new cluster with these shards. If they are `elected`, the first
-/// leaders already have the votes: then replicas can start asleep.
+/// The rows for a node's empty disk in a new cluster with these shards. Pass them to `Disk::format`.
+///
+/// If `elected` is true, the [first leaders](first_leader) already have their votes, so replicas can start asleep.
 pub fn first_rows<'a>(
     node: NodeId,
     shards: impl Iterator<Item = &'a Descriptor>,
@@ -84,6 +87,7 @@ pub fn first_rows<'a>(
 }
 
 /// Adds the first rows of `replica` to `batch`.
+#[doc(hidden)]
 pub fn put_first_rows(
     batch: &mut NodeBatch,
     replica: ReplicaId,
@@ -107,6 +111,7 @@ pub fn put_first_rows(
 /// The first vote of `replica`: the vote that it has already `given` if that one is greater than the initial
 /// vote, else the initial vote.
 #[must_use]
+#[doc(hidden)]
 pub fn first_vote(replica: ReplicaId, given: Option<Vote>) -> Vote {
     let initial = Vote::new(INITIAL_TERM, replica);
     plant!(SplitLowersVote => return initial);
@@ -116,6 +121,7 @@ pub fn first_vote(replica: ReplicaId, given: Option<Vote>) -> Vote {
 /// Whether a replica still has its initial vote. Then it has not campaigned, voted for another replica, or
 /// heard from a leader.
 #[must_use]
+#[doc(hidden)]
 pub fn has_first_vote(disk: &NodeDisk, replica: ReplicaId) -> bool {
     let initial = Vote::new(INITIAL_TERM, replica);
     matches!(disk.get(&replica.row(Part::Vote)), Some(Row::Vote(vote)) if vote == initial)
@@ -127,6 +133,7 @@ pub fn has_first_vote(disk: &NodeDisk, replica: ReplicaId) -> bool {
 /// is already initialized or destroyed. Then the split is late or applied again (TiKV: `check_need_skip` in
 /// `fsm/apply.rs`).
 #[must_use]
+#[doc(hidden)]
 pub fn vote_of_child(disk: &NodeDisk, child: ReplicaAddress) -> Option<Vote> {
     let ReplicaAddress { shard, replica, .. } = child;
     if min_replica_id(disk).is_some_and(|min| replica < min) || is_damaged(disk, replica) {
@@ -149,6 +156,7 @@ pub fn vote_of_child(disk: &NodeDisk, child: ReplicaAddress) -> Option<Vote> {
 
 /// The membership of a split's new shard: that of the parent with the new replica id of each node.
 #[must_use]
+#[doc(hidden)]
 pub fn child_membership(parent: &Membership, split: &Split) -> Membership {
     let new_id = |at: &ReplicaNode| {
         split.replicas.iter().find(|(node, _)| *node == at.node).map(|(_, replica)| *replica)
@@ -160,6 +168,7 @@ pub fn child_membership(parent: &Membership, split: &Split) -> Membership {
 }
 
 /// Makes a membership. Panics if a voter is not among the `nodes`.
+#[doc(hidden)]
 pub fn membership(
     configs: Vec<BTreeSet<ReplicaId>>,
     nodes: BTreeMap<ReplicaId, ReplicaNode>,

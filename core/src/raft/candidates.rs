@@ -1,10 +1,9 @@
 //! Decides which of several simultaneous candidates may campaign first.
 //!
-//! Candidates that start together split the votes, repeatedly if a round of votes takes long. A replica
-//! prevents that during the pre-vote, which binds nobody: it refuses a candidate while it knows of a better
-//! one. The better candidate has the longer log. If the logs are equal, it is the newer replica. A candidate
-//! has this priority only for a short time. So a candidate that cannot win, for example because no reply
-//! reaches it, does not block the others.
+//! Candidates that start together split the votes, repeatedly if a round of votes takes long. A replica prevents that
+//! during the pre-vote, which is not binding: it refuses a candidate while it knows of a better one. The better
+//! candidate has the longer log. If the logs are equal, it is the newer replica. A candidate has this priority only for
+//! a short time. So a candidate that cannot win, for example because no reply reaches it, does not block the others.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -34,7 +33,7 @@ impl From<&VoteRequest> for Candidate {
 /// The candidates that a replica has recently heard of, itself included.
 #[derive(Clone)]
 pub(super) struct RecentCandidates {
-    /// Each with the time of its first request.
+    /// The candidates, each with the time of its first request.
     known: Rc<RefCell<Vec<(Candidate, LocalInstant)>>>,
     /// How long a better candidate blocks others.
     priority: Duration,

@@ -73,7 +73,7 @@ impl RaftHandle {
     /// Checks that this leader can transfer its leadership to `to`.
     ///
     /// # Errors
-    /// Why it cannot. Nothing has changed.
+    /// The reason why it cannot. Nothing has changed.
     pub async fn check_transfer_target(&self, to: ReplicaId) -> Result<(), Refusal> {
         self.check_voter(to)?;
         if to == self.address.replica {
@@ -144,7 +144,8 @@ impl RaftHandle {
                 // The watch also fails when this replica has stopped: no reply will follow.
                 let has_changed =
                     matches!(C::timeout_at(deadline, watch.changed()).await, Ok(Ok(())));
-                // After a pause, replies can be ready together with the timer. They no longer show who can store an entry now.
+                // After a pause, replies can be ready together with the timer. They no longer show who can store an
+                // entry now.
                 if !has_changed || C::now() > deadline {
                     return Err(found);
                 }
@@ -214,7 +215,7 @@ impl RaftHandle {
         self.leads_a_quorum_despite(Duration::ZERO)
     }
 
-    /// The same for a replica whose node has just been paused. The `pause` does not count.
+    /// Like `leads_a_quorum`, for a replica whose node has just been paused. The `pause` does not count.
     pub(crate) fn leads_a_quorum_despite(&self, pause: Duration) -> bool {
         let metrics = self.raft.metrics();
         let metrics = metrics.borrow_watched();
@@ -228,8 +229,8 @@ impl RaftHandle {
         metrics.state == ServerState::Leader && has_quorum && transfer.is_none_or(is_recent)
     }
 
-    /// The other members that have not answered this leader within the shortest election timeout. A leader that has just
-    /// won or woken has not waited for so long.
+    /// The other members that have not answered this leader within the shortest election timeout. The list is empty for
+    /// a leader that won or woke more recently than that.
     pub fn silent(&self) -> Vec<ReplicaId> {
         let now = C::now();
         let timeout = Duration::from_millis(self.raft.config().election_timeout_min);

@@ -1,8 +1,8 @@
 //! An ordered map whose copies share their memory.
 //!
 //! A snapshot is a copy of a shard's state. Copying a map of a million keys takes so long that heartbeats would be
-//! late. This map keeps its pairs in chunks: a copy shares them all, and a write copies one. Each chunk knows the digest
-//! of its pairs, so a split does not have to read them all.
+//! late. This map keeps its pairs in chunks: a copy shares them all, and a write copies one. Each chunk knows the
+//! digest of its pairs, so a split does not have to read them all.
 
 use std::fmt;
 use std::hash::Hash;
@@ -114,11 +114,11 @@ impl<K: Ord + Copy + Hash, V: Copy + Hash> ChunkedMap<K, V> {
         }
     }
 
-    /// Inserts a new key. There was no value, so it returns none.
+    /// Inserts a new key. Always returns `None`, since the key had no value.
     fn insert_at(&mut self, place: usize, at: usize, pair: (K, V)) -> Option<V> {
         let chunk = Arc::make_mut(&mut self.chunks[place]);
         if chunk.pairs.len() == chunk.pairs.capacity() {
-            // By itself, it would double its size, also beyond the maximum.
+            // Left to itself, the vector would double its capacity, even beyond the maximum.
             let more = chunk.pairs.len().clamp(4, CHUNK_PAIRS_MAX / 8);
             chunk.pairs.reserve_exact(more.min(CHUNK_PAIRS_MAX - chunk.pairs.len()));
         }
@@ -206,7 +206,7 @@ impl<K: Ord + Copy + Hash, V: Copy + Hash> ChunkedMap<K, V> {
         self.digest = self.digest.wrapping_add(right.digest);
     }
 
-    /// The position of the chunk that has `key`, if the map has it: the last one that does not begin after it.
+    /// The index of the chunk that would hold `key`: the last one that does not begin after it.
     fn chunk_of(&self, key: &K) -> usize {
         self.chunks.partition_point(|chunk| chunk.pairs[0].0 <= *key).saturating_sub(1)
     }

@@ -65,7 +65,7 @@ impl Compaction {
         index < self.purge_goal.get()
     }
 
-    /// Keeps the log after the current snapshot for `follower`, `until` then at most.
+    /// Keeps the log after the current snapshot for `follower`, at most until the time `until`.
     pub(super) fn keep_log_for(&self, follower: ReplicaId, until: LocalInstant) {
         self.receivers.borrow_mut().insert(follower, until);
     }

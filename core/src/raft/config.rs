@@ -7,14 +7,17 @@ use openraft::{Config, SnapshotPolicy, StepDownPolicy};
 #[doc(hidden)]
 pub use crate::deprecated::config::*;
 
-/// Maximum number of entries that wait in a replica's apply loop. Beyond it, a follower only stores further
-/// entries, and a leader accepts no writes. So this is also the maximum number of clients that can write to a
-/// shard at the same time.
+/// Maximum number of entries that wait in a replica's apply loop. Beyond it, a follower only stores further entries,
+/// and a leader accepts no writes. So this is also the maximum number of clients that can write to a shard at the same
+/// time.
+///
+/// A follower with a stuck apply loop keeps storing entries and voting, because its shard may need its log.
+#[doc(hidden)]
 pub const UNAPPLIED_MAX: u64 = 1 << 14;
 
-/// Size of OpenRaft's queue to the apply loop, in commands. While it is full, OpenRaft answers no message. So it
-/// must never be, and [`UNAPPLIED_MAX`] bounds it instead: each entry adds at most one command. The rest is for
-/// entries that are no writes, of which a stuck leader appends a few a minute.
+/// Size of OpenRaft's queue to the apply loop, in commands. OpenRaft answers no message while the queue is full, so it
+/// must never fill up. [`UNAPPLIED_MAX`] ensures that, since each entry adds at most one command. The remaining
+/// capacity is for entries other than writes, of which a stuck leader appends a few a minute.
 const STATE_MACHINE_QUEUE: u64 = 1 << 20;
 
 /// OpenRaft's validated configuration, shared by all replicas.
@@ -27,7 +30,7 @@ pub struct RaftOptions {
     pub heartbeat_ms: u64,
     /// Shortest and longest election timeout.
     pub election_timeout_ms: (u64, u64),
-    /// Whether a replica asks if it could win before it starts an election.
+    /// Whether a replica holds a pre-vote before it starts an election.
     pub pre_vote: bool,
     /// A snapshot is taken after this many entries.
     pub snapshot_every: u64,
@@ -65,8 +68,8 @@ pub fn raft_config(options: &RaftOptions) -> Result<RaftConfig, String> {
         heartbeat_interval: options.heartbeat_ms,
         election_timeout_min,
         election_timeout_max,
-        // OpenRaft may drop a transfer after this time. The transport has its own timeouts, which grow with the snapshot
-        // and must end first.
+        // OpenRaft may drop a transfer after this time. The transport has its own timeouts, which grow with the
+        // snapshot and must end first.
         install_snapshot_timeout: 120_000,
         snapshot_policy: SnapshotPolicy::LogsSinceLast(options.snapshot_every),
         max_in_snapshot_log_to_keep: options.log_kept,

@@ -72,7 +72,8 @@ impl Merge {
         }
     }
 
-    /// The left shard's version after the fence. A left shard that reaches it never absorbs the right one in this attempt.
+    /// The left shard's version after the fence. A left shard that reaches it never absorbs the right one in this
+    /// attempt.
     pub(crate) fn fenced_version(&self) -> u64 {
         self.left_epoch.version + 1
     }
@@ -98,7 +99,7 @@ impl fmt::Display for Proposal {
 /// The result of applying an entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Applied {
-    /// A blank or a membership.
+    /// The entry is blank, or a membership change.
     Nothing,
     /// The write is done.
     Written {

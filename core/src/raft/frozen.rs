@@ -1,7 +1,11 @@
 //! Finds frozen replicas on a node's disk, whether they run or not.
 //!
-//! A replica takes a snapshot right before it applies a freeze, and none while it is frozen. So the snapshot has its final
-//! data, and the freeze is the next entry in its log.
+//! A replica takes a snapshot right before it applies a freeze, and none while it is frozen. So the snapshot has its
+//! final data, and the freeze is the next entry in its log.
+//!
+//! A node that misses the absorb keeps its frozen copy until its replica of the left shard has caught up, from the log
+//! or from a snapshot, or is removed. The page does not show that copy. If the copy is damaged, placement replaces the
+//! left shard's replica on that node.
 
 use super::entry::{Merge, Proposal};
 use super::rows;
@@ -40,8 +44,8 @@ pub(crate) fn is_needed(disk: &NodeDisk, replica: ReplicaId) -> bool {
     })
 }
 
-/// Whether `replica` is frozen, and `snapshot` shows that the left shard has absorbed it. A snapshot from before the split
-/// that created the replica covers its keys too, but has an older version.
+/// Whether `replica` is frozen, and `snapshot` shows that the left shard has absorbed it. A snapshot from before the
+/// split that created the replica covers its keys too, but has an older version.
 pub(crate) fn is_absorbed_by(disk: &NodeDisk, replica: ReplicaId, snapshot: &ShardState) -> bool {
     let is_later = |merge: Merge| {
         merge.left == snapshot.shard && snapshot.epoch.version >= merge.merged_version()

@@ -1,4 +1,4 @@
-//! A gate that tasks pass before each step of their work.
+//! A gate that pauses tasks between two steps of their work.
 
 use std::cell::{Cell, RefCell};
 use std::future::poll_fn;

@@ -48,7 +48,7 @@ pub struct RaftHandle {
     pub(super) prompt_replies: PromptReplies,
     /// When the replica's role last changed, by its node's clock; `None` before it has a role.
     pub(super) role_since: Rc<Cell<Option<LocalInstant>>>,
-    /// Since when a follower has had entries to store, and stored none.
+    /// Since when a follower has had entries to store without storing any.
     storing_since: Rc<Cell<Option<LocalInstant>>>,
     /// When the replica last started to transfer its leadership.
     pub(super) transfer_started: Rc<Cell<Option<LocalInstant>>>,
@@ -65,7 +65,7 @@ pub struct RaftParts<P> {
     pub transport: Transport<P>,
     /// Records events.
     pub trace: Trace,
-    /// Reports to the checkers what is in no event.
+    /// Reports facts to the checkers that no event contains.
     pub probe: Probe,
     /// Reports to the node.
     pub notify: NotifyNode,
@@ -231,8 +231,8 @@ impl RaftHandle {
         if has_entries {
             self.storing_since.set(None);
         } else if self.storing_since.get().is_some_and(|since| C::now() - since > interval) {
-            // OpenRaft answers heartbeats although the disk is stuck. A leader that needs this replica for its quorum would
-            // then never step down, even if other replicas could commit without it.
+            // OpenRaft answers heartbeats although the disk is stuck. A leader that needs this replica for its quorum
+            // would then never step down, even if other replicas could commit without it.
             self.log.wait_until_durable().await;
         }
         result
@@ -250,7 +250,7 @@ impl RaftHandle {
         Ok((done.log_id.leader_id.term, done.data))
     }
 
-    /// Waits until a read of this leader's applied state is linearizable. Returns what proves that.
+    /// Waits until a read of this leader's applied state is linearizable. Returns the proof.
     pub async fn read_barrier(
         &self,
         policy: ReadPolicy,
@@ -290,8 +290,8 @@ impl RaftHandle {
         &self,
         policy: ReadPolicy,
     ) -> Result<(Linearizer<C>, ProofKind), ReadError> {
-        // A leader that is no longer a voter cannot rely on its lease. During an upgrade, the only remaining voter may run an
-        // older OpenRaft, which ignores the lease and elects itself at once (docs/findings/only-voter.md).
+        // A leader that is no longer a voter cannot rely on its lease. During an upgrade, the only remaining voter may
+        // run an older OpenRaft, which ignores the lease and elects itself at once (docs/findings/only-voter.md).
         let is_voter = || votes(&self.newest_membership(), self.address.replica);
         if policy == ReadPolicy::Lease && is_voter() {
             match self.raft.get_read_linearizer(openraft::ReadPolicy::LeaseRead).await {

@@ -35,7 +35,7 @@ pub struct RaftMessage {
     pub rpc: Rpc,
 }
 
-/// The sender of a message, and how new the membership is that it has applied.
+/// The sender of a message, and the version of the membership that it has applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sender {
     /// The sending replica.
@@ -51,7 +51,7 @@ pub enum Rpc {
     Append(AppendEntriesRequest<C>),
     /// Vote for the sender in this term.
     Vote(VoteRequest),
-    /// Say whether you would vote for the sender. The answer binds nobody.
+    /// Say whether you would vote for the sender. The answer is not binding.
     PreVote(VoteRequest),
     /// Say whether you need a snapshot, and have room for it.
     Offer {
@@ -79,7 +79,7 @@ pub enum Rpc {
     Ping,
     /// A slow leader asks a follower whether it reaches a quorum promptly, and is healthy.
     SpeedCheck,
-    /// A follower asks its leader for the leadership. There is no answer.
+    /// A follower asks its leader for the leadership. The leader sends no reply.
     RequestTransfer,
 }
 
@@ -144,7 +144,7 @@ impl RaftMessage {
         HEADER_BYTES + self.rpc.bytes()
     }
 
-    /// A short text of its content, for people.
+    /// A short, human-readable description of its content.
     pub fn summary(&self) -> String {
         let index = |id: &Option<super::types::LogId>| id.map_or(0, |id| id.index);
         match &self.rpc {
@@ -216,7 +216,7 @@ impl Rpc {
         }
     }
 
-    /// What a positive answer promises; `None` if nothing that must be durable.
+    /// The promise that a positive reply makes; `None` if it promises nothing that must be durable.
     pub fn asks_to_promise(&self) -> Option<Promise> {
         match self {
             Self::Append(r) => {
@@ -302,7 +302,7 @@ impl RaftReply {
         }
     }
 
-    /// A short text of its content, for people.
+    /// A short, human-readable description of its content.
     pub fn summary(&self) -> String {
         match self {
             Self::Append(AppendEntriesResponse::Conflict) => {

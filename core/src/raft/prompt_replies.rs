@@ -1,6 +1,6 @@
-//! Notes when each follower last answered its leader promptly.
+//! Records when each follower last answered its leader promptly.
 //!
-//! OpenRaft only tells whether a follower answers. On a slow link it does, but too late for clients.
+//! OpenRaft only reports whether a follower answers. On a slow link it does, but too late for clients.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -14,7 +14,7 @@ use super::message::C;
 use crate::id::ReplicaId;
 use crate::runtime::LocalInstant;
 
-/// The followers that have answered promptly of late.
+/// The followers that have recently answered promptly.
 #[derive(Clone)]
 pub(super) struct PromptReplies {
     last: Rc<RefCell<LiteMap<ReplicaId, LocalInstant>>>,
@@ -30,7 +30,7 @@ impl PromptReplies {
         Self { last: Rc::default(), round_trip_max, memory }
     }
 
-    /// Records that `follower` has now answered a request that was `sent` then.
+    /// Records that `follower` has just answered a request that was sent at the time `sent`.
     pub(super) fn record(&self, follower: ReplicaId, sent: LocalInstant) {
         let now = C::now();
         if now - sent <= self.round_trip_max {
@@ -41,12 +41,12 @@ impl PromptReplies {
         }
     }
 
-    /// Whether `follower` has given a prompt reply `since` then.
+    /// Whether `follower` has given a prompt reply since the time `since`.
     pub(super) fn was_prompt(&self, follower: ReplicaId, since: LocalInstant) -> bool {
         self.last.borrow().get(&follower).is_some_and(|at| *at >= since)
     }
 
-    /// Whether `follower` has given no prompt reply of late to a replica that has led `since` then.
+    /// Whether `follower` has given no prompt reply recently. `since` is when this replica became leader.
     pub(super) fn is_slow(&self, follower: ReplicaId, since: Option<LocalInstant>) -> bool {
         let last = self.last.borrow().get(&follower).copied().max(since);
         last.is_some_and(|at| C::now() - at > self.memory)

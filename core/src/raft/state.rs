@@ -20,9 +20,8 @@ use super::types::{Membership, ReplicaNode};
 #[doc(hidden)]
 pub use crate::deprecated::state::*;
 
-/// Maximum number of clients that a shard remembers. If there are more, it forgets the one with the smallest
-/// id. It then refuses the writes of all clients with smaller ids than it remembers: one of them may be a
-/// retry.
+/// Maximum number of client sessions that a shard keeps. Beyond it, the shard evicts the session with the smallest id.
+/// It then refuses the writes of all clients with smaller ids than it remembers, because such a write may be a retry.
 pub const SESSIONS_MAX: usize = 1 << 16;
 
 /// One shard's state at one log index. Cheap to clone: data and sessions are shared until one side
@@ -72,7 +71,7 @@ pub struct ShardState {
 /// Keys and their values.
 pub type Pairs = ChunkedMap<Key, Value>;
 
-/// A value, and which write put it there.
+/// A value, and the write that set it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Value {
     /// The written value.
@@ -304,7 +303,7 @@ mod tests {
         Write { client: ClientId(1), serial, key: Key(key), change, version }
     }
 
-    /// Took effect, or did so before, at that index.
+    /// The result of a write that took effect at `index`, now or earlier.
     fn done(index: u64, fresh: bool) -> Applied {
         Applied::Written { index, answer: WriteAnswer::Done, fresh }
     }

@@ -54,7 +54,7 @@ impl<P: Carrier> Transport<P> {
         Self { network, from, slow_round_trip: Duration::MAX }
     }
 
-    /// Takes a follower for slow if it needs more than `slow_round_trip` to answer.
+    /// Treats a follower as slow if it needs more than `slow_round_trip` to answer.
     pub(crate) fn with_slow_round_trip(self, slow_round_trip: Duration) -> Self {
         Self { slow_round_trip, ..self }
     }
@@ -77,7 +77,7 @@ impl<P: Carrier> Transport<P> {
     }
 }
 
-/// Makes the connections of one replica.
+/// Creates the connections of one replica.
 pub struct ReplicaTransport<P> {
     transport: Transport<P>,
     shard: ShardId,
@@ -103,17 +103,17 @@ impl<P: Carrier> RaftNetworkFactory<C> for ReplicaTransport<P> {
     }
 }
 
-/// An append with entries times out after this many times the timeout of a heartbeat: about the shortest
-/// election timeout. The factor doubles after each timeout, because a disk may be slower still, and entries
-/// that are sent again only queue up in front of it. It halves when a quarter of the time was enough.
+/// The smallest timeout of an append with entries, as a multiple of a heartbeat's timeout: about the shortest election
+/// timeout. The factor doubles after each timeout, because the disk may be slower still, and entries that are sent
+/// again only add to its queue. The factor halves when a quarter of the time was enough.
 const TIMEOUT_FACTOR_MIN: u32 = 4;
 const TIMEOUT_FACTOR_MAX: u32 = 16;
 
 /// The timeout of a snapshot's offer, and of an empty snapshot.
 const SNAPSHOT_TIMEOUT_MIN: Duration = Duration::from_millis(1_500);
 
-/// A snapshot must arrive at least this fast: half as fast as over a link of 20 Mbit/s. With a fixed timeout, a large one
-/// would be sent again and again.
+/// A snapshot must arrive at least this fast: half as fast as over a link of 20 Mbit/s. With a fixed timeout, a large
+/// one would be sent again and again.
 const SNAPSHOT_BYTES_PER_SECOND_MIN: u64 = 1 << 20;
 
 /// How long a leader keeps its log for a follower that has accepted a snapshot. The largest one takes that long at the

@@ -1,4 +1,6 @@
-//! OpenRaft's type configuration, aliases for OpenRaft's types, and the rows on a node's disk.
+//! The types of a node's disk.
+
+// This file also has OpenRaft's type configuration, aliases for OpenRaft's types, and the rows on the disk.
 
 use std::marker::PhantomData;
 use std::sync::Arc;
@@ -18,6 +20,7 @@ use crate::key::Epoch;
 /// OpenRaft's type configuration on the runtime `R`. OpenRaft's "node id" is a [`ReplicaId`], which is never
 /// reused: a reused id could vote twice.
 #[derive_where(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[doc(hidden)]
 pub struct Types<R>(PhantomData<fn() -> R>);
 
 impl<R: AsyncRuntime> RaftTypeConfig for Types<R> {
@@ -47,36 +50,47 @@ impl<R: AsyncRuntime> RaftTypeConfig for Types<R> {
 
 /// The node of a replica.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[doc(hidden)]
 pub struct ReplicaNode {
     /// The node that holds the replica.
     pub node: NodeId,
 }
 
 /// A vote: term and candidate, and whether the candidate has won.
+#[doc(hidden)]
 pub type Vote = openraft::impls::Vote<LeaderId<u64, ReplicaId>>;
 /// A term and an index.
+#[doc(hidden)]
 pub type LogId = openraft::impls::LogId<CommittedLeaderId<u64>>;
 /// The payload of a log entry.
+#[doc(hidden)]
 pub type EntryPayload = openraft::EntryPayload<Proposal, Membership>;
 /// A log entry.
+#[doc(hidden)]
 pub type Entry = openraft::Entry<CommittedLeaderId<u64>, EntryPayload>;
 /// A membership: one set of voters, or two while joint, and the nodes of all members.
+#[doc(hidden)]
 pub type Membership = openraft::Membership<ReplicaId, ReplicaNode>;
 /// A membership with the log id of its entry.
+#[doc(hidden)]
 pub type StoredMembership = openraft::StoredMembership<CommittedLeaderId<u64>, Membership>;
 /// The last log id and membership in a snapshot.
+#[doc(hidden)]
 pub type SnapshotMeta = openraft::SnapshotMeta<CommittedLeaderId<u64>, Membership>;
 /// A snapshot in memory.
+#[doc(hidden)]
 pub type Snapshot = openraft::Snapshot<CommittedLeaderId<u64>, Membership, Arc<ShardState>>;
 
 /// A term and an index as a [`LogId`].
 #[must_use]
+#[doc(hidden)]
 pub fn log_id(term: u64, index: u64) -> LogId {
     LogId { leader_id: CommittedLeaderId::new(term), index }
 }
 
 /// The key of a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[doc(hidden)]
 pub struct RowKey {
     /// The replica that it belongs to.
     pub replica: ReplicaId,
@@ -86,6 +100,7 @@ pub struct RowKey {
 
 /// The kinds of rows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[doc(hidden)]
 pub enum Part {
     /// The node's catalog record of the replica.
     Record,
@@ -107,6 +122,7 @@ pub enum Part {
 
 /// The content of a row.
 #[derive(Clone, Debug, Serialize, Deserialize)]
+#[doc(hidden)]
 pub enum Row {
     /// A replica's record in the node's catalog.
     Record(Record),
@@ -125,6 +141,7 @@ pub enum Row {
 
 /// A replica in the node's catalog.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[doc(hidden)]
 pub struct Record {
     /// The replica's shard.
     pub shard: ShardId,
@@ -134,6 +151,7 @@ pub struct Record {
 
 /// Whether a replica is live.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[doc(hidden)]
 pub enum RecordState {
     /// The replica is live. It may be uninitialized.
     Live,
@@ -147,6 +165,7 @@ pub enum RecordState {
 
 /// A snapshot on disk.
 #[derive(Clone, Debug, Serialize, Deserialize)]
+#[doc(hidden)]
 pub struct StoredSnapshot {
     /// The last log id and membership that it covers.
     pub meta: SnapshotMeta,
@@ -160,6 +179,7 @@ pub type NodeDisk = Disk<RowKey, Row>;
 pub type NodeBatch = Batch<RowKey, Row>;
 
 /// The keys of a replica's rows.
+#[doc(hidden)]
 pub trait ReplicaRows: Copy {
     /// The key of one row.
     fn row(self, part: Part) -> RowKey;

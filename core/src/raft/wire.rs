@@ -1,6 +1,7 @@
-//! The request for a vote and the answer to an append, as replicas send them.
+//! The wire format of a vote request and of the reply to an append.
 //!
-//! OpenRaft's own types for these differ between its versions. These stay the same, so a cluster can be upgraded node by node.
+//! OpenRaft's own types for these differ between its versions. These stay the same, so a cluster can be upgraded node
+//! by node.
 
 use openraft::AsyncRuntime;
 use openraft::raft::{AppendError, AppendResult};
@@ -15,7 +16,7 @@ pub struct VoteRequest {
     pub vote: Vote,
     /// The candidate's last entry.
     pub last_log_id: Option<LogId>,
-    /// Whether the leader of the term before has asked the candidate to take over.
+    /// Whether the previous term's leader has asked the candidate to take over.
     pub leadership_transfer: bool,
 }
 
@@ -27,8 +28,8 @@ impl<R: AsyncRuntime> From<openraft::raft::VoteRequest<Types<R>>> for VoteReques
 }
 
 impl VoteRequest {
-    /// The request for the raft of a voter whose vote is `own`. A transfer ends only the lease of the leader that has asked
-    /// for it. A term has one leader, so the term identifies it.
+    /// The request for the raft of a voter whose vote is `own`. A transfer ends only the lease of the leader that has
+    /// asked for it. A term has one leader, so the term identifies it.
     pub(super) fn for_voter<R: AsyncRuntime>(
         self,
         own: Option<Vote>,
@@ -49,7 +50,8 @@ pub enum AppendEntriesResponse {
     /// The entries up to this one are durable.
     PartialSuccess(Option<LogId>),
     /// The log lacks the entry before the first one. OpenRaft's optional conflict hint is not sent, because the frames
-    /// have no field for it. The leader finds the last common entry by a binary search, which takes a few more round trips.
+    /// have no field for it. The leader finds the last common entry by a binary search, which takes a few more round
+    /// trips.
     Conflict,
     /// The replica knows of a newer leader or candidate.
     HigherVote(Vote),

@@ -1,5 +1,9 @@
-//! Transfers of leadership that placement does not order from the leader: a leader that is stuck or slow hands
-//! over by itself, and a follower asks a leader that placement cannot reach.
+//! Leadership transfers that placement does not order from the leader.
+//!
+//! * A leader whose disk or apply loop is stuck hands over to a healthy follower.
+//! * A leader with slow links hands over if a follower measures that it reaches a quorum faster. The leader then has an
+//!   election timeout for the transfer before it must step down.
+//! * If placement cannot reach a leader, it tells a follower to ask for the leadership (`placement/unreachable.rs`).
 
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -52,7 +56,7 @@ impl Replica {
         }
     }
 
-    /// Looks for a faster leader if no quorum has answered this one promptly of late, at most once in an election
+    /// Looks for a faster leader if no quorum has recently answered this one promptly, at most once in an election
     /// timeout.
     pub(crate) fn hand_over_if_slow(&self) {
         plant!(SlowLeaderStays => return);
@@ -66,7 +70,7 @@ impl Replica {
         }
     }
 
-    /// Both sides measure. Otherwise the leadership would go round for ever if all links were slow.
+    /// Both sides measure. Otherwise the leadership would circulate for ever if all links were slow.
     async fn hand_over_to_faster(self, raft: RaftHandle) {
         let context = &self.0.context;
         if self.reaches_quorum(&raft, context.timeouts.slow_round_trip(&context.raft)).await {
@@ -86,8 +90,8 @@ impl Replica {
         }
     }
 
-    /// Whether this slow leader has just found a faster one, or has had no time to look for one. If it stepped down now,
-    /// it could win the next election again.
+    /// Whether this slow leader has just found a faster one, or has had no time to look for one. If it stepped down
+    /// now, it could win the next election again.
     pub(crate) fn may_hand_over_soon(&self) -> bool {
         self.0.context.runtime.now() < self.0.hands_over_until.get()
             || self.raft().is_some_and(|raft| raft.is_new_slow_leader())

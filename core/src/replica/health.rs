@@ -1,6 +1,8 @@
 //! Health checks: whether a replica stores entries, applies them and answers.
 //!
-//! Heartbeats do not show that. A replica with a stuck disk or a stuck apply loop still answers them.
+//! Heartbeats do not show that. A replica with a stuck apply loop still answers them, and so does one with a stuck disk
+//! until it gets entries. So before a step that needs a quorum or a new leader, the shard's leader sends a health
+//! check. A replica answers it after it has flushed its disk and could apply an entry.
 
 use std::cell::Cell;
 use std::time::Duration;
@@ -43,14 +45,14 @@ impl Replica {
         self.0.apply_stall.stalled_for(progress, self.0.context.runtime.now())
     }
 
-    /// Whether this replica stores and applies entries, and can tell within `timeout`.
+    /// Whether this replica shows within `timeout` that it can store and apply entries.
     pub(super) async fn is_healthy_here(&self, raft: &RaftHandle, timeout: Duration) -> bool {
         let timer = std::pin::pin!(self.0.context.runtime.sleep(timeout));
         let check = std::pin::pin!(raft.wait_until_healthy());
         matches!(select(check, timer).await, Either::Left(_))
     }
 
-    /// Whether `member` passes `check`, and says so within `timeout`. This replica sends itself no message.
+    /// Whether `member` confirms within `timeout` that it passes `check`. This replica checks itself without a message.
     async fn passes(
         &self,
         raft: &RaftHandle,
@@ -71,8 +73,8 @@ impl Replica {
         matches!(answer, Ok(Message::RaftReply(RaftReply::Healthy)))
     }
 
-    /// Checks all `members` at once, until those that have passed are `enough`, or until all have answered or timed out.
-    /// Returns those that have passed.
+    /// Checks all `members` at once, until those that have passed are `enough`, or until all have answered or timed
+    /// out. Returns those that have passed.
     pub(super) async fn check_members(
         &self,
         raft: &RaftHandle,
@@ -108,7 +110,7 @@ impl Replica {
             |passed: &[ReplicaId]| has_quorum(membership.membership(), |r| passed.contains(&r));
         let voters = raft.machine().descriptor().into_iter().flat_map(|shard| shard.members);
         let voters: Vec<Member> = voters.filter(|member| member.voter).collect();
-        // Pings are over soon, and a reply for which nobody waits would show as a dropped message.
+        // Pings end quickly, and a reply that no caller awaits would show as a dropped message.
         let waits_for_all = matches!(check, Rpc::Ping);
         let is_enough = |passed: &[ReplicaId]| !waits_for_all && is_quorum(passed);
         let passed = self.check_members(raft, &voters, (check, timeout), &is_enough).await;

@@ -16,7 +16,7 @@ impl Replica {
         self.raft()?.machine().frozen()
     }
 
-    /// How long the replica has been frozen, counted from the first call that found it so.
+    /// How long the replica has been frozen, counted from the first call that found it frozen.
     pub(crate) fn frozen_for(&self) -> Duration {
         let version = self.frozen().map(|merge| merge.right_epoch.version);
         self.0.freeze.stalled_for(version, self.0.context.runtime.now())

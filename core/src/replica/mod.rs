@@ -1,7 +1,8 @@
 //! A replica: one shard's raft on one node (TiKV: `Peer`).
 //!
-//! A replica answers raft messages, serves reads and writes, and sleeps while it has nothing to do. It knows
-//! only its own shard. Its node creates it, routes messages to it and destroys it.
+//! A replica answers raft messages, serves reads and writes, changes its membership, and sleeps while it is idle. It
+//! knows only its own shard. Its node creates it, routes messages to it and destroys it, so a host sees only its
+//! [`ReplicaStatus`].
 
 mod faults;
 mod hand_over;
@@ -22,10 +23,13 @@ use std::rc::Rc;
 
 use litemap::LiteMap;
 
+#[doc(hidden)]
 pub use faults::FaultError;
 pub(crate) use health::StallDetector;
+#[doc(inline)]
 pub use shardscope_runtime::status::ReplicaStatus;
 pub(crate) use sleep::SleepState;
+#[doc(hidden)]
 pub use status::{LogTail, stored_status};
 pub(crate) use wake::WakeReason;
 
@@ -48,6 +52,7 @@ use crate::timeouts::Timeouts;
 use crate::trace::Trace;
 
 /// Maximum number of messages that wait while a replica starts. Its peers send fewer in that time.
+#[doc(hidden)]
 pub const WAITING_MAX: usize = 64;
 
 /// What a node shares with its replicas.
@@ -121,7 +126,7 @@ struct ReplicaState {
     freeze: StallDetector,
     /// When a slow leader may next look for a faster one.
     next_speed_check: Cell<Time>,
-    /// Until when a slow leader that has found a faster one may take for the transfer.
+    /// The deadline for the transfer after a slow leader has found a faster one.
     hands_over_until: Cell<Time>,
 }
 
@@ -359,8 +364,8 @@ impl Replica {
         Some((raft.machine().descriptor()?, raft.status().term))
     }
 
-    /// For a leader: the nodes of the members that have not answered it for an election timeout, or only slowly.
-    /// A leader that is slow itself blames no member for that.
+    /// For a leader: the nodes of the members that have not answered it for an election timeout, or only slowly. A
+    /// leader that is slow itself reports no member as slow.
     pub(crate) fn silent_nodes(&self, descriptor: &Descriptor) -> Vec<NodeId> {
         let Some(raft) = self.raft() else { return Vec::new() };
         let (silent, is_fast) = (raft.silent(), !raft.is_slow_leader());

@@ -74,7 +74,8 @@ impl Replica {
                 OrderReply::Unknown("no quorum has stored the change yet".into())
             }
             Err(WriteError::Unknown(why) | WriteError::Refused(why)) => OrderReply::Unknown(why),
-            // The replica gave up its leadership during a check, so the check failed for that reason and not because of other nodes.
+            // The replica gave up its leadership during a check, so the check failed for that reason and not because of
+            // other nodes.
             Err(WriteError::Harmful(_)) if now.term != term || raft.is_transferring() => {
                 OrderReply::NotLeader(None)
             }

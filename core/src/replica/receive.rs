@@ -9,8 +9,8 @@ use crate::raft::message::{RaftMessage, RaftReply, Rpc};
 use crate::traffic::MessageKind;
 
 impl Replica {
-    /// Returns the message if the replica can answer it now. Until the replica has started, it keeps the
-    /// message. A request for a vote that its lease forbids is refused.
+    /// Returns the message if the replica can answer it now. Until the replica has started, it queues the message. It
+    /// refuses a vote request that its lease forbids.
     pub(crate) fn accept(&self, envelope: Envelope<Message>) -> Option<Envelope<Message>> {
         let Message::Raft(RaftMessage { rpc, .. }) = &envelope.payload else { return None };
         if matches!(rpc, Rpc::Append(_) | Rpc::Snapshot { .. }) {

@@ -17,11 +17,10 @@ use crate::raft::{RaftHandle, ReadError, WriteError};
 use crate::traffic::Endpoint;
 
 impl Replica {
-    /// Proposes a write, and waits until it is committed and applied on this replica. Returns the answer and
-    /// what proves it.
+    /// Proposes a write, and waits until it is committed and applied on this replica. Returns the answer and its proof.
     ///
     /// # Errors
-    /// The reply for the client, if the write may not be done.
+    /// The reply for the client, if the write is not known to be applied.
     pub(crate) async fn write(&self, write: Write) -> Result<(WriteAnswer, ReplyProof), Reply> {
         let raft = self.raft().ok_or(Reply::ShardNotFound)?;
         plant!(WriteAnsweredBeforeCommit => {
@@ -54,7 +53,7 @@ impl Replica {
         }
     }
 
-    /// Waits until a read of the applied state is linearizable. Returns what proves that.
+    /// Waits until a read of the applied state is linearizable. Returns the proof.
     ///
     /// # Errors
     /// The reply for the client.
@@ -129,8 +128,8 @@ impl Replica {
         member_node(&raft, self.leader(&raft)?)
     }
 
-    /// The node of the leader, if this replica follows it and has no better reply to `request`. It has one if it may serve the
-    /// read, has applied the write already, or knows another epoch.
+    /// The node of the leader, if this replica follows it and has no better reply to `request`. It has one if it may
+    /// serve the read, has applied the write already, or knows another epoch.
     pub(crate) fn redirection(&self, request: &Request) -> Option<NodeId> {
         let (version, needs_leader) = match request {
             Request::Write(write) => {
@@ -166,7 +165,7 @@ impl Replica {
         }
     }
 
-    /// What proves an answer of this replica in its current term.
+    /// The proof for an answer of this replica in its current term.
     fn proof(&self, raft: &RaftHandle, kind: ProofKind) -> ReplyProof {
         ReplyProof { replica: self.0.address.replica, term: raft.status().term, kind }
     }

@@ -28,10 +28,10 @@ pub(crate) struct SleepState {
 }
 
 impl SleepState {
-    /// The state of a replica that starts asleep. Only replicas of a new cluster do: their shard has an elected
-    /// leader, and nothing is written yet. `None` for every other replica.
+    /// The state of a replica that starts asleep; `None` for every other replica. Only replicas of a new cluster start
+    /// asleep: their shard has an elected leader, and nothing is written yet.
     ///
-    /// After a restart nothing starts asleep: the node does not know what its shards have done meanwhile.
+    /// After a restart nothing starts asleep, because the node does not know what happened in its shards meanwhile.
     pub(crate) fn unused(address: ReplicaAddress, disk: &NodeDisk) -> Option<Self> {
         let log = LogStore::new(disk.clone(), address.replica);
         let vote = log.vote().filter(|vote| vote.committed)?;

@@ -76,7 +76,7 @@ impl Replica {
             Some(raft) => raft.machine().state(|s| s.data.len() as u64),
             None => slept.as_ref().map(|slept| slept.keys),
         };
-        // While a raft waits for its disk, its metrics stand still, and its state machine goes on.
+        // While a raft waits for its disk, its metrics are not updated, but its state machine keeps applying entries.
         let applied = raft.as_ref().map_or(0, |raft| raft.machine().applied_index());
         let with_applied = |status: RaftStatus| RaftStatus {
             last_log: status.last_log.max(applied),
@@ -106,7 +106,8 @@ impl Replica {
         }
     }
 
-    /// Whether a snapshot waits for a stuck apply loop. OpenRaft installs it only after the entries that are committed already.
+    /// Whether a snapshot waits for a stuck apply loop. OpenRaft installs it only after the entries that are committed
+    /// already.
     pub(crate) fn has_stuck_snapshot(&self) -> bool {
         !self.0.installing.borrow().is_empty()
             && self.raft().is_some_and(|raft| {

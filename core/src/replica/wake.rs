@@ -1,7 +1,7 @@
 //! Wakes a replica: starts it from its disk, and keeps the lease that it granted.
 //!
-//! OpenRaft lets no raft start as a leader. So a leader that wakes campaigns in the next term, and its followers vote for it
-//! despite their leases. Requests wait meanwhile.
+//! OpenRaft cannot start a raft as a leader. So a leader that wakes campaigns in the next term, and its followers vote
+//! for it despite their leases. Requests wait meanwhile.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -106,8 +106,8 @@ impl Replica {
         rpc.challenges_leader() && rpc.candidate() != leader && self.lease_left().is_some()
     }
 
-    /// Whether a follower that wakes has missed two heartbeats of its leader's node. OpenRaft would grant that leader a whole
-    /// new lease, and so delay the election of its successor.
+    /// Whether a follower that wakes has missed two heartbeats of its leader's node. OpenRaft would grant that leader a
+    /// whole new lease, and so delay the election of its successor.
     pub(super) fn wakes_without_leader(&self) -> bool {
         let raft = &self.0.context.raft;
         let fresh = raft.election_timeout_max.saturating_sub(2 * raft.heartbeat_interval);
@@ -149,8 +149,8 @@ impl Replica {
         None
     }
 
-    /// Waits until a replica that wakes has started, and has ended its election if it `campaigns`, at most for the time that a request
-    /// may take. Returns the messages that were held meanwhile.
+    /// Waits until a replica that wakes has started, and has ended its election if it `campaigns`, at most for the time
+    /// that a request may take. Returns the messages that were held meanwhile.
     pub(crate) async fn finish_waking(&self, campaigns: bool) -> Vec<Envelope<Message>> {
         if let Some(raft) = self.raft().filter(|_| self.0.held.borrow().is_some()) {
             let timeout = self.0.context.timeouts.serve;

@@ -50,8 +50,8 @@ impl Route {
         self.descriptor.members.iter().filter(|m| m.voter).map(|m| m.node)
     }
 
-    /// Whether there were as many failed attempts as there are voters. Then all members may have
-    /// changed, and the client must look the shard up again.
+    /// Whether as many attempts have failed as the shard has voters. Then all members may have changed, and the client
+    /// must look the shard up again.
     pub fn is_exhausted(&self) -> bool {
         self.failed_attempts >= self.voters().count()
     }

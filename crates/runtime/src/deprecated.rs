@@ -34,6 +34,7 @@ impl<P: Payload> SimulatedWire<P> {
     }
 }
 
+#[doc(hidden)]
 impl<P> Dispatcher<P> {
     #[deprecated(note = "renamed to `deliver_remote`")]
     pub fn bring(&self, now: Time, envelope: Envelope<P>) -> Result<(), DropReason> {
@@ -41,6 +42,7 @@ impl<P> Dispatcher<P> {
     }
 }
 
+#[doc(hidden)]
 impl<P> Envelope<P> {
     #[deprecated(note = "renamed to `matches`")]
     pub fn is_of(&self, traffic: &Traffic) -> bool
@@ -51,6 +53,7 @@ impl<P> Envelope<P> {
     }
 }
 
+#[doc(hidden)]
 impl<P: Payload> Network<P> {
     #[deprecated(note = "renamed to `set_first_call_id`")]
     pub fn number_calls_from(&self, first: CallId) {
@@ -58,6 +61,7 @@ impl<P: Payload> Network<P> {
     }
 }
 
+#[doc(hidden)]
 impl<P> Recipient<P> {
     #[deprecated(note = "renamed to `deliver`")]
     pub fn hand(self, envelope: Envelope<P>) {
@@ -72,6 +76,7 @@ impl ReplyTo {
     }
 }
 
+#[doc(hidden)]
 impl Probe {
     #[deprecated(note = "renamed to `attached_to`")]
     pub fn beside(trace: &Trace) -> Self {
@@ -91,6 +96,7 @@ impl ProofKind {
     pub const Outcome: Self = Self::RetriedWrite;
 }
 
+#[doc(hidden)]
 impl Owner {
     #[deprecated(note = "renamed to `current`")]
     pub fn running() -> Self {
@@ -98,6 +104,7 @@ impl Owner {
     }
 }
 
+#[doc(hidden)]
 impl Runtime {
     #[deprecated(note = "renamed to `with_clock`")]
     pub fn by(clock: Box<dyn Clock>, seed: u64) -> Self {
@@ -137,10 +144,13 @@ pub mod insertion_sort {
 
 pub(crate) mod network {
     #[deprecated(note = "renamed to `Dispatcher`")]
+    #[doc(hidden)]
     pub type Arrivals<P> = crate::network::Dispatcher<P>;
     #[deprecated(note = "renamed to `RequestHandler`")]
+    #[doc(hidden)]
     pub type Port<P> = crate::network::RequestHandler<P>;
     #[deprecated(note = "renamed to `ReplyTo`")]
+    #[doc(hidden)]
     pub type Route = crate::network::ReplyTo;
 }
 
@@ -149,12 +159,16 @@ pub(crate) mod probe {
     use crate::probe::{RowFact, created_replicas};
 
     #[deprecated(note = "renamed to `ProofKind`")]
+    #[doc(hidden)]
     pub type Basis = crate::probe::ProofKind;
     #[deprecated(note = "renamed to `ReplyProof`")]
+    #[doc(hidden)]
     pub type Grounds = crate::probe::ReplyProof;
     #[deprecated(note = "renamed to `StateContents`")]
+    #[doc(hidden)]
     pub type Holds = crate::probe::StateContents;
     #[deprecated(note = "renamed to `created_replicas`")]
+    #[doc(hidden)]
     pub fn births(rows: &[RowFact]) -> Vec<(ReplicaId, ShardId)> {
         created_replicas(rows)
     }

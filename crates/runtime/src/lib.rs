@@ -28,5 +28,4 @@ pub mod wire;
 
 #[doc(hidden)]
 pub use deprecated::insertion_sort;
-#[doc(hidden)]
 pub use shardscope_types::{event, id, key, operation, status, time_text, trace, traffic};

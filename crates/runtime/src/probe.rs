@@ -1,9 +1,9 @@
-//! Facts for the checkers that are not events: rows on disks, promises between replicas, replies to clients.
+//! Collects facts for the checkers that are not events, such as rows on disks and promises between replicas.
 //!
-//! Every part of the cluster has a [`Probe`] beside its `Trace`. The checkers see facts and events together,
-//! in the order in which they happened. Facts are in no digest and no recording, and nothing in the cluster
-//! depends on them: a run is the same with a probe and without. By default a probe is off, and no fact is
-//! even created.
+//! A host passes `Probe::default()`, which is off and creates no fact.
+//!
+//! The checkers see facts and events together, in the order in which they happened. Facts are in no digest and no
+//! recording, and nothing in the cluster depends on them, so a run is the same with or without a probe.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -17,7 +17,7 @@ use crate::trace::Trace;
 #[doc(hidden)]
 pub use crate::deprecated::probe::*;
 
-/// Collects the facts of one run: a handle, cheap to clone. The default is off.
+/// A handle that collects the facts of one run; cheap to clone. The default is off.
 #[derive(Clone, Default)]
 pub struct Probe(Option<Rc<Listener>>);
 
@@ -27,20 +27,24 @@ struct Listener {
 }
 
 /// A fact, and how many events there were before it.
+#[doc(hidden)]
 pub type Timed = (u64, Fact);
 
 impl Probe {
     /// A probe that is on. Its facts are ordered among the events of `trace`.
+    #[doc(hidden)]
     pub fn attached_to(trace: &Trace) -> Self {
         Self(Some(Rc::new(Listener { trace: trace.clone(), facts: RefCell::default() })))
     }
 
-    /// Whether it is on.
+    /// Whether the probe is on.
+    #[doc(hidden)]
     pub fn is_on(&self) -> bool {
         self.0.is_some()
     }
 
     /// Records a fact, if the probe is on.
+    #[doc(hidden)]
     pub fn record(&self, fact: impl FnOnce() -> Fact) {
         if let Some(listener) = &self.0 {
             let fact = fact();
@@ -49,6 +53,7 @@ impl Probe {
     }
 
     /// Swaps the collected facts, in order, with the empty list `facts`.
+    #[doc(hidden)]
     pub fn take(&self, facts: &mut Vec<Timed>) {
         if let Some(listener) = &self.0 {
             std::mem::swap(&mut *listener.facts.borrow_mut(), facts);
@@ -58,6 +63,7 @@ impl Probe {
 
 /// Something that the checkers must know and that is not an event.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub enum Fact {
     /// A node wrote a batch of rows to its disk. It is not durable yet.
     Written {
@@ -98,7 +104,7 @@ pub enum Fact {
     ReplySent {
         /// The replica that answers.
         address: ReplicaAddress,
-        /// The promise. What it says must be durable by now.
+        /// The promise. What it claims must be durable by now.
         promise: Promise,
     },
     /// A node starts from its disk.
@@ -159,6 +165,7 @@ pub enum Fact {
 
 /// The state of the whole cluster at a moment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[doc(hidden)]
 pub struct ClusterState {
     /// The time of the run.
     pub at: Time,
@@ -177,8 +184,9 @@ pub struct ClusterState {
     pub shards: Vec<ShardFact>,
 }
 
-/// A shard, and what placement wants of it.
+/// A shard, and placement's target for it.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub struct ShardFact {
     /// The shard.
     pub shard: ShardId,
@@ -186,7 +194,7 @@ pub struct ShardFact {
     pub range: KeyRange,
     /// Its replicas.
     pub members: Vec<Member>,
-    /// While placement changes the shard: the nodes that it is to be on. Empty if it is only to be split.
+    /// While placement changes the shard: the nodes of its target. Empty if placement only splits it.
     pub target: Option<BTreeSet<NodeId>>,
     /// The nodes that lack a replica of the shard, or have one that they should not have.
     pub misplaced: BTreeSet<NodeId>,
@@ -201,6 +209,7 @@ impl ShardFact {
 
 /// A live replica on the disk of a node that starts.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub struct Found {
     /// Its id.
     pub replica: ReplicaId,
@@ -216,6 +225,7 @@ pub struct Found {
 
 /// The contents of a replica's state, counted key by key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub struct StateContents {
     /// Its range.
     pub range: KeyRange,
@@ -229,14 +239,15 @@ pub struct StateContents {
 
 /// An operation that a node has served.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub struct Answered {
-    /// How often its node had started.
+    /// How many times its node had started.
     pub start: u32,
     /// When the request reached the node.
     pub arrived: Time,
     /// When the reply leaves the node. The client may know the result from then on.
     pub left: Time,
-    /// The keys that it is about.
+    /// The keys that the operation reads or writes.
     pub keys: KeyRange,
     /// The epoch version in the request.
     pub version: u64,
@@ -248,6 +259,7 @@ pub struct Answered {
 
 /// The proof that a reply is correct. By the time the reply leaves, the replica may be in a newer term.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub struct ReplyProof {
     /// The replica that has the proof.
     pub replica: ReplicaId,
@@ -259,6 +271,7 @@ pub struct ReplyProof {
 
 /// Kinds of proofs that a reply is correct.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub enum ProofKind {
     /// The write's entry is applied.
     AppliedEntry,
@@ -277,6 +290,7 @@ pub enum ProofKind {
 
 /// A change to the rows of a replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub enum RowFact {
     /// Its record in the node's catalog.
     Record {
@@ -358,6 +372,7 @@ impl RowFact {
 
 /// Term and index of a log entry.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[doc(hidden)]
 pub struct LogPoint {
     /// Term of the entry.
     pub term: u64,
@@ -367,6 +382,7 @@ pub struct LogPoint {
 
 /// A vote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub struct VoteFact {
     /// Its term.
     pub term: u64,
@@ -392,6 +408,7 @@ impl VoteFact {
 }
 
 /// The replicas that a batch creates with data, each with its shard.
+#[doc(hidden)]
 pub fn created_replicas(rows: &[RowFact]) -> Vec<(ReplicaId, ShardId)> {
     let mut created: Vec<(ReplicaId, ShardId)> = rows.iter().filter_map(live_record).collect();
     if !created.is_empty() {
@@ -414,6 +431,7 @@ fn with_snapshot(row: &RowFact) -> Option<ReplicaId> {
 
 /// A log entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub struct EntryFact {
     /// Its term.
     pub term: u64,
@@ -425,6 +443,7 @@ pub struct EntryFact {
 
 /// A snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub struct SnapshotFact {
     /// The last entry that it covers.
     pub at: LogPoint,
@@ -436,6 +455,7 @@ pub struct SnapshotFact {
 
 /// A membership.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+#[doc(hidden)]
 pub struct Config {
     /// The voters of each configuration. A joint membership has two.
     pub voters: Vec<Vec<ReplicaId>>,
@@ -461,6 +481,7 @@ impl Config {
 
 /// A promise to another replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[doc(hidden)]
 pub enum Promise {
     /// The replica votes for this candidate in this term.
     Vote {

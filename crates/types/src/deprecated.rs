@@ -13,6 +13,7 @@ use crate::key::KeyRange;
 use crate::status::ReplicaStatus;
 use crate::trace::Trace;
 
+#[doc(hidden)]
 impl KeyRange {
     #[deprecated(note = "renamed to `intersection`")]
     #[must_use]
@@ -30,6 +31,7 @@ pub trait StoresReplicas {
     fn stored_status(&self, address: ReplicaAddress) -> ReplicaStatus;
 }
 
+#[doc(hidden)]
 impl ReplicaStatus {
     #[deprecated(note = "moved to `shardscope_core::replica::stored_status`")]
     pub fn from_disk(address: ReplicaAddress, disk: &impl StoresReplicas) -> Self {
@@ -44,6 +46,7 @@ pub trait HasRows<Part, RowKey> {
 }
 
 // These take `&self`, so that the methods of `ReplicaRows`, which take `self`, come first where that trait is in scope.
+#[doc(hidden)]
 impl ReplicaId {
     #[deprecated(note = "moved to the trait `shardscope_core::raft::types::ReplicaRows`")]
     pub fn row<Part, RowKey>(&self, part: Part) -> RowKey
@@ -61,6 +64,7 @@ impl ReplicaId {
     }
 }
 
+#[doc(hidden)]
 impl Trace {
     #[deprecated(note = "renamed to `for_each_since`")]
     pub fn each_since(&self, seq: u64, read: impl FnMut(&Event)) {
@@ -70,26 +74,33 @@ impl Trace {
 
 pub(crate) mod event {
     #[deprecated(note = "renamed to `OperationOutcome`")]
+    #[doc(hidden)]
     pub type Outcome = crate::event::OperationOutcome;
     #[deprecated(note = "renamed to `PlacementStep`")]
+    #[doc(hidden)]
     pub type Step = crate::event::PlacementStep;
 }
 
 pub(crate) mod id {
     #[deprecated(note = "renamed to `ReplicaAddress`")]
+    #[doc(hidden)]
     pub type Address = crate::id::ReplicaAddress;
 }
 
 pub(crate) mod trace {
     #[deprecated(note = "renamed to `EVENTS_KEPT`")]
+    #[doc(hidden)]
     pub const KEPT: usize = crate::trace::EVENTS_KEPT;
     #[deprecated(note = "renamed to `MAJOR_EVENTS_KEPT`")]
+    #[doc(hidden)]
     pub const KEPT_MAJOR: usize = crate::trace::MAJOR_EVENTS_KEPT;
 }
 
 pub(crate) mod traffic {
     #[deprecated(note = "renamed to `LinkFaults`")]
+    #[doc(hidden)]
     pub type Lossy = crate::traffic::LinkFaults;
     #[deprecated(note = "renamed to `ExternalPeer`")]
+    #[doc(hidden)]
     pub type Outside = crate::traffic::ExternalPeer;
 }

@@ -38,7 +38,9 @@ thread_local! {
 }
 
 impl NodeId {
-    /// While `write` runs, these nodes are displayed with these names. Recorded nodes have ids of any kind, and all texts use them.
+    /// Displays these nodes with these names while `write` runs. Recorded nodes can have ids of any type, and all texts
+    /// use those.
+    #[doc(hidden)]
     pub fn with_names<T>(names: Vec<(Self, String)>, write: impl FnOnce() -> T) -> T {
         let before = NODE_NAMES.replace(names);
         let written = write();
@@ -68,8 +70,9 @@ id!(
 pub struct ClientId(pub u64);
 
 impl ClientId {
-    /// Its position in a list of clients, whose first one has the id 1.
+    /// The client's index in a list of clients whose first one has the id 1.
     #[must_use]
+    #[doc(hidden)]
     pub fn position(self) -> usize {
         usize::try_from(self.0.saturating_sub(1)).unwrap_or(usize::MAX)
     }
@@ -101,6 +104,7 @@ pub struct ShardId(pub u64);
 
 impl ShardId {
     /// The only raft group of an application without shards.
+    #[doc(hidden)]
     pub const GROUP: Self = Self((1 << 32) + 1);
 }
 
@@ -116,12 +120,14 @@ impl fmt::Display for ShardId {
     }
 }
 
-/// A term in which several nodes can lead, as in OpenRaft's default leader ids. The checkers know a term by its number, so
-/// each leader has its own: the term, and then the node.
+/// The factor that combines a term and a node into one number. With OpenRaft's default leader ids, several nodes can
+/// lead in one term. The checkers identify a term by its number, so each of these leaders gets its own.
+#[doc(hidden)]
 pub const LEADERS_PER_TERM: u64 = 1 << 32;
 
-/// The term in the number of a term, as people know it.
+/// The raft term in a number that may combine a term and a node.
 #[must_use]
+#[doc(hidden)]
 pub fn term_of(number: u64) -> u64 {
     if number < LEADERS_PER_TERM { number } else { number / LEADERS_PER_TERM }
 }

@@ -1,6 +1,4 @@
 //! Keys, key ranges, epochs and shard descriptors.
-//!
-//! `raft::state` has the rules for changing them.
 
 use std::fmt;
 
@@ -8,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::id::{NodeId, ReplicaId, ShardId};
 
-/// A key.
+/// A key. Keys are unsigned integers.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
@@ -140,8 +138,8 @@ impl Descriptor {
         self.members.iter().copied().find(|m| m.node == node)
     }
 
-    /// Whether this descriptor proves that the `other` shard was merged away. A shard keeps its first key for as long
-    /// as it exists, and the version under which a key is served only grows.
+    /// Whether this descriptor proves that the `other` shard was absorbed in a merge. A shard keeps its first key for
+    /// as long as it exists, and the version under which a key is served only grows.
     #[must_use]
     pub fn supersedes(&self, other: &Self) -> bool {
         self.shard != other.shard

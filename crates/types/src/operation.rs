@@ -1,6 +1,4 @@
 //! Client operations and their results.
-//!
-//! `raft::state` has the rules for applying them.
 
 use std::fmt;
 

@@ -20,8 +20,8 @@ pub struct ReplicaStatus {
     pub address: ReplicaAddress,
     /// The shard as this replica has applied it; `None` while uninitialized.
     pub descriptor: Option<Descriptor>,
-    /// Role, term and log; `None` until the replica's raft has started. A sleeping replica keeps its last
-    /// ones.
+    /// Role, term and log positions; `None` until the replica's raft has started. A sleeping replica reports its last
+    /// values.
     pub raft: Option<RaftStatus>,
     /// Time since the replica received the last message of a leader; `None` if it has received none.
     pub since_leader_message: Option<Duration>,
@@ -44,7 +44,7 @@ impl ReplicaStatus {
     }
 }
 
-/// What OpenRaft reports of a replica.
+/// A replica's role, term and log positions, as OpenRaft reports them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RaftStatus {
     /// Leader, follower, candidate or learner.

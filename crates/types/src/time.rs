@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 /// A duration in whole nanoseconds, at most `u64::MAX`.
 #[must_use]
+#[doc(hidden)]
 pub fn nanos(duration: Duration) -> u64 {
     u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
 }

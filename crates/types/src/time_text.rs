@@ -1,16 +1,16 @@
-//! Writes times and durations for people. Scripts have an exact form of their own.
+//! Formats times and durations for display. Scripts have an exact form of their own.
 
 const MICROSECOND: (u64, &str) = (1_000, "µs");
 const MILLISECOND: (u64, &str) = (1_000_000, "ms");
 const SECOND: (u64, &str) = (1_000_000_000, "s");
 
-/// Seconds with so many decimals, rounded down: `12.402 s`.
+/// Seconds with the given number of decimals, rounded down: `12.402 s`.
 #[must_use]
 pub fn seconds(ns: u64, decimals: u32) -> String {
     in_unit(ns, SECOND, decimals)
 }
 
-/// Milliseconds with so many decimals, rounded down: `1.50 ms`.
+/// Milliseconds with the given number of decimals, rounded down: `1.50 ms`.
 #[must_use]
 pub fn milliseconds(ns: u64, decimals: u32) -> String {
     in_unit(ns, MILLISECOND, decimals)

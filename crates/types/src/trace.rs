@@ -1,7 +1,7 @@
 //! The log of all events of a run, and their digest.
 //!
-//! All modules record events through a [`Trace`] handle. The newest [`EVENTS_KEPT`] events stay in
-//! memory, and all that the observer has not read yet. The digest covers every event.
+//! Nodes, clients and placement record events through a [`Trace`] handle. The newest [`EVENTS_KEPT`] events stay in
+//! memory, as do all that the observer has not read yet. The digest covers every event.
 
 use std::cell::RefCell;
 use std::collections::VecDeque;
@@ -62,7 +62,7 @@ struct Inner {
     observed: Option<u64>,
     /// A second reader still needs the events after this one.
     needed_after: Option<u64>,
-    /// Whether nobody but the observer reads the events. Then there is no digest, and no list of major events.
+    /// Whether only the observer reads the events. Then there is no digest, and no list of major events.
     only_observed: bool,
     bytes: LittleEndian,
 }
@@ -73,7 +73,7 @@ impl Trace {
         Self(Rc::new(RefCell::new(Inner { observed: Some(0), ..Inner::default() })))
     }
 
-    /// A trace for an observer alone, which is faster: it has neither a digest nor major events.
+    /// A trace that only an observer reads. It is faster, because it keeps neither a digest nor a list of major events.
     pub fn only_observed() -> Self {
         let inner = Inner { observed: Some(0), only_observed: true, ..Inner::default() };
         Self(Rc::new(RefCell::new(inner)))
@@ -103,8 +103,9 @@ impl Trace {
         keep(&mut inner.kept, EVENTS_KEPT, read, event);
     }
 
-    /// Keeps all events after `seq`, however many there are. The caller has to read them and call this again with a later
-    /// number, or the trace grows without a bound.
+    /// Keeps all events after `seq`, however many there are. The caller has to read them and call this again with a
+    /// later number, or the trace grows without a bound.
+    #[doc(hidden)]
     pub fn keep_after(&self, seq: u64) {
         self.0.borrow_mut().needed_after = Some(seq);
     }
@@ -125,12 +126,14 @@ impl Trace {
     }
 
     /// The number of the first kept event after `seq` for which `is_it` holds.
+    #[doc(hidden)]
     pub fn first_match(&self, seq: u64, is_it: &mut dyn FnMut(&Event) -> bool) -> Option<u64> {
         let inner = self.0.borrow();
         inner.kept.range(inner.first_after(seq)..).find(|event| is_it(event)).map(|event| event.seq)
     }
 
     /// The number of the last kept event before `seq` for which `is_it` holds. The search goes backwards.
+    #[doc(hidden)]
     pub fn last_match(&self, seq: u64, is_it: &mut dyn FnMut(&Event) -> bool) -> Option<u64> {
         let inner = self.0.borrow();
         let earlier = inner.kept.range(..inner.first_after(seq.saturating_sub(1)));
@@ -138,6 +141,7 @@ impl Trace {
     }
 
     /// The last major event before `seq` for which `is_it` holds.
+    #[doc(hidden)]
     pub fn last_major(&self, seq: u64, is_it: &dyn Fn(&EventKind) -> bool) -> Option<Event> {
         let inner = self.0.borrow();
         inner.major.iter().rfind(|event| event.seq < seq && is_it(&event.kind)).cloned()
@@ -189,6 +193,7 @@ fn keep(kept: &mut VecDeque<Event>, most: usize, observed: u64, event: Event) {
 /// derived `Hash` writes the same bytes on every target. `isize` (an enum's discriminant) and
 /// lengths take 64 bits.
 #[derive(Default)]
+#[doc(hidden)]
 pub struct LittleEndian(pub Vec<u8>);
 
 impl Hasher for LittleEndian {
@@ -229,6 +234,7 @@ impl LittleEndian {
 const DIGESTED_BYTES: usize = 128;
 
 /// A hash of `value` that is the same on every target.
+#[doc(hidden)]
 pub fn digest_of(value: &impl Hash) -> u64 {
     // Allocate once: this runs for every key and value that is applied.
     let mut bytes = LittleEndian(Vec::with_capacity(DIGESTED_BYTES));

@@ -152,7 +152,7 @@ pub struct LinkFaults {
     pub reorder_ns: u64,
 }
 
-/// The peers of a node that are not nodes. A node can be cut off from each.
+/// The clients or placement, as peers from which a node can be cut off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "snake_case")]

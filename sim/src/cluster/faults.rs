@@ -16,7 +16,7 @@ fn not_now(text: String) -> Result<(), CommandError> {
 }
 
 impl Cluster {
-    /// Begins or ends a fault. The network has those of links and messages.
+    /// Begins or ends a fault. The network handles faults of links and messages.
     pub(super) fn inject(&self, command: &Command) -> Result<(), CommandError> {
         match *command {
             Command::Crash { node } => self.crash(node),

@@ -24,8 +24,8 @@ impl Cluster {
         let is_member =
             |r: &&&ReplicaStatus| shard.members.iter().any(|m| m.replica == r.address.replica);
         let superfluous = held.iter().filter(|r| !is_member(r)).map(|r| r.address.node);
-        // Placement moves a shard that has a target to exactly these nodes. Without a target, it has only the voters
-        // with which it began.
+        // Placement moves a shard that has a target to exactly these nodes. A shard without a target keeps its initial
+        // voters.
         let target = self.placement.target(shard.shard);
         let is_wanted = |m: &&Member| match &target {
             Some(layout) if m.voter => layout.voters.contains(&m.node),

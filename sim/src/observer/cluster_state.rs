@@ -20,8 +20,8 @@ use shardscope_core::traffic::ExternalPeer;
 const INTERVAL: Duration = Duration::from_millis(500);
 /// The interval while all nodes run and placement has nothing to do.
 const QUIET_INTERVAL: Duration = Duration::from_secs(5);
-/// How long placement may avoid a node that was sick: its longest pause after failures, and the time until it
-/// notices that the node is healthy again.
+/// How long placement may avoid a node that was sick: its longest backoff, plus the time until it notices that the node
+/// is healthy again.
 const AVOIDED_FOR: Duration = Duration::from_secs(75);
 
 /// Decides when to report the state.
@@ -33,7 +33,7 @@ pub(super) struct StateReporter {
     was_quiet: bool,
     /// When each node was last reported as sick.
     sick_at: LiteMap<NodeId, Time>,
-    /// How often each node had started at the last report.
+    /// How many times each node had started at the last report.
     starts: LiteMap<NodeId, u32>,
 }
 

@@ -1,7 +1,7 @@
 //! Throughput and latency of clients in each phase.
 //!
-//! All latencies on the page are measured in one way: the median of the operations that were answered in the last second,
-//! with their retries. A mean would be dominated by the few clients that waited for the end of an outage.
+//! All latencies on the page are measured in one way: the median of the operations that were answered in the last
+//! second, with their retries. A mean would be dominated by the few clients that waited for the end of an outage.
 //!
 //! The figures of a phase last until the next phase starts. The phase itself is often complete after a few
 //! round trips, too soon to show its effect on clients.
@@ -39,7 +39,7 @@ pub(crate) struct ServedOperation {
 
 struct Phase {
     since: Time,
-    /// When the next phase started, or something failed: from then on, the figures say nothing of this phase.
+    /// When the next phase started or something failed. Later operations do not count for this phase.
     until: Option<Time>,
     operations: u64,
     /// The operations of its last second.
@@ -66,7 +66,7 @@ impl Latency {
     pub(crate) fn of(took_ns: impl IntoIterator<Item = u64>) -> Self {
         let mut took_ns: Vec<u64> = took_ns.into_iter().collect();
         took_ns.sort_unstable();
-        // The smallest latency that at least this part of the operations does not exceed.
+        // The smallest latency that at least this percentage of the operations does not exceed.
         let percentile = |percent: usize| {
             let at = (took_ns.len() * percent).div_ceil(100).saturating_sub(1);
             took_ns.get(at).copied().unwrap_or(0)
@@ -76,7 +76,7 @@ impl Latency {
 }
 
 impl PhaseLatencies {
-    /// Records an event. Returns the operation if the event completes one successfully, which `took_ns`.
+    /// Records an event. If it completes an operation successfully, returns that operation with the latency `took_ns`.
     pub(crate) fn note(&mut self, event: &Event, took_ns: Option<u64>) -> Option<ServedOperation> {
         match event.kind {
             EventKind::Completed { client, key, outcome, .. } => {

@@ -92,7 +92,7 @@ impl ClusterHistory {
         }
     }
 
-    /// All shards, by range: the nodes that are up may know none of some, or only old descriptors.
+    /// All shards, by range. The nodes that are up may lack some shards, or have only old descriptors of them.
     pub(super) fn all_shards(&self, found: Vec<Descriptor>) -> Vec<Descriptor> {
         status::shards(found.into_iter().chain(self.descriptors.values().cloned()))
     }
@@ -104,17 +104,17 @@ impl ClusterHistory {
         self.outages.update(now, range);
     }
 
-    /// All clients have gone, without an end of their operations.
+    /// Abandons all pending operations, because their clients have disconnected.
     pub fn abandon_operations(&mut self, now: Time) {
         self.outages.clients.abandon(now.as_nanos());
     }
 
-    /// Tells that the first script of this run has ended: from now on, its last caption can become outdated.
+    /// Records that the first script of this run has ended. From now on, its last caption can become outdated.
     pub(crate) fn end_script(&mut self, now: Time) {
         self.script_ended.get_or_insert(now);
     }
 
-    /// Whether a shard has moved or got another leader since its story was told, which ended at `told`.
+    /// Whether a shard has moved or changed its leader since `told`, the time of the story's last caption.
     pub(super) fn has_moved_since(&self, told: Time) -> bool {
         self.script_ended.is_some_and(|ended| self.moved > Some(ended.max(told)))
     }
@@ -150,7 +150,7 @@ impl ClusterHistory {
         self.outages.interruptions(now)
     }
 
-    /// What became of the run so far, without the results of clients and checkers.
+    /// The outcome of the run so far, without the results of clients and checkers.
     pub(crate) fn outcome(&self, now: Time) -> OutcomeView {
         let (operations_per_second, latency) = self.load.all(now);
         OutcomeView {
@@ -172,14 +172,14 @@ impl ClusterHistory {
         self.ranges.range(shard).is_some_and(|range| self.load.is_hot(range, now))
     }
 
-    /// Makes [`longest_gap`](Self::longest_gap) start again.
+    /// Resets [`longest_gap`](Self::longest_gap).
     pub fn forget_gaps(&mut self) {
         self.outages.availability.forget_gaps();
         self.gaps_since = self.outages.updated();
     }
 
-    /// The longest outage since [`forget_gaps`](Self::forget_gaps), in nanoseconds. Without one, the longest time in which some
-    /// key had no working leader.
+    /// The longest outage since [`forget_gaps`](Self::forget_gaps), in nanoseconds. Without one, the longest time in
+    /// which some key had no working leader.
     #[must_use]
     pub fn longest_gap(&self, now: Time) -> u64 {
         let is_recent =

@@ -99,7 +99,7 @@ impl Observer {
         }
     }
 
-    /// The page's view, with the ends of all `logs` or without.
+    /// The page's view. With `logs`, it includes the end of each log.
     pub(crate) fn view(
         &self,
         cluster: &Cluster,

@@ -10,7 +10,7 @@ use shardscope_core::key::{Descriptor, KeyRange};
 /// Maximum number of former ranges that are kept: more than a timeline can show.
 const FORMER_MAX: usize = 512;
 
-/// The ranges of all shards, by the replica that has applied the most.
+/// The ranges of all shards, according to the replica that has applied the most.
 #[derive(Default)]
 pub(super) struct RangeHistory {
     current: LiteMap<ShardId, Current>,
@@ -19,7 +19,7 @@ pub(super) struct RangeHistory {
 
 #[derive(Clone, Copy)]
 struct Current {
-    /// `None` once the shard is merged away.
+    /// `None` once the shard is absorbed in a merge.
     range: Option<KeyRange>,
     version: u64,
     since_ns: u64,
@@ -75,7 +75,7 @@ impl RangeHistory {
         self.current.get(&shard).is_some_and(|known| known.range.is_none())
     }
 
-    /// When the shard got its present range.
+    /// When the shard got its current range.
     pub(super) fn since_ns(&self, shard: ShardId) -> u64 {
         self.current.get(&shard).map_or(0, |known| known.since_ns)
     }

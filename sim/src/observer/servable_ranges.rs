@@ -37,8 +37,8 @@ pub(crate) struct ServableRanges {
     /// arrived. That may be a heartbeat of a leader that is gone. They count as unavailable until the next update: each
     /// time, clients may have to wait for another election.
     disturbed: Vec<ShardId>,
-    /// Nodes whose clock has just been set, or that have got a delayed message about all their sleeping shards. All
-    /// shards with a replica there are disturbed.
+    /// Nodes whose clock has just been set, or that have received a delayed message about all their sleeping shards.
+    /// All shards with a replica there are disturbed.
     disturbed_nodes: Vec<NodeId>,
     /// The delayed messages that are still in flight.
     delayed: BTreeSet<u64>,

@@ -8,14 +8,15 @@ use shardscope_core::key::KeyRange;
 use shardscope_core::runtime::Time;
 use shardscope_core::traffic::MessageKind;
 
-/// When each caption of the phases was shown, and who led then.
+/// When each caption of the phases was shown, and which nodes led then.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct CaptionTimes {
     captions: [Progress; CAPTIONS.len()],
     now: Leaders,
     /// All keys, once the first shard exists.
     space: Option<KeyRange>,
-    /// Whether the last delivered message was one of placement's kind. A route that a client learns from it was not refused.
+    /// Whether the last delivered message was to or from placement. A route that a client learns from it did not come
+    /// with a refusal.
     is_lookup: bool,
 }
 
@@ -71,7 +72,7 @@ impl CaptionTimes {
         }
     }
 
-    /// The captions of all phases up to `started`. Each names who led at its time.
+    /// The captions of all phases up to `started`. Each names the leaders at its own time.
     #[must_use]
     pub fn captions(&self, started: u8) -> Vec<CaptionView> {
         let captions = CAPTIONS.iter().zip(&self.captions).filter(|(c, _)| c.phase <= started);

@@ -19,7 +19,8 @@ pub(crate) struct Caption {
     pub(crate) id: &'static str,
     /// The phase, from 1 to 4; 0 in a built-in scenario.
     pub(crate) phase: u8,
-    /// One sentence for everybody. `**…**` marks important words, and `{node}` stands for the node of its event, or the target of a transfer.
+    /// The main sentence. `**…**` marks important words, and `{node}` stands for the node of its event, or the target
+    /// of a transfer.
     pub(crate) say: &'static str,
     /// More details.
     pub(crate) more: &'static str,
@@ -69,7 +70,7 @@ impl Caption {
         }
     }
 
-    /// The caption of a phase. It names the node of its event, those who led then, and the keys of this cluster.
+    /// The caption of a phase. It names the node of its event, the leaders at that time, and the keys of this cluster.
     pub(crate) fn view_with(
         &self,
         shown: Option<Time>,
@@ -91,7 +92,8 @@ impl Caption {
         view
     }
 
-    /// The sentence with the names of these leaders. If there are more or fewer, another one says who leads.
+    /// The sentence with the names of these leaders. If their number differs from the caption's, another sentence names
+    /// them.
     pub(crate) fn with_leaders(&self, leaders: &[u16], keys: u64) -> String {
         if leaders.len() != self.names.len() {
             return leaders_text(leaders, keys);
@@ -130,7 +132,7 @@ fn creates_learner(e: &EventKind) -> bool {
     )
 }
 
-/// Whether a membership change of shard_b is complete, and has left it with so many voters.
+/// Whether a membership change of shard_b is complete, and has left it with `count` voters.
 fn has_voters(e: &EventKind, count: usize) -> bool {
     let EventKind::MembershipApplied { descriptor, .. } = e else { return false };
     let voters = descriptor.members.iter().filter(|member| member.voter).count();

@@ -68,7 +68,7 @@ impl PhasePlan {
         Key(self.space.start.0 + self.space.width() / 2)
     }
 
-    /// What the next phase does, after this many complete phases; `None` after the last one.
+    /// What the next phase does after `completed` phases; `None` after the last one.
     #[must_use]
     pub fn next(&self, completed: u8) -> Option<NextPhaseView> {
         let phase = completed + 1;

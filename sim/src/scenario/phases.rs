@@ -301,7 +301,7 @@ fn restore_layout(phase: u8, cluster: &Cluster) {
     }
 }
 
-/// Whether the shard that the phases create and move was merged away.
+/// Whether the shard that the phases create and move was absorbed in a merge.
 fn is_child_gone(cluster: &Cluster) -> bool {
     cluster.placement.is_absorbed(PhasePlan::CHILD)
 }
@@ -325,7 +325,7 @@ enum UnmetCondition {
     PlacementDown,
     /// A command has split off this shard, so the phase cannot end.
     OtherSplit(ShardId),
-    /// The second shard was merged away, so the phase cannot end.
+    /// The second shard was absorbed in a merge, so the phase cannot end.
     Merged,
     /// A command has moved this shard away from its nodes in this phase.
     Moved(ShardId, u8),

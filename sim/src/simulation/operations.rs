@@ -20,7 +20,7 @@ use shardscope_core::traffic::Endpoint;
 /// Maximum number of completed operations in one view. If there are more, the view covers a shorter period.
 const OPERATIONS_MAX: usize = 600;
 
-/// What the trace tells about an operation in progress.
+/// What the trace records about an operation in progress.
 #[derive(Clone, Copy, Default)]
 struct Invocation {
     at: Option<Time>,

@@ -1,4 +1,4 @@
-//! What runs, branches, replays and exports need of the sharded cluster.
+//! Implements the engine's traits, so that runs, branches, replays and exports work with the sharded cluster.
 
 use shardscope_core::event::{EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
@@ -20,6 +20,7 @@ use crate::scenario::Scenario;
 use crate::version;
 use crate::view::{OperationsView, OutcomeView, ScenarioView, View};
 
+#[doc(hidden)]
 impl RunOptions for Options {
     type Cluster = Simulation;
 
@@ -60,6 +61,7 @@ impl RunOptions for Options {
     }
 }
 
+#[doc(hidden)]
 impl SimulatedCluster for Simulation {
     type Options = Options;
 

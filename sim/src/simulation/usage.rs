@@ -32,6 +32,7 @@ pub struct NodeUsage {
 impl Simulation {
     /// The resources that the run uses now.
     #[must_use]
+    #[doc(hidden)]
     pub fn usage(&self) -> Usage {
         let Cluster { runtime, nodes, wire, placement, .. } = &self.cluster;
         let (placement_tasks, placement_rows) = placement.usage();

@@ -1,4 +1,4 @@
-//! Tests of the engine in `base` with the sharded cluster.
+//! Tests of the engine with the sharded cluster.
 
 mod causes;
 mod command_reference;

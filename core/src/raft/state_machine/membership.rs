@@ -16,7 +16,7 @@ impl StateMachine {
         Some(Sender { replica, conf_ver: state.epoch.conf_ver })
     }
 
-    /// Whether `peer` has been removed since the membership that it knows (TiKV: `handle_stale_msg` in
+    /// Whether `peer` was removed in a newer membership than the one that it knows (TiKV: `handle_stale_msg` in
     /// `fsm/store.rs`).
     pub fn has_removed(&self, peer: Sender) -> bool {
         let applied = self.0.applied.borrow();

@@ -98,7 +98,7 @@ impl StateMachine {
         Some(EventKind::MergeApplied { node, merged, absorbed, replica, index: log_id.index })
     }
 
-    /// Ends the shard's part in a merge: no step of that attempt fits the new version.
+    /// Ends the shard's part in a merge: the new version makes every step of that attempt stale.
     fn raise_version(&self, log_id: LogId) -> Option<EventKind> {
         let was_frozen = self.0.applied.borrow_mut().frozen.take().is_some();
         self.0.applied.borrow_mut().shard.as_mut()?.epoch.version += 1;

@@ -19,6 +19,7 @@ pub enum CallError {
 
 impl<P: Payload> Network<P> {
     /// Sends a request to `to` and waits at most `ttl` for the reply.
+    #[doc(hidden)]
     pub async fn call(
         &self,
         from: Endpoint,

@@ -7,6 +7,7 @@ use crate::runtime::Time;
 use crate::traffic::{Endpoint, MessageKind, Traffic};
 
 /// Size of a message without its payload: ids, version, checksum.
+#[doc(hidden)]
 pub const HEADER_BYTES: u64 = 48;
 
 /// What the network needs to know about a payload.
@@ -28,7 +29,7 @@ pub struct CallId(pub u64);
 /// A message with its sender, receiver and times.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Envelope<P> {
-    /// Set by the wire, as are `sent` and `due`.
+    /// The message's id. The wire sets it, as well as `sent` and `due`.
     pub id: u64,
     /// The sender.
     pub from: Endpoint,
@@ -65,6 +66,7 @@ impl<P> Envelope<P> {
     }
 
     /// Whether `traffic` covers this message.
+    #[doc(hidden)]
     pub fn matches(&self, traffic: &Traffic) -> bool
     where
         P: Payload,

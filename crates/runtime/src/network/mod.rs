@@ -1,7 +1,7 @@
 //! Requests and replies between nodes, clients and placement.
 //!
-//! Peers are [`Endpoint`]s, and messages are any [`Payload`]. A [`Wire`] carries the messages:
-//! simulated links, or frames over sockets.
+//! A host implements [`Wire`] to carry the messages, for example over sockets, and passes each message that arrives to
+//! a [`Dispatcher`]. A [`Network`] combines the two. Peers are [`Endpoint`]s, and a message is any [`Payload`].
 
 mod call;
 mod message;
@@ -88,8 +88,7 @@ impl<P> Recipient<P> {
 }
 
 impl<P> Dispatcher<P> {
-    /// Finds the receiver of a message, or the reason to drop it. A call that waited for it is no
-    /// longer registered afterwards.
+    /// Finds the receiver of a message, or the reason to drop it. If the message is a reply, this unregisters its call.
     pub fn recipient(&self, envelope: &Envelope<P>) -> Result<Recipient<P>, DropReason> {
         let Some(call) = envelope.in_reply_to else {
             let handler = self.handlers.borrow().get(&envelope.to).cloned();
@@ -107,12 +106,13 @@ impl<P> Dispatcher<P> {
 
     /// Plants a bug: some replies go to a call that waits for another one.
     #[cfg(feature = "plants")]
+    #[doc(hidden)]
     pub fn mix_up_replies(&self) {
         self.mixes_up_replies.set(true);
     }
 
-    /// Receives a message from another process. It gets a new id and new times, because those of
-    /// other processes mean nothing here, and a restarted sender would reuse its ids.
+    /// Receives a message from another process. The message gets a new id and new times, because those of other
+    /// processes mean nothing here, and a restarted sender would reuse its ids.
     pub fn deliver_remote(&self, now: Time, mut envelope: Envelope<P>) -> Result<(), DropReason> {
         self.remote_count.set(self.remote_count.get() + 1);
         (envelope.id, envelope.sent, envelope.due) = (self.remote_count.get(), now, now);
@@ -134,12 +134,14 @@ impl<P: Payload> Network<P> {
     }
 
     /// Registers the handler for requests to `at`. Replies need no handler.
+    #[doc(hidden)]
     pub fn attach(&self, at: Endpoint, handler: RequestHandler<P>) {
         let before = self.0.dispatcher.handlers.borrow_mut().insert(at, handler);
         drop(before);
     }
 
     /// Unregisters the handler of `at`.
+    #[doc(hidden)]
     pub fn detach(&self, at: Endpoint) {
         let handler = self.0.dispatcher.handlers.borrow_mut().remove(&at);
         drop(handler);
@@ -153,11 +155,13 @@ impl<P: Payload> Network<P> {
     }
 
     /// Sends a one-way message or a reply.
+    #[doc(hidden)]
     pub fn send(&self, envelope: Envelope<P>) {
         self.0.wire.carry(envelope);
     }
 
     /// Replies to a request.
+    #[doc(hidden)]
     pub fn reply(&self, request: &ReplyTo, payload: P) {
         self.send(
             Envelope::new(request.to, request.from, request.shard, payload)
@@ -168,6 +172,7 @@ impl<P: Payload> Network<P> {
 
 /// Where to send the reply to a request.
 #[derive(Clone, Copy, Debug)]
+#[doc(hidden)]
 pub struct ReplyTo {
     from: Endpoint,
     to: Endpoint,

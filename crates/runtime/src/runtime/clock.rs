@@ -7,6 +7,7 @@ const MILLION: i128 = 1_000_000;
 
 /// Maximum drift of a clock, in either direction. Real quartz clocks drift by at most a few hundred
 /// ppm. Up to this limit, every clock still runs forwards.
+#[doc(hidden)]
 pub const DRIFT_PPM_MAX: i32 = 900_000;
 
 /// A host's clock. It must be monotonic.

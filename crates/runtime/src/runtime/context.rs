@@ -1,8 +1,8 @@
 //! The current runtime, and the owner of the task that is being polled.
 //!
-//! openraft's `AsyncRuntime` has only static functions, so they need a thread-local to find the
-//! runtime. This is the only one. It is set around every poll and restored afterwards, even if the
-//! poll panics. Only `runtime` reads it; other code is passed its [`Runtime`].
+//! OpenRaft's `AsyncRuntime` has only static functions, so they need a thread-local to find the runtime. This is the
+//! only one. It is set around every poll and restored afterwards, even if the poll panics. Only `runtime` reads it;
+//! other code is passed its [`Runtime`].
 
 use std::cell::{Cell, RefCell};
 

@@ -12,8 +12,8 @@ use super::ready::TaskId;
 use super::tasks::{BoxTask, PolledTask};
 use super::{Owner, Runtime};
 
-/// Maximum number of polls at one instant of virtual time. More mean a livelock. A busy instant of
-/// a large cluster needs a few thousand.
+/// Maximum number of polls at one instant of virtual time. More polls indicate a livelock. A busy instant of a large
+/// cluster needs a few thousand.
 const POLLS_PER_INSTANT_MAX: u64 = 1_000_000;
 
 /// Number of polls before that limit in which each task's polls are counted, for the panic message.
@@ -37,7 +37,7 @@ pub enum WakeOrder {
 }
 
 impl Runtime {
-    /// Spawns `future` as a task of `owner`. It is first polled by the next [`Runtime::run_ready`].
+    /// Spawns `future` as a task of `owner`. It is first polled when the runtime next runs its ready tasks.
     ///
     /// After [`Runtime::shutdown`] it is dropped instead.
     pub fn spawn<F: Future<Output = ()> + 'static>(&self, owner: Owner, future: F) -> TaskId {
@@ -65,6 +65,7 @@ impl Runtime {
     /// Polls tasks until none is ready. Returns the number of polls.
     ///
     /// Panics on a livelock, after a million polls at the same instant.
+    #[doc(hidden)]
     pub fn run_ready(&self) -> u64 {
         self.start_running().run_ready()
     }
@@ -80,11 +81,13 @@ impl Runtime {
     /// Returns the number of tasks.
     ///
     /// A task may kill its own node. It is then dropped when its current poll returns.
+    #[doc(hidden)]
     pub fn kill_node(&self, node: u16) -> usize {
         self.kill(|owner| owner.node == node)
     }
 
     /// Drops all tasks and timers of exactly this owner. Returns the number of tasks.
+    #[doc(hidden)]
     pub fn kill_scope(&self, owner: Owner) -> usize {
         self.kill(|other| other == owner)
     }

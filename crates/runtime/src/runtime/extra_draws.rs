@@ -1,4 +1,4 @@
-//! Gives every seed another course, as a change of behaviour would. This finds the tests that pass only with one seed.
+//! Shifts every random stream, as a change in behaviour would. This finds the tests that pass only with one seed.
 
 use std::env;
 use std::sync::LazyLock;

@@ -1,23 +1,25 @@
 //! A deterministic, single-threaded async runtime.
 //!
-//! It owns time, tasks, timers, channels and randomness, which are all that could make two runs
-//! differ. With the same seed and the same calls, everything happens in the same order on every
-//! target. Only `raft_runtime` and `select` use openraft, whose `AsyncRuntime` they implement.
+//! It owns time, tasks, timers, channels and randomness, which are all that could make two runs differ. With the same
+//! seed and the same calls, everything happens in the same order on every target.
 //!
-//! The design follows FoundationDB's Flow (one thread, simulated time, one seed), TigerBeetle's
-//! simulator (everything from the seed, limits that panic) and turmoil (hosts that own their
-//! tasks).
-//!
-//! ```text
-//! Runtime ─┬─ executor ── tasks (futures and their owners), ready (woken tasks, in order)
-//!          ├─ timers ──── at, Sleep
-//!          ├─ nodes ───── each node's clock, pause state and counts
-//!          ├─ rng ─────── named random streams, derived from the seed
-//!          └─ context ─── the only thread-local: the current Runtime and Owner
-//! ```
-//!
-//! Invariant: foreign code (a future, a drop, a callback, a waker) never runs while a table is
-//! borrowed, so it may call any method of [`Runtime`].
+//! A host can drive a [`Runtime`] from any other executor: it calls [`Runtime::run_due`], and then waits for the
+//! duration that this returns, or until a message arrives. In virtual time, it calls [`Runtime::fire_next`] instead.
+
+// The runtime is our own because a simulation has to kill the tasks of a crashed node, suspend those of a paused one,
+// and order all of them by a seed. The design follows FoundationDB's Flow (one thread, simulated time, one seed),
+// TigerBeetle's simulator (everything from the seed, limits that panic) and turmoil (hosts that own their tasks).
+//
+// Runtime ─┬─ executor ── tasks (futures and their owners), ready (woken tasks, in order)
+//          ├─ timers ──── at, Sleep
+//          ├─ nodes ───── each node's clock, pause state and counts
+//          ├─ rng ─────── named random streams, derived from the seed
+//          └─ context ─── the only thread-local: the current Runtime and Owner
+//
+// Only `raft_runtime` and `select` use OpenRaft, whose `AsyncRuntime` they implement.
+//
+// Invariant: foreign code (a future, a drop, a callback, a waker) never runs while a table is borrowed, so it may call
+// any method of `Runtime`.
 
 mod clock;
 mod context;
@@ -39,6 +41,7 @@ mod timers;
 #[cfg(test)]
 mod tests;
 
+#[doc(hidden)]
 pub mod channel;
 
 use std::any::Any;
@@ -163,21 +166,25 @@ impl Runtime {
 
     /// Sets a value that the application can read wherever this runtime is the current one. It can
     /// be set once.
+    #[doc(hidden)]
     pub fn set_extension(&self, value: Rc<dyn Any>) {
         let result = self.0.extension.set(value);
         assert!(result.is_ok(), "a runtime has one extension, and this one has it already");
     }
 
-    /// Lets `hook` wrap every poll of a task. It gets the task's owner, and a function that polls the task. If it does not call that
-    /// function, the task misses this wake-up. It can be set once.
+    /// Lets `hook` wrap every poll of a task. It gets the task's owner, and a function that polls the task. If it does
+    /// not call that function, the task misses this wake-up. It can be set once.
     #[cfg(not(target_arch = "wasm32"))]
+    #[doc(hidden)]
     pub fn set_poll_hook(&self, hook: impl Fn(Owner, &mut dyn FnMut()) + 'static) {
         let result = self.0.poll_hook.set(Box::new(hook));
         assert!(result.is_ok(), "a runtime has one poll hook, and this one has it already");
     }
 
-    /// Lets `hook` wrap the future of every new task. It is called by the code that spawns the task, and can be set once.
+    /// Lets `hook` wrap the future of every new task. It is called by the code that spawns the task, and can be set
+    /// once.
     #[cfg(not(target_arch = "wasm32"))]
+    #[doc(hidden)]
     pub fn set_spawn_hook(&self, hook: SpawnHook) {
         let result = self.0.spawn_hook.set(hook);
         assert!(result.is_ok(), "a runtime has one spawn hook, and this one has it already");
@@ -186,6 +193,7 @@ impl Runtime {
     /// Calls `read` with the extension of the current runtime, if there is one of this type.
     ///
     /// `read` must not enter another runtime.
+    #[doc(hidden)]
     pub fn with_extension<T: 'static, R>(read: impl FnOnce(&T) -> R) -> Option<R> {
         let read = |runtime: &Runtime, _| {
             let extension = runtime.0.extension.get()?;
@@ -207,6 +215,7 @@ impl Runtime {
 
     /// The time on a node's clock. Shown as zero if the clock is set to before the start of the
     /// run.
+    #[doc(hidden)]
     pub fn node_now(&self, node: u16) -> Time {
         Time::from_nanos(u64::try_from(self.reading(node)).unwrap_or(0))
     }
@@ -217,6 +226,7 @@ impl Runtime {
     /// The node's sleeps follow its clock, so setting it forwards ends them early. While the node
     /// has tasks, its clock is monotonic: set backwards, it continues from its current value. The clock of a
     /// node without tasks can go back.
+    #[doc(hidden)]
     pub fn set_clock(&self, node: u16, offset_ns: i64, drift_ppm: i32) {
         let mut nodes = self.0.nodes.borrow_mut();
         let node_state = nodes.get_mut(node);
@@ -228,6 +238,7 @@ impl Runtime {
 
     /// Stops polling a node's tasks, including new ones, until [`Runtime::resume_node`]. Wake-ups
     /// and due timers are kept.
+    #[doc(hidden)]
     pub fn pause_node(&self, node: u16) {
         let mut nodes = self.0.nodes.borrow_mut();
         nodes.get_mut(node).paused = true;
@@ -235,6 +246,7 @@ impl Runtime {
     }
 
     /// Resumes a paused node. Tasks that were woken run first, then the due timers fire.
+    #[doc(hidden)]
     pub fn resume_node(&self, node: u16) {
         let mut nodes = self.0.nodes.borrow_mut();
         let node_state = nodes.get_mut(node);
@@ -246,11 +258,13 @@ impl Runtime {
     }
 
     /// Calls `f` as `owner` at the global `time`, or at once if that is in the past.
+    #[doc(hidden)]
     pub fn at(&self, time: Time, owner: Owner, f: impl FnOnce() + 'static) -> TimerId {
         self.register(owner, time.max(self.now()), None, Action::Call(Box::new(f)))
     }
 
     /// Cancels a timer. Has no effect if it has fired.
+    #[doc(hidden)]
     pub fn cancel(&self, id: TimerId) {
         let removed = self.0.timers.borrow_mut().remove(id);
         if let Some((owner, action)) = removed {
@@ -266,13 +280,15 @@ impl Runtime {
         Sleep::new(self.clone(), owner, self.reading(owner.node).saturating_add_unsigned(nanos))
     }
 
-    /// As [`Runtime::sleep`], for the time that a node needs to serve a request. Await it at once.
+    /// Like [`Runtime::sleep`], for the time that a node needs to serve a request. Await it at once.
+    #[doc(hidden)]
     pub fn serve_for(&self, duration: Duration) -> Sleep {
         self.0.last_serving_timer.set(self.registered_timers());
         self.sleep(duration)
     }
 
     /// The serial number of the last timer of [`Runtime::serve_for`]; `u64::MAX` before the first.
+    #[doc(hidden)]
     pub fn last_serving_timer(&self) -> u64 {
         self.0.last_serving_timer.get()
     }
@@ -285,11 +301,13 @@ impl Runtime {
 
     /// The serial number of the next timer, and whether it ends a sleep. Others end a disk flush or deliver a
     /// message.
+    #[doc(hidden)]
     pub fn next_timer(&self) -> Option<(u64, bool)> {
         self.0.timers.borrow().next()
     }
 
-    /// The number of timers registered so far, which is the serial number of the next one that is registered.
+    /// The number of timers registered so far, which is also the serial number of the next one.
+    #[doc(hidden)]
     pub fn registered_timers(&self) -> u64 {
         self.0.timers.borrow().registered
     }
@@ -336,6 +354,7 @@ impl Runtime {
 
     /// Changes the seed of all future random streams. What is already drawn stays, such as the
     /// current election timeout of a replica.
+    #[doc(hidden)]
     pub fn reseed(&self, salt: u64) {
         self.0.seed.set(Rng::new(self.0.seed.get(), "luck", &[salt]).next_u64());
     }
@@ -352,22 +371,26 @@ impl Runtime {
     }
 
     /// Number of tasks of a node.
+    #[doc(hidden)]
     pub fn task_count(&self, node: u16) -> usize {
         self.0.nodes.borrow().get(node).map_or(0, |node| node.tasks)
     }
 
     /// Number of tasks of exactly this owner. Takes time linear in the number of all tasks.
+    #[doc(hidden)]
     pub fn scope_task_count(&self, owner: Owner) -> usize {
         self.0.tasks.borrow().count(owner)
     }
 
     /// Number of pending timers of exactly this owner. Takes time linear in the number of all
     /// timers.
+    #[doc(hidden)]
     pub fn scope_timer_count(&self, owner: Owner) -> usize {
         self.0.timers.borrow().count(owner)
     }
 
     /// Number of pending timers of a node.
+    #[doc(hidden)]
     pub fn timer_count(&self, node: u16) -> usize {
         self.0.nodes.borrow().get(node).map_or(0, |node| node.timers)
     }
@@ -379,13 +402,15 @@ impl Runtime {
         self.0.ready.clear();
     }
 
-    /// From now on, tasks that are woken while this runtime is not the current one, such as by another thread, wait for
-    /// [`Runtime::admit_wakes`]. So the host decides when they run.
+    /// From now on, tasks that are woken while this runtime is not the current one, for example by another thread, wait
+    /// for [`Runtime::admit_wakes`]. So the host decides when they run.
+    #[doc(hidden)]
     pub fn hold_wakes(&self) {
         self.0.ready.hold_external();
     }
 
-    /// Lets the tasks run that were woken since [`Runtime::hold_wakes`]. Returns whether there are any.
+    /// Lets the tasks that were woken since [`Runtime::hold_wakes`] run. Returns whether there are any.
+    #[doc(hidden)]
     pub fn admit_wakes(&self) -> bool {
         self.0.ready.admit()
     }
@@ -407,6 +432,7 @@ impl Runtime {
 
     /// The time since `instant`, on `node`'s clock.
     #[cfg(feature = "openraft")]
+    #[doc(hidden)]
     pub fn elapsed_on(&self, node: u16, instant: LocalInstant) -> Duration {
         LocalInstant::of(self.reading(node)) - instant
     }

@@ -3,6 +3,8 @@
 //! Without its feature `single-threaded`, OpenRaft requires that channels, timers and futures can
 //! be sent to another thread. Those of this runtime have no locks. In an [`OnThread`] they can be
 //! sent, and panic when another thread uses or drops them.
+//!
+//! The runtime must work without that feature, because cargo would turn it on in the whole application under test.
 
 use std::fmt;
 use std::future::Future;
@@ -15,17 +17,21 @@ type Inner<T> = T;
 #[cfg(not(feature = "single-threaded"))]
 type Inner<T> = fragile::Fragile<T>;
 
-/// A value that only the thread uses that created it.
+/// A value that only the thread that created it may use.
+#[doc(hidden)]
 pub struct OnThread<T>(Inner<T>);
 
-/// A future that only the thread polls that created it. See [`on_thread`].
+/// A future that only the thread that created it may poll. See [`on_thread`].
 #[cfg(feature = "single-threaded")]
+#[doc(hidden)]
 pub type FutureOnThread<F> = F;
-/// A future that only the thread polls that created it. See [`on_thread`].
+/// A future that only the thread that created it may poll. See [`on_thread`].
 #[cfg(not(feature = "single-threaded"))]
+#[doc(hidden)]
 pub type FutureOnThread<F> = OnThread<Pin<Box<F>>>;
 
 /// Binds `future` to the current thread. If it is [`Unpin`], [`OnThread::new`] does so without an allocation.
+#[doc(hidden)]
 pub fn on_thread<F: Future>(future: F) -> FutureOnThread<F> {
     #[cfg(not(feature = "single-threaded"))]
     let future = OnThread::new(Box::pin(future));

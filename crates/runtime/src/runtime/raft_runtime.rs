@@ -25,10 +25,9 @@ use super::on_thread::{FutureOnThread, OnThread, on_thread};
 use super::select::{FirstOf2, FirstOf3, FirstOf4, SendOutput};
 use super::{Owner, Rng, Runtime, Sleep, Time, WakeOrder, context};
 
-/// The runtime in openraft's type configuration.
+/// The runtime in OpenRaft's type configuration.
 ///
-/// A value of this type is a separate runtime with virtual time. Only openraft's test suites create
-/// one.
+/// A value of this type is a separate runtime with virtual time. Only OpenRaft's test suites create one.
 pub struct RaftRuntime(Runtime);
 
 impl RaftRuntime {
@@ -190,6 +189,7 @@ impl Wake for Woken {
 
 /// A reading of a node's clock, in nanoseconds. Negative before the start of the run.
 #[derive(Copy, Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[doc(hidden)]
 pub struct LocalInstant(i64);
 
 impl LocalInstant {

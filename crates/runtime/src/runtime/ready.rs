@@ -79,7 +79,8 @@ impl ReadyQueue {
         self.holds_external.set(true);
     }
 
-    /// Adds the external wake-ups, in an order that does not depend on when they arrived. Returns whether there were any.
+    /// Adds the external wake-ups, in an order that does not depend on when they arrived. Returns whether there were
+    /// any.
     pub(super) fn admit(&self) -> bool {
         let mut woken = VecDeque::new();
         self.external.drain_into(&mut woken);

@@ -1,7 +1,7 @@
-//! Futures for openraft's `select` and `spawn` that are no larger than their parts.
+//! Futures for OpenRaft's `select` and `spawn` that are no larger than their parts.
 //!
-//! An `async` block stores its arguments next to the future that it makes of them. That doubles its
-//! size, and openraft copies these futures at every wait.
+//! An `async` block stores its arguments next to the future that it builds from them. That doubles its size, and
+//! OpenRaft copies these futures at every wait.
 
 use std::future::Future;
 use std::pin::Pin;

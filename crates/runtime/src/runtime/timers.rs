@@ -19,6 +19,7 @@ const NOT_IN_HEAP: u32 = u32::MAX;
 
 /// Identifies a timer. Has no effect once the timer has fired or was cancelled.
 #[derive(Copy, Clone, PartialEq, Eq, Debug)]
+#[doc(hidden)]
 pub struct TimerId {
     index: u32,
     generation: u32,

@@ -14,7 +14,7 @@ use crate::traffic::{Endpoint, ExternalPeer, LinkFaults, Traffic};
 /// The faults of a link or of part of its traffic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LinkFault {
-    /// The messages that it concerns.
+    /// The affected messages.
     pub traffic: Traffic,
     /// Whether they are lost.
     pub cut: bool,
@@ -22,7 +22,7 @@ pub struct LinkFault {
     pub held: bool,
     /// Extra latency.
     pub slow_ns: u64,
-    /// How many are lost, duplicated and delayed.
+    /// The rates at which they are lost, duplicated and reordered.
     pub lossy: LinkFaults,
 }
 

@@ -31,13 +31,13 @@ use crate::traffic::Traffic;
 /// How links behave. Part of the simulation's options.
 #[derive(Clone, Debug)]
 pub struct LinkOptions {
-    /// The latency of each link follows from it.
+    /// The seed from which each link's latency is drawn.
     pub seed: u64,
     /// The lowest and the highest latency between two nodes of one site.
     pub latency_ns: (u64, u64),
-    /// The highest random latency added to each message.
+    /// The maximum random latency added to each message.
     pub jitter_ns: u64,
-    /// The time that each byte of a message takes.
+    /// The transmission time of a byte.
     pub ns_per_byte: u64,
     /// Where clients and nodes are.
     pub places: Locations,
@@ -80,9 +80,9 @@ struct Flight<P> {
 /// The number of messages and bytes sent so far.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SentTotals {
-    /// How many messages.
+    /// The number of messages.
     pub messages: u64,
-    /// How many bytes, headers included.
+    /// The number of bytes, headers included.
     pub bytes: u64,
 }
 

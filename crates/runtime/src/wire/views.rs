@@ -6,7 +6,7 @@ use super::{LinkFault, Payload, SimulatedWire};
 use crate::network::Envelope;
 use crate::traffic::MessageKind;
 
-/// The most messages in flight that are described at a time.
+/// Maximum number of messages in flight that a view describes.
 pub const MESSAGE_VIEWS_MAX: usize = 200;
 
 /// One message in flight.
@@ -43,9 +43,9 @@ pub struct MessageView {
 #[cfg_attr(feature = "types", derive(ts_rs::TS), ts(rename = "Link"))]
 #[serde(rename_all = "camelCase")]
 pub struct LinkView {
-    /// From which node.
+    /// The sending node.
     pub from: u16,
-    /// To which node.
+    /// The receiving node.
     pub to: u16,
     /// Set if only messages of this shard are affected.
     pub shard: Option<u64>,
@@ -57,16 +57,16 @@ pub struct LinkView {
     pub held: bool,
     /// Extra latency.
     pub slow_ns: u64,
-    /// Share of messages that are lost.
+    /// Lost messages per thousand.
     pub loss_permille: u16,
-    /// Share of messages that arrive twice.
+    /// Duplicated messages per thousand.
     pub duplicate_permille: u16,
     /// Longest random delay of a message. Later messages can overtake it.
     pub reorder_ns: u64,
 }
 
 impl<P: Payload> SimulatedWire<P> {
-    /// The oldest messages in flight, at most [`MESSAGE_VIEWS_MAX`], and the number of all.
+    /// The oldest messages in flight, at most [`MESSAGE_VIEWS_MAX`], and the total number in flight.
     #[must_use]
     pub fn message_views(&self) -> (Vec<MessageView>, u64) {
         self.in_flight(|messages| {

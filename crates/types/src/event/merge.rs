@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize};
 use super::text::list;
 use crate::id::{NodeId, ShardId};
 
-/// A step of a merge: one log entry in one of the two shards. A merge takes the first two. The others cancel it.
+/// A step of a merge: one log entry in one of the two shards. A successful merge takes the first two steps. The other
+/// two cancel it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum MergeStep {
@@ -22,6 +23,9 @@ pub enum MergeStep {
 }
 
 /// Why placement cancelled a merge.
+///
+/// A node that the reason names can be healthy: placement only lacks its confirmation. Another node may have held it
+/// up, or placement may have been cut off or paused.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum MergeFailure {
@@ -29,7 +33,8 @@ pub enum MergeFailure {
     NotColocated,
     /// No leader of this shard answered.
     NoLeader(ShardId),
-    /// These nodes were down, or their replicas did not keep up with their leader, or placement got no confirmation that they work.
+    /// These nodes were down, or their replicas did not keep up with their leader, or placement got no confirmation
+    /// that they work.
     NotReady(Vec<NodeId>),
     /// Placement got no confirmation that the replicas on these nodes are durably frozen.
     NotConfirmed(Vec<NodeId>),

@@ -1,7 +1,7 @@
 //! The events of a run, as plain data with stable names.
 //!
-//! All modules record them through `trace`; the checkers, the page and the tests read them. The
-//! digest of a run covers these values, so they contain only integers of fixed width.
+//! Nodes, clients and placement record them in a trace. The checkers, the page and tests read them. The digest of a run
+//! covers these values, so their integers have a fixed width.
 
 mod merge;
 mod properties;
@@ -83,7 +83,7 @@ pub enum DropReason {
     TooLate,
     /// Its link loses some messages.
     Lost,
-    /// A command dropped it.
+    /// A command dropped the message.
     Taken,
 }
 
@@ -302,23 +302,24 @@ pub enum EventKind {
     /// A sleeping replica was woken by a request, or because it lost its leader. It restarts from
     /// its disk.
     ReplicaWoke { node: NodeId, shard: ShardId, replica: ReplicaId },
-    /// The node that was to split a shard has not done so: it does not lead, or no quorum has answered it lately.
+    /// A node dropped a split that it had proposed: it does not lead, or no quorum has answered it recently.
     SplitDropped { node: NodeId, shard: ShardId },
-    /// Something that only this application knows, in its words.
+    /// An event that is specific to the application, described in its own words.
     Noted { text: String },
-    /// The process of a node started. Only a recording of real processes has this event, and the next ones.
+    /// A node's process started. Only recordings of real processes have this event and the next three.
     ProcessStarted { node: NodeId },
-    /// The process of a node ended, whatever ended it. If it never recorded anything again, it may be frozen instead.
+    /// A node's process ended, for any reason. If it recorded nothing afterwards, it may be paused instead.
     ProcessEnded { node: NodeId, may_be_frozen: bool },
-    /// A log store does not get on.
+    /// A node's store is stuck: its writes or applies do not complete.
     StoreStuck { node: NodeId },
-    /// It works again.
+    /// A node's store works again after it was stuck.
     StoreReleased { node: NodeId },
     /// Placement began to merge two shards.
     MergeStarted { left: ShardId, right: ShardId },
     /// A leader proposed a step of a merge with the `other` shard.
     MergeProposed { node: NodeId, shard: ShardId, step: MergeStep, other: ShardId },
-    /// The node could not commit the step that it had proposed: it does not lead, or no quorum has answered it lately.
+    /// A node could not commit a merge step that it had proposed: it does not lead, or no quorum has answered it
+    /// recently.
     MergeDropped { node: NodeId, shard: ShardId },
     /// A replica applied the entry that freezes its shard at `version`. It serves no request from now on.
     ShardFrozen {
@@ -337,15 +338,15 @@ pub enum EventKind {
         replica: ReplicaId,
         index: u64,
     },
-    /// A replica applied an entry that raises its shard's version, so that a merge can never apply.
+    /// A replica applied an entry that raises its shard's version, so that a pending merge cannot take effect.
     ShardFenced { node: NodeId, descriptor: Descriptor, replica: ReplicaId, index: u64 },
     /// A frozen replica applied the entry that thaws its shard. That raises the version too.
     ShardThawed { node: NodeId, descriptor: Descriptor, replica: ReplicaId, index: u64 },
     /// Placement learned that the merge is applied.
     MergeCompleted { left: ShardId, right: ShardId },
-    /// Placement gave up a merge. Both shards remain, and neither is frozen.
+    /// Placement cancelled a merge. Both shards remain, and neither is frozen.
     MergeCancelled { left: ShardId, right: ShardId, why: MergeFailure },
-    /// Placement gave up a transfer of leadership, because no leader answered, or the leader changed meanwhile.
+    /// Placement abandoned a leadership transfer, because no leader answered or the leader changed meanwhile.
     TransferDropped { shard: ShardId, to: NodeId },
 }
 

@@ -5,8 +5,8 @@ use crate::id::{NodeId, ShardId};
 use crate::traffic::Endpoint;
 
 impl EventKind {
-    /// Whether the page lists the event even when the simulation runs fast: all but messages,
-    /// single entries and client operations.
+    /// Whether this is a major event, which the page lists even when the simulation runs fast. All events are major
+    /// except those of messages, single entries and client operations.
     #[must_use]
     pub fn is_major(&self) -> bool {
         if let Self::RouteRepaired { from, to, .. } = self {

@@ -1,4 +1,5 @@
-//! Tells the engine's headline what only the story knows: whether its newest caption is still true, and whom a phase waits for.
+//! Adds what only the story knows to the engine's headline: whether its newest caption is still true, and what a phase
+//! waits for.
 
 use shardscope_core::id::ShardId;
 use shardscope_core::runtime::Time;
@@ -29,7 +30,7 @@ pub(super) fn add_headline(view: &mut View, history: &ClusterHistory, all: &[Int
     }
     let count = view.captions.len();
     set_headline(view, &history.outages, all, story);
-    // As the headline, a caption names who leads now. Further up in the story, it names who led at its time.
+    // As the headline, a caption names the current leaders. Earlier in the story, it names the leaders at its own time.
     if let Some((caption, at)) = renamed.filter(|_| view.captions.len() == count) {
         let keys = view.key_space.last - view.key_space.first + 1;
         view.captions[at].say = caption.with_leaders(&leaders(view), keys);

@@ -196,7 +196,7 @@ impl ClusterHistory {
         view
     }
 
-    /// Leaves out what remains of shards that were merged away: the view has no row for them.
+    /// Removes the remaining replicas of shards that were absorbed in a merge, because the view has no row for them.
     fn hide_absorbed(&self, snapshot: &mut ClusterSnapshot) {
         let exists = |shard| !self.ranges.is_absorbed(shard);
         snapshot.replicas.retain(|replica| exists(replica.address.shard));
