@@ -1,4 +1,4 @@
-//! What the simulator needs of an application. `adapter` and `simulation` implement it for one version of OpenRaft.
+//! The simulator's interface to an application. `adapter` and `simulation` implement it for one version of OpenRaft.
 
 use std::any::Any;
 use std::rc::Rc;
@@ -16,29 +16,29 @@ use crate::observer::{Model, Terms};
 use crate::raft::{Answer, Request};
 use crate::stores::NodeStores;
 
-/// An application with its test's settings.
+/// An application, with the options of its test.
 pub(crate) trait Application: Send + Sync {
     fn setup(&self) -> Setup;
 
-    /// Its settings for elections with these changes, or why OpenRaft refuses them.
+    /// The election settings after these changes, or the reason why OpenRaft rejects them.
     fn elections(&self, changes: ElectionChanges) -> Result<ElectionSettings, String>;
 
-    /// What one run has of it. `terms` learns the names of its leaders.
+    /// Creates the application's state for one run. The names of its leaders are recorded in `terms`.
     fn instantiate(self: Arc<Self>, changes: ElectionChanges, terms: Rc<Terms>)
     -> Rc<dyn Instance>;
 
-    /// The same cluster with stores that are known to be right, if this system can run them.
+    /// The same cluster with the reference stores, if this system can run them.
     fn with_reference_stores(&self) -> Option<Arc<dyn Application>>;
 }
 
-/// What is the same in all runs of an application.
+/// The settings that all runs of an application share.
 #[derive(Clone)]
 pub(crate) struct Setup {
     /// The ids of all nodes, in the order of their numbers.
     pub(crate) names: Vec<String>,
-    /// Their addresses, if the application's own network layer takes part.
+    /// Their addresses, if the test uses the application's own network layer.
     pub(crate) addresses: Vec<String>,
-    /// The first nodes are members from the start.
+    /// The number of initial members. They come first in `names`.
     pub(crate) member_count: u16,
     pub(crate) power_loss: bool,
     /// The faults that random plans leave out.
@@ -46,7 +46,7 @@ pub(crate) struct Setup {
     /// Whether OpenRaft runs on tokio, and not on `RaftRuntime`.
     pub(crate) uses_tokio: bool,
     pub(crate) fails_on_openraft_defects: bool,
-    /// For how long runs look for the faults that a failure needs.
+    /// The time limit of the search for the minimal faults of a failure.
     pub(crate) shortening: Duration,
     /// The version of OpenRaft.
     pub(crate) version: &'static str,
@@ -66,7 +66,7 @@ impl Setup {
     }
 }
 
-/// What a run replaces in the application's configuration.
+/// The election settings that a run overrides in the application's configuration.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct ElectionChanges {
     pub(crate) heartbeat_ms: Option<u64>,
@@ -78,7 +78,7 @@ pub(crate) struct ElectionChanges {
 pub(crate) trait Instance: Any {
     fn make_disk(&self, node: u16);
 
-    /// Opens the stores of a node, checks them, and starts raft. The error is OpenRaft's.
+    /// Opens the stores of a node, checks them, and starts Raft. An error is OpenRaft's message.
     fn start(
         self: Rc<Self>,
         node: NodeStart,
@@ -86,7 +86,7 @@ pub(crate) trait Instance: Any {
 
     fn random_request(&self, rng: &mut Rng) -> Request;
 
-    /// The application's own client, if it takes part.
+    /// The application's own client, if the test uses one.
     fn client(&self, links: Links) -> Option<OwnClient>;
 
     fn model(&self) -> Option<Box<dyn Model>>;

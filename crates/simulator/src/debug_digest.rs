@@ -1,6 +1,7 @@
 //! Compares values by their `Debug` text.
 //!
-//! The order inside of braces does not count: two copies of a `HashMap` list their entries in different orders.
+//! The order of elements in braces is ignored, because two copies of a `HashMap` list their entries in different
+//! orders.
 
 use std::fmt::{Debug, Write as _};
 
@@ -10,12 +11,12 @@ const TEXT_BYTES: usize = 512;
 const START: u64 = 0xcbf2_9ce4_8422_2325;
 const PRIME: u64 = 0x0100_0000_01b3;
 
-/// The part of a text between two brackets, as far as it is read.
+/// The part of a text between two brackets, as far as it has been read.
 #[derive(Clone, Copy)]
 struct Group {
     /// Whether it is in braces.
     is_set: bool,
-    /// The sum of all elements so far, if their order does not count.
+    /// The sum of the hashes of all elements so far, if their order is ignored.
     sum: u64,
     /// The hash of the current element, or of the whole group.
     hash: u64,
@@ -35,7 +36,7 @@ impl Group {
         let (words, rest) = text.as_chunks();
         for word in words {
             self.add(u64::from_le_bytes(*word));
-            // A product's high bits never reach its low ones.
+            // Multiplication never mixes high bits into low ones.
             self.hash ^= self.hash >> 32;
         }
         rest.iter().for_each(|byte| self.add((*byte).into()));
@@ -103,7 +104,7 @@ const fn has_meaning(byte: u8) -> bool {
     matches!(byte, b'{' | b'[' | b'(' | b'}' | b']' | b')' | b',' | b'"' | b'\'')
 }
 
-/// The length of the text or character in quotes at the start. 1 if it is an apostrophe.
+/// The length of the quoted string or character at the start of `text`, or 1 for a lone apostrophe.
 fn quoted_length(text: &[u8]) -> usize {
     let quote = text[0];
     let mut at = 1;

@@ -1,4 +1,4 @@
-//! A run that found a problem.
+//! A failed run: its report, and the files that are saved for it.
 
 use std::cell::Cell;
 use std::fmt;
@@ -16,34 +16,36 @@ use crate::page::film_page;
 use crate::problem::Problem;
 use crate::system::SIMULATES_TOKIO;
 
-/// What a report says where threads really run.
+/// The warning in reports on systems where threads are not simulated.
 const REAL_THREADS: &str = "Threads are not simulated on this system. That matters only if your stores use threads, as `tokio::spawn` \
     and `tokio::fs` do. Such stores can fail here although they are correct, for example if a thread sleeps, panics or belongs to a \
     global pool. Test them on 64-bit Linux with glibc to be sure.";
 
-/// A run that found a problem: what is wrong, and how to repeat it.
+/// A failed run: what went wrong, and how to repeat it.
 ///
-/// Its `Debug` is the same report as its `Display`, because `unwrap` prints that.
+/// `Debug` prints the same report as `Display`, so that `unwrap` shows it. The report numbers nodes as
+/// [`Fault`](crate::Fault) does.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failure {
-    /// Everything random follows from it.
+    /// The seed of the run.
     pub seed: u64,
-    /// When the problem was found.
+    /// The virtual time at which the problem was found.
     pub time: Time,
-    /// What is wrong, in a sentence without a full stop.
+    /// What went wrong, as a sentence without the final full stop.
     pub problem: String,
     /// The faults that lead to the problem.
     pub faults: Vec<TimedFault>,
-    /// The file that repeats the run.
+    /// The saved seed and faults, for [`Simulation::replay`](crate::Simulation::replay).
     #[serde(skip)]
     pub file: Option<PathBuf>,
-    /// The page that shows the run.
+    /// A standalone HTML page with the recorded run, usually of 1 to 2 MB. It can play the run, step through it and
+    /// show causes, but not change it. It contains the run's requests and log entries.
     #[serde(skip)]
     pub page: Option<PathBuf>,
 }
 
 impl Failure {
-    /// The failure of a run with this plan. Its faults are those before the problem.
+    /// The failure of a run with this plan. It keeps only the faults that came before the problem.
     pub(crate) fn new(seed: u64, Problem { time, text, .. }: Problem, plan: &[TimedFault]) -> Self {
         let is_before =
             |fault: &&TimedFault| u128::from(fault.at_ms) <= time.since(Time::ZERO).as_millis();
@@ -60,7 +62,7 @@ impl Failure {
     /// Reads a file that [`save`](Self::save) has written.
     ///
     /// # Panics
-    /// If it is not one.
+    /// If the file cannot be read or parsed.
     pub(crate) fn read(file: &Path) -> Self {
         let text = std::fs::read_to_string(file);
         let text = text.unwrap_or_else(|e| panic!("cannot read {}: {e}", file.display()));
@@ -68,7 +70,7 @@ impl Failure {
         failure.unwrap_or_else(|e| panic!("{} is no file of a failed test: {e}", file.display()))
     }
 
-    /// Writes the page that shows the run. `film` is what it draws.
+    /// Writes the standalone page that plays `film`.
     pub(crate) fn save_page(&mut self, test: &TestName, name: &str, film: String) {
         let film = Some(film).filter(|film| !film.is_empty());
         let page = film.map(|film| film_page(&format!("Seed {}", self.seed), &[film], self.time));
@@ -78,7 +80,7 @@ impl Failure {
 }
 
 thread_local! {
-    /// How many checks the test on this thread has begun.
+    /// The number of checks that the test on this thread has started.
     static CHECKS: Cell<u32> = const { Cell::new(0) };
 }
 
@@ -92,15 +94,15 @@ pub(crate) fn begin_check() -> u32 {
 pub(crate) struct TestName(String);
 
 impl TestName {
-    /// The test that runs on this thread. Rust names the thread after it. With a single thread, tests run in `main`, and
-    /// the line of the call tells them apart.
+    /// The test that runs on this thread. Rust names the thread after it. With a single thread, tests run in `main`,
+    /// and the line of the call tells them apart.
     pub(crate) fn current(call: &Location<'_>) -> Self {
         let thread = thread::current();
         let name = thread.name().filter(|name| *name != "main");
         Self(name.map_or_else(|| format!("line-{}", call.line()), str::to_owned))
     }
 
-    /// Tells the person who runs the test at once. The test harness would keep what `eprintln!` writes until the test ends.
+    /// Prints to the terminal at once. The test harness would capture the output of `eprintln!` until the test ends.
     pub(crate) fn say(&self, text: impl fmt::Display) {
         drop(std::io::stderr().write_all(format!("{}: {text}\n", self.0).as_bytes()));
     }
@@ -124,7 +126,7 @@ impl fmt::Display for Failure {
 }
 
 impl Failure {
-    /// Its first line.
+    /// The first line of the report.
     pub(crate) fn headline(&self) -> String {
         let problem = self.problem.trim_end_matches('.');
         let ends_with_quote = problem.lines().last().is_some_and(|line| line.starts_with(' '));
@@ -132,7 +134,7 @@ impl Failure {
         format!("seed {}, after {}: {problem}{stop}", self.seed, self.time)
     }
 
-    /// `heading` stands above the faults. `can_show` is whether `SHOW` works for this run.
+    /// `heading` introduces the list of faults. `can_show` is whether `SHOW` works for this run.
     pub(crate) fn write_report(
         &self,
         f: &mut dyn fmt::Write,

@@ -6,53 +6,66 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use shardscope_runtime::runtime::{Rng, Runtime, WakeOrder};
 
-/// A fault, or its end. Nodes are numbered from 1 in the order of their ids, the initial members first.
+/// A fault, or the end of one.
+///
+/// Nodes are numbered from 1 in the order of their ids: first the initial members, then the joining nodes. The crate's
+/// documentation says [how crashes affect files](crate#crashes-and-files).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Fault {
-    /// The node's process ends. With power loss, so does what was not flushed.
+    /// The node crashes, as with `kill -9`. With [`Simulation::power_loss`](crate::Simulation::power_loss), it also
+    /// loses what it has not flushed.
     Crash(u16),
-    /// The node starts from its disk.
+    /// The crashed node restarts from its disk.
     Restart(u16),
-    /// The node cannot reach the others, nor they it.
+    /// All links between this node and the other nodes are cut.
     Isolate(u16),
-    /// All messages from one node to another are lost.
+    /// All messages from the first node to the second are lost.
     Cut(u16, u16),
-    /// So many of a thousand messages are lost on each link, and as many are duplicated or overtaken.
+    /// Each link between nodes loses this many messages per thousand. It duplicates the same share, and can reorder
+    /// messages.
     LoseMessages(u16),
-    /// All links work again.
+    /// The faults of all links end.
     HealLinks,
-    /// Each flush of the node's disk takes so many milliseconds.
+    /// `SlowDisk(node, ms)`: each flush on the node's disk takes `ms` milliseconds.
     SlowDisk(u16, u16),
-    /// The node stands still. Its clock goes on.
+    /// The node is paused, as with `SIGSTOP`. Its clock keeps running.
     Pause(u16),
-    /// The node goes on.
+    /// The paused node resumes.
     Resume(u16),
-    /// The node's clock is set forward by so many milliseconds.
+    /// `MoveClock(node, ms)`: the node's clock is set `ms` milliseconds ahead.
     MoveClock(u16, u16),
-    /// The node becomes a learner.
+    /// The node becomes a learner, unless it is the last voter.
     Demote(u16),
-    /// The node becomes a voter. If it is new, it starts, and is a learner first.
+    /// The node becomes a voter. A new node first starts and is added as a learner.
     Join(u16),
-    /// The current leader and the others cannot reach each other. It still gets requests, whose entries are removed later.
+    /// The current leader is isolated from the other nodes. Clients still reach it, so it appends entries that are
+    /// truncated later.
     IsolateLeader,
-    /// The next node that removes the end of its log crashes meanwhile, or soon after. It restarts by itself.
+    /// The next node that truncates its log crashes during that call, or soon after it. It restarts by itself.
     CrashAtTruncation,
-    /// One of the next file operations of the node fails: a read, a write or a flush. If its stores return the error or
-    /// panic, the node restarts.
+    /// One of the node's next file operations fails: a read, a write, a change of length or a flush.
+    ///
+    /// A write fails with `ENOSPC`, and a read or a flush with `EIO`. If the stores return the error or panic, the node
+    /// restarts. A pending error survives a crash, so it can occur while the stores are reopened.
     FailFile(u16),
-    /// One of the next writes or flushes fails of the node that next installs a snapshot.
+    /// When a node with files next installs a snapshot, one of its next file operations fails.
     FailSnapshot,
-    /// The node's disk becomes full: it takes only so many more bytes. While its stores return the error or panic, the
-    /// node restarts again and again.
+    /// `FillDisk(node, bytes)`: the node's disk has room for only `bytes` more bytes, so the last write that fits may
+    /// be partial.
+    ///
+    /// If the stores return the error or panic, the node keeps restarting until the disk has room again.
     FillDisk(u16, u16),
-    /// The node's disk has room again.
+    /// The node's full disk has room again.
     FreeDisk(u16),
-    /// The next node that makes this call crashes in it, after so many steps. A step is a change or a flush of a file; for stores
-    /// without files, it is a wait. If the call has fewer steps, the node crashes as soon as the call is complete. It restarts by
+    /// `CrashIn(call, steps)`: the next node that makes this call crashes after `steps` steps of it, and restarts by
     /// itself.
+    ///
+    /// A step is a change or a flush of a file or, in a store without files, a wait. If the call has fewer steps, the
+    /// node crashes as soon as the call completes.
     CrashIn(StoreCall, u16),
-    /// The next node that makes this call crashes when its log store has acknowledged one more entry. It restarts by itself.
+    /// The next node that makes this call crashes once its log store has acknowledged one more entry. It restarts by
+    /// itself.
     CrashAfter(StoreCall),
 }
 
@@ -63,22 +76,22 @@ pub enum Fault {
 pub enum StoreCall {
     /// The log store saves a vote.
     SaveVote,
-    /// It appends entries. The call is complete when it acknowledges them.
+    /// The log store appends entries. The call is complete when the store acknowledges them.
     Append,
-    /// It removes the end of the log.
+    /// The log store removes the end of the log.
     Truncate,
-    /// It removes the start of the log.
+    /// The log store removes the start of the log.
     Purge,
     /// The state machine applies entries.
     Apply,
-    /// It builds a snapshot.
+    /// The state machine builds a snapshot.
     BuildSnapshot,
-    /// It installs a snapshot of the leader.
+    /// The state machine installs a snapshot from the leader.
     InstallSnapshot,
 }
 
 impl StoreCall {
-    /// What a node does that makes this call.
+    /// Describes this call in a report, as in "the next node that saves a vote".
     fn action(self) -> &'static str {
         match self {
             Self::SaveVote => "saves a vote",
@@ -93,7 +106,7 @@ impl StoreCall {
 }
 
 impl Fault {
-    /// The nodes that it names.
+    /// The nodes that this fault names.
     pub(crate) fn nodes(&self) -> Vec<u16> {
         match *self {
             Self::Crash(node)
@@ -170,7 +183,7 @@ impl fmt::Display for Fault {
     }
 }
 
-/// A fault at a time of the run.
+/// A fault, and the time at which it is injected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TimedFault {
     /// Milliseconds since the start of the run.
@@ -185,7 +198,7 @@ impl fmt::Display for TimedFault {
     }
 }
 
-/// The call of [`Simulation::repeat`](crate::Simulation::repeat) for these faults, as Rust.
+/// The Rust source of a call to [`Simulation::repeat`](crate::Simulation::repeat) with these faults.
 pub(crate) fn repeat_call(seed: u64, faults: &[TimedFault]) -> String {
     let pair = |TimedFault { at_ms, fault }: &TimedFault| match fault {
         Fault::CrashIn(call, steps) => {
@@ -198,7 +211,7 @@ pub(crate) fn repeat_call(seed: u64, faults: &[TimedFault]) -> String {
     format!("repeat({seed}, &[{}]).unwrap()", pairs.join(", "))
 }
 
-/// During this part of a run, faults begin. All end soon after it.
+/// The interval in which random faults begin, in milliseconds. They all end soon after it.
 pub(crate) const FAULTS: std::ops::Range<u64> = 1_000..6_000;
 const FAULTS_END_MS: u64 = 8_000;
 /// The latest time of a fault: an hour.
@@ -211,7 +224,7 @@ pub(crate) fn faults_end(plan: &[TimedFault]) -> Duration {
     Duration::from_millis(late_ms.map_or(FAULTS_END_MS, |ms| ms + FAULTS_END_MS - FAULTS.end))
 }
 
-/// So many crashes of a run wait for one of these calls. Random times would seldom hit them.
+/// The number of crashes per run that wait for one of these calls. Crashes at random times would seldom hit them.
 const CRASHES_IN_CALLS: usize = 4;
 const CRASHED_CALLS: [StoreCall; 8] = {
     use StoreCall::{Append, Apply, BuildSnapshot, InstallSnapshot, Purge, SaveVote};

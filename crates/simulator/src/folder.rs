@@ -7,7 +7,10 @@ use std::{env, fs, process};
 
 use crate::system::bypass;
 
-/// The disk of a node: a folder that is empty at first, and is deleted after the run.
+/// The disk of a node: a folder that starts empty, and is deleted after the run.
+///
+/// It is created in `TMPDIR` if that is set. Otherwise Linux uses `/dev/shm` if that has at least 1 GiB, or else
+/// `/tmp`.
 #[derive(Debug)]
 pub struct Folder(PathBuf);
 
@@ -41,7 +44,7 @@ impl Drop for Folder {
     }
 }
 
-/// Deletes what the process of a run has left, if it was killed.
+/// Deletes the folders that a run's process left behind if it was killed.
 pub(crate) fn remove_all_of(process: u32) {
     drop(fs::remove_dir_all(parent_of(process)));
 }
@@ -50,7 +53,7 @@ fn parent_of(process: u32) -> PathBuf {
     base().join(format!("openraft-simulator-{process:010}"))
 }
 
-/// Linux has a folder in memory, which is several times faster. In containers it is often too small.
+/// Prefers `/dev/shm`, which is in memory and several times faster. In containers it is often too small.
 #[cfg(target_os = "linux")]
 fn base() -> PathBuf {
     const MEMORY_BYTES_MIN: u128 = 1 << 30;

@@ -10,17 +10,18 @@ use futures::future::LocalBoxFuture;
 use shardscope_runtime::runtime::{OnThread, on_thread};
 use shardscope_runtime::traffic::MessageKind;
 
-/// Carries the requests of a node or a client to nodes, in place of sockets. Cheap to clone.
+/// Carries requests from a node or a client to the simulated nodes, in place of sockets. It is cheap to clone.
 ///
-/// See [`Simulation::network`](crate::Simulation::network).
+/// Like an HTTP request, each has an address, a path and a body. Use the links only on the runtime's thread.
+/// [`Simulation::network`](crate::Simulation::network) passes them to your network layer.
 #[derive(Clone)]
 pub struct Links {
     carry: OnThread<Rc<Carry>>,
-    /// `None` while OpenRaft does not call the network layer.
+    /// `None` unless OpenRaft is calling the network layer.
     purpose: OnThread<Rc<Cell<Option<Purpose>>>>,
 }
 
-/// What OpenRaft sends right now, and to which node.
+/// The kind of message that OpenRaft is sending, and its target node.
 #[derive(Clone, Copy)]
 pub(crate) struct Purpose {
     pub(crate) kind: MessageKind,
@@ -38,13 +39,13 @@ pub(crate) struct Request {
     pub(crate) purpose: Option<Purpose>,
 }
 
-/// Why a request got no answer.
+/// Why a request got no response.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RequestError {
-    /// No node runs at this address. So none has got the request.
+    /// No node is running at this address, so the request had no effect.
     #[error("no node listens at {0:?}")]
     Refused(String),
-    /// No answer came in time. A node may have carried out the request.
+    /// No response arrived in time. The request may still have taken effect.
     #[error("no answer within {0:?}")]
     TimedOut(Duration),
 }
@@ -56,7 +57,7 @@ impl Links {
         Self { carry: OnThread::new(Rc::new(carry)), purpose: OnThread::new(Rc::default()) }
     }
 
-    /// Runs a part of the network layer for this purpose.
+    /// Calls `run`, and attributes the requests that it sends to `purpose`.
     pub(crate) fn during<T>(&self, purpose: Purpose, run: impl FnOnce() -> T) -> T {
         let before = self.purpose.replace(Some(purpose));
         let result = run();
@@ -64,10 +65,10 @@ impl Links {
         result
     }
 
-    /// Sends a request to the node with this address, and waits for its answer at most until `timeout`.
+    /// Sends a request to the node with this address, and waits up to `timeout` for the body of its response.
     ///
     /// # Errors
-    /// If no answer comes. Only after [`RequestError::Refused`] is it sure that the request had no effect.
+    /// If no response arrives. Only [`RequestError::Refused`] guarantees that the request had no effect.
     pub fn request(
         &self,
         address: &str,

@@ -1,4 +1,5 @@
-//! The messages between nodes. A request carries what its receiver is to do, so the links need no type of OpenRaft.
+//! The messages between nodes. A request carries a closure for its receiver to run, so the links need none of
+//! OpenRaft's types.
 
 use std::any::Any;
 use std::cell::Cell;
@@ -12,17 +13,17 @@ use shardscope_runtime::traffic::{Endpoint, MessageKind};
 
 use crate::raft::{Answer, LogId, Request, Status};
 
-/// What a request of the application is taken to weigh.
+/// The assumed size of an application's request.
 const ENTRY_BYTES: u64 = 64;
 
-/// The running raft of a node. The methods return `None` or `false` if it does not lead, or if it has stopped.
+/// The running Raft instance of a node. Its methods return `None` or `false` if it is not the leader, or has stopped.
 pub(crate) trait Replica: Any {
     fn status(&self) -> Status;
 
-    /// Calls `changed` now, and after each change of its role or its vote. Returns the error with which raft has stopped.
+    /// Calls `changed` at once, and after each change of role or vote. Returns the error that stopped Raft.
     fn watch<'a>(&'a self, changed: &'a mut dyn FnMut()) -> LocalBoxFuture<'a, Option<String>>;
 
-    /// Makes the first `count` nodes a cluster.
+    /// Initializes the cluster with the first `count` nodes.
     fn initialize(&self, count: u16) -> LocalBoxFuture<'_, ()>;
 
     fn write(&self, request: &Request) -> LocalBoxFuture<'_, Option<(LogId, Answer)>>;
@@ -83,11 +84,11 @@ enum Body {
     Refusal,
 }
 
-/// Carries out a request. It returns `None` for a second copy of one that is carried out only once.
+/// Handles a request. Returns `None` for a duplicate of a request that is handled only once.
 type Serve = dyn Fn(Rc<dyn Replica>) -> Option<LocalBoxFuture<'static, Option<Box<dyn Any>>>>;
 
 impl Message {
-    /// Lets the receiver of this request carry it out. Returns the reply, if there is one.
+    /// Lets the receiver handle this request. Returns the reply, if there is one.
     pub(crate) async fn answer(self, receiver: Rc<dyn Replica>) -> Option<Self> {
         let Body::Request(serve) = self.body else { return None };
         let (kind, reply) = (self.content.kind(), serve(receiver)?.await);
@@ -139,7 +140,7 @@ pub(crate) enum CallError {
     Refused,
 }
 
-/// The access of a node or a client to the nodes.
+/// The endpoint through which a node or a client calls nodes.
 #[derive(Clone)]
 pub(crate) struct Port {
     pub(crate) network: Network<Message>,
@@ -147,7 +148,7 @@ pub(crate) struct Port {
 }
 
 impl Port {
-    /// Lets another node run `serve`. It runs again if the link duplicates the request.
+    /// Runs `serve` on another node. It runs again if the link duplicates the request.
     pub(crate) fn call<
         T: 'static,
         F: AsyncFnOnce(Rc<dyn Replica>) -> Option<T> + Clone + 'static,

@@ -1,4 +1,4 @@
-//! What a run has found.
+//! The problems that a run can find.
 
 use std::path::Path;
 
@@ -7,7 +7,7 @@ use shardscope_runtime::runtime::Time;
 
 use crate::system::{AbortReason, Panic};
 
-/// Something that must not happen.
+/// A failed check, or another reason why a run fails.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Problem {
     pub(crate) time: Time,
@@ -16,22 +16,23 @@ pub(crate) struct Problem {
     pub(crate) text: String,
 }
 
-/// What was observed. Only the first kind says whose fault it is. Problems of equal kinds are the same failure, perhaps on another
-/// node or with another entry.
+/// The kind of a problem. Only `Application` says whose fault it is. Two problems of equal kind count as the same
+/// failure, even on different nodes or entries.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Kind {
-    /// The application has broken a rule of OpenRaft's traits, returned an error, panicked, or failed a check of the test. The text
-    /// tells these apart, and is not shown: it is the rule, the name of the call or check, or the place of the panic.
+    /// The application has broken a rule of OpenRaft's traits, returned an error, panicked, or failed a check of the
+    /// test. The string tells these apart and is never shown: it is the rule, the name of the call or check, or the
+    /// location of the panic.
     Application(String),
-    /// OpenRaft has panicked at this place.
+    /// OpenRaft has panicked at this location.
     RaftPanic(String),
     /// OpenRaft has stopped or not started, although no store returned an error.
     RaftError,
-    /// The guarantee of Raft with this name does not hold.
+    /// The Raft guarantee with this name is violated.
     Violation(String),
     /// The cluster has not recovered from its faults.
     NoRecovery,
-    /// The test's own steps have not ended.
+    /// The test's own steps have not finished in time.
     Timeout,
     Aborted(AbortReason),
 }

@@ -1,4 +1,4 @@
-//! Raft's data, without the types of any version of OpenRaft. A node is its position, from 1.
+//! Raft's data, independent of the version of OpenRaft. Nodes are identified by their numbers, from 1.
 
 use std::any::Any;
 use std::fmt;
@@ -10,13 +10,14 @@ use shardscope_runtime::event::Role;
 use shardscope_runtime::id::{NodeId, ReplicaId, term_of};
 use shardscope_runtime::probe::{Config, LogPoint, VoteFact};
 
-/// A report shows this much of a request.
+/// The maximum number of characters that a report quotes from a request.
 const QUOTED_CHARS_MAX: usize = 160;
 
 /// The leader of a term.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Leader {
-    /// The checkers compare these. With OpenRaft's default leader ids, it contains the node, because a term can have several leaders.
+    /// The value that the checkers compare. With OpenRaft's default leader ids it includes the node, because a term can
+    /// have several leaders.
     pub(crate) number: u64,
     /// As OpenRaft prints it.
     pub(crate) name: &'static str,
@@ -130,18 +131,18 @@ impl fmt::Display for Members {
     }
 }
 
-/// How far a state machine or a snapshot is.
+/// The applied state of a state machine or a snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Applied {
     pub(crate) last: Option<LogId>,
     /// The entry with the last membership.
     pub(crate) membership: Option<LogId>,
     pub(crate) members: Members,
-    /// Of that membership, with the addresses of its nodes.
+    /// The digest of that membership, including the addresses of its nodes.
     pub(crate) digest: u64,
 }
 
-/// Where the snapshot ends that a state machine returns.
+/// The last entry in the snapshot that a state machine returns.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum SnapshotEnd {
     #[default]
@@ -180,10 +181,10 @@ pub(crate) struct Entry {
     pub(crate) digest: u64,
     pub(crate) kind: LogEntryKind,
     pub(crate) members: Option<Members>,
-    /// Of its membership, as [`Applied::digest`]; 0 without one.
+    /// The digest of its membership, as in [`Applied::digest`]; 0 without one.
     pub(crate) members_digest: u64,
 
-    /// Its request or membership in the application's words. Empty if nobody will read it.
+    /// Its request or membership, as the application prints it. Empty if no report or page will show it.
     pub(crate) text: String,
 }
 
@@ -215,7 +216,7 @@ impl fmt::Display for Entry {
     }
 }
 
-/// What a running raft says of itself.
+/// The status that a running Raft instance reports.
 pub(crate) struct Status {
     /// `None` once it has stopped.
     pub(crate) role: Option<Role>,
@@ -254,7 +255,8 @@ impl fmt::Display for Request {
 pub(crate) type Answer = Box<dyn Any>;
 
 impl Status {
-    /// The leader that it follows. Early versions of 0.9 do not name one that has become a learner, although it still leads.
+    /// The leader that this node follows. Early 0.9 versions do not name a leader that has become a learner, although
+    /// it still leads.
     pub(crate) fn leader(&self) -> Option<u16> {
         self.vote.is_committed.then_some(self.vote.candidate)
     }

@@ -13,7 +13,7 @@ openraft::declare_raft_types!(pub TypeConfig: D = Request, R = Response);
 
 /// Number of accounts.
 pub const ACCOUNTS: u32 = 4;
-/// What each account has at first.
+/// The initial balance of each account.
 pub const FIRST_BALANCE: u64 = 100;
 
 /// Moves money from one account to another.
@@ -24,7 +24,7 @@ pub struct Request {
     pub amount: u64,
 }
 
-/// The new balance of the account that pays; `None` if it has too little money.
+/// The new balance of the paying account; `None` if it has insufficient funds.
 pub type Response = Option<u64>;
 
 impl fmt::Display for Request {

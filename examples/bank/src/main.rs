@@ -3,12 +3,12 @@
 //! ```text
 //! bank node ID FOLDER BASE_PORT               # starts node 1, 2 or 3; its recording is FOLDER/ID.flight
 //! bank node ID FOLDER BASE_PORT off           # the same without a recording
-//! bank clients BASE_PORT NUMBER SECONDS       # pays, each client at its own node, and prints when nobody could
-//! bank clients BASE_PORT NUMBER SECONDS fast  # pays at the leader, without pauses
+//! bank clients BASE_PORT NUMBER SECONDS       # each client pays through one node; prints every outage
+//! bank clients BASE_PORT NUMBER SECONDS fast  # all clients pay through the leader, without pauses
 //! ```
 //!
-//! To break something, kill or freeze a process, write to FOLDER/slow-ID how many milliseconds each append of its log takes, or
-//! write to FOLDER/cut. There, the line `1` cuts node 1 off, and with `1 2` only its messages to node 2 get lost.
+//! To break something, kill or freeze a process, write an append latency in milliseconds to FOLDER/slow-ID, or write
+//! to FOLDER/cut. There, the line `1` isolates node 1, and `1 2` drops only its messages to node 2.
 
 #![forbid(unsafe_code)]
 
@@ -31,7 +31,7 @@ use openraft_recorder::Recorder;
 
 type Entry = DefaultEntryOf<C>;
 
-/// No pause between two payments is longer, unless nobody can pay.
+/// A longer gap between two payments counts as an outage.
 const PAUSE: Duration = Duration::from_millis(200);
 
 #[tokio::main]
@@ -73,7 +73,7 @@ async fn node(id: u64, folder: &Path, base: u16, recorder: Recorder) -> Result<(
     Ok(network::serve(base + id as u16, raft, recorder).await?)
 }
 
-/// Pays until the time is over, and prints each time in which nobody could, in milliseconds.
+/// Makes payments for this many seconds, and prints the length of each outage in milliseconds.
 async fn clients(
     base: u16,
     number: u64,
@@ -117,7 +117,8 @@ async fn clients(
                     Ok(Answer::NotLeader(Some(leader))) => leader,
                     _ => node % 3 + 1,
                 };
-                // Clients that look for the leader can all wait for a silent node while another one would take payments.
+                // Clients that look for the leader can all wait for a silent node while another one would accept
+                // payments.
                 if is_fast && next != node {
                     (node, connection) = (next, Connection::new(base + next as u16));
                 }
@@ -136,7 +137,7 @@ async fn clients(
     Ok(())
 }
 
-/// A log store whose appends take as long as a file says.
+/// A log store that reads the latency of its appends from a file.
 struct SlowLog {
     log: LogStore<C>,
     file: PathBuf,

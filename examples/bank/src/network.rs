@@ -26,14 +26,14 @@ use tokio::net::{TcpListener, TcpStream};
 use crate::store::Bank;
 use crate::{Request, Response, TypeConfig as C};
 
-/// What a node or a client asks of a node.
+/// A request from a node or a client.
 #[derive(Serialize, Deserialize)]
 pub enum Question {
     Append(AppendEntriesRequest<C>),
     Vote(VoteRequest<C>),
     Snapshot(VoteOf<C>, SnapshotMetaOf<C>, Vec<u8>),
     Pay(Request),
-    /// Begins a new group.
+    /// Initializes a new group.
     Initialize(BTreeMap<u64, BasicNode>),
 }
 
@@ -43,7 +43,7 @@ pub enum Answer {
     Voted(VoteResponse<C>),
     Installed(SnapshotResponse<C>),
     Paid(Response),
-    /// Another node leads, if any does.
+    /// This node is not the leader. The value is the leader's id, if it is known.
     NotLeader(Option<u64>),
     Initialized,
     Failed(String),
@@ -63,7 +63,7 @@ async fn receive<T: DeserializeOwned>(stream: &mut BufReader<TcpStream>) -> io::
     }
 }
 
-/// A connection to a node, which is opened when it is needed.
+/// A connection to a node, which is opened on first use.
 pub struct Connection {
     port: u16,
     stream: Option<BufReader<TcpStream>>,
@@ -77,7 +77,7 @@ struct Links {
 }
 
 impl Links {
-    /// Waits for ever if nothing gets from one of its ends to the other one.
+    /// Waits forever if the link is cut in this direction.
     async fn pass(links: Option<&Self>, from: usize) {
         let is_cut = |Self { ends, cut }: &Self| {
             let (from, to) = (ends[from], ends[1 - from]);
@@ -138,7 +138,8 @@ pub struct Network {
 }
 
 impl Network {
-    /// Each line of the file `cut` in `folder` has a node that reaches nobody, or sender and receiver of messages that get lost.
+    /// Each line of the file `cut` in `folder` names a node to isolate, or the sender and the receiver of a link to
+    /// cut.
     pub fn new(own: u64, base: u16, folder: &Path) -> Self {
         Self { own, base, cut: folder.join("cut") }
     }

@@ -52,7 +52,7 @@ impl<C: RaftTypeConfig> Drop for File<C> {
     }
 }
 
-/// Flushes the file for all appends that wait, until there are no stores left.
+/// Flushes the file once for all waiting appends, and repeats that until the stores are dropped.
 fn flush_appends<C: RaftTypeConfig>(database: &Database, appended: &mpsc::Receiver<IOFlushed<C>>) {
     while let Ok(first) = appended.recv() {
         let waiting: Vec<_> = std::iter::once(first).chain(appended.try_iter()).collect();
@@ -261,7 +261,7 @@ where
         Strm: Stream<Item = io::Result<EntryResponder<C>>> + Unpin + OptionalSend,
     {
         while let Some((entry, responder)) = entries.try_next().await? {
-            // The log repeats what a crash takes.
+            // No flush is needed: after a crash, lost changes are applied again from the log.
             let response = write(&self.0.database, Durability::None, |transaction| {
                 set_value(transaction, APPLIED, &entry.log_id)?;
                 match &entry.payload {

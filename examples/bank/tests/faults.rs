@@ -7,7 +7,7 @@ use bank::{ACCOUNTS, FIRST_BALANCE, Request, Response, TypeConfig};
 use openraft::BasicNode;
 use openraft_simulator::{Folder, Simulation};
 
-/// What the bank should answer.
+/// The response that the bank should give.
 fn model(paid: &mut BTreeMap<u32, i64>, request: &Request, _index: u64) -> Response {
     let amount = i64::try_from(request.amount).ok()?;
     let balance = |paid: &BTreeMap<u32, i64>, account| {
@@ -46,7 +46,7 @@ fn the_bank_survives_faults() {
     simulation().check(3);
 }
 
-/// A power loss takes what was not flushed.
+/// A power loss discards what was not flushed.
 #[test]
 fn the_bank_survives_power_losses() {
     simulation().power_loss().check(3);

@@ -1,4 +1,4 @@
-//! Real processes of the bank with real faults: their recordings tell what happened, and for how long nobody could pay.
+//! Real processes of the bank with real faults: their recordings show what happened, and how long the outage lasted.
 
 use std::io::{BufRead as _, BufReader};
 use std::path::PathBuf;
@@ -11,10 +11,10 @@ use shardscope_engine::view::{DiskFault, Fault};
 use shardscope_incident::Incident;
 use tempfile::TempDir;
 
-/// For how long a fault lasts.
+/// How long a fault lasts.
 const FAULT: Duration = Duration::from_millis(1_500);
 
-/// Other tests can delay the clients for so long. `docs/figures.md` has the differences on an idle machine.
+/// Other tests can delay the clients by this much.
 const BUSY_MACHINE: Duration = Duration::from_millis(250);
 
 /// Three nodes and their clients.
@@ -56,7 +56,7 @@ impl Stage {
         assert!(done.expect("there is such a program").success());
     }
 
-    /// Ends these nodes, and starts them again after this time.
+    /// Sends these nodes a signal that ends them, and restarts them after this time.
     fn restart(&mut self, ids: &[usize], signal: &str, after: Duration) {
         ids.iter().for_each(|id| self.signal(*id, signal));
         thread::sleep(after);
@@ -66,7 +66,7 @@ impl Stage {
         }
     }
 
-    /// Writes to a file for the time of a fault.
+    /// Writes to a file for the duration of a fault.
     fn write(&self, name: &str, text: &str, time: Duration) {
         let write = |text| std::fs::write(self.path(name), text).expect("the folder is writable");
         write(text);
@@ -92,8 +92,8 @@ impl Drop for Stage {
 /// A name, the first port, what breaks, and the faults that the recordings have to name.
 type Staged<'a> = (&'a str, u16, fn(&mut Stage), &'a [Fault]);
 
-/// Lets clients pay while `break_it` does something to the first leader, n1, or to others. Returns the stage, the recordings, and the longest
-/// time in which nobody could pay.
+/// Runs clients while `break_it` injects a fault into the first leader, n1, or into other nodes. Returns the stage, the
+/// recordings, and the longest outage that the clients saw.
 fn stage(base: u16, break_it: fn(&mut Stage)) -> (Stage, Vec<Recording>, Duration) {
     let mut stage = Stage::new(base);
     let clients = bank(&["clients", &base.to_string(), "3", "9"]).stdout(Stdio::piped()).spawn();
@@ -115,7 +115,7 @@ fn stage(base: u16, break_it: fn(&mut Stage)) -> (Stage, Vec<Recording>, Duratio
     (stage, recordings, Duration::from_millis(longest))
 }
 
-/// The recordings name these faults and no others, and say that nobody could pay for as long as the clients had to wait.
+/// Checks that the recordings name exactly these faults, and an outage as long as the one that the clients saw.
 fn check(name: &str, recordings: Vec<Recording>, felt: Duration, expected: &[Fault]) {
     let Incident { faults, outages, notes, .. } =
         Incident::new(recordings).expect("there are recordings");
@@ -142,7 +142,7 @@ fn check(name: &str, recordings: Vec<Recording>, felt: Duration, expected: &[Fau
     );
 }
 
-/// What a recording would be if the clock of its node had been set back before the second start.
+/// Changes a recording as if its node's clock had been set back before the second start.
 fn set_clock_back(recording: &mut Recording, by: Duration) {
     for record in recording.records.iter_mut().filter(|record| record.start > 1) {
         record.time_ns -= by.as_nanos() as u64;
@@ -186,7 +186,7 @@ fn recordings_name_the_fault_and_its_outage() {
         (
             "leader hears nobody",
             21_600,
-            // So long that the followers would ask for votes if they heard nothing.
+            // Long enough that the followers would start an election if they got no heartbeats.
             |stage| stage.write("cut", "2 1\n3 1", 2 * FAULT),
             &[Fault::Links { links: vec![(2, 1), (3, 1)] }],
         ),

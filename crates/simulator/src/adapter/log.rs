@@ -1,4 +1,4 @@
-//! Wraps the application's log store. An error of the store ends the node's process, so these methods return none.
+//! Wraps the application's log store. An error in it ends the node's process, so these methods return no errors.
 
 use std::collections::BTreeSet;
 use std::fmt::{Debug, Display};
@@ -48,8 +48,8 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>> SimulatedLog<C, L> {
         stores.call("`save_committed`", async { self.store.save_committed(committed).await }).await;
     }
 
-    /// A node may know that an entry is committed before its log store has flushed it. If a crash takes the entry, OpenRaft does
-    /// not start with such a commit index. So it is capped at the end of the log.
+    /// A node may know that an entry is committed before its log store has flushed it. If a crash loses the entry,
+    /// OpenRaft refuses to start with that commit index, so the index is capped at the end of the log.
     pub(super) async fn committed(&mut self) -> Option<LogIdOf<C>> {
         let read = async { self.store.read_committed().await };
         let committed = self.node.stores.call("`read_committed`", read).await;
@@ -85,8 +85,8 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>> SimulatedLog<C, L> {
         stores.purge(until, stores.call("`purge`", async { self.store.purge(last).await })).await;
     }
 
-    /// Reads the whole log after a restart. With `loses_entries`, it first removes what a power loss takes from a store without
-    /// files.
+    /// Reads the whole log after a restart. With `loses_entries`, it first removes the entries that a store without
+    /// files loses in a power loss.
     pub(super) async fn read_all(&mut self, loses_entries: bool) -> FoundLog {
         let node = self.node.clone();
         let (stores, names) = (&node.stores, &node.names);
@@ -118,7 +118,7 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>> SimulatedLog<C, L> {
 }
 
 impl<C: SimulatedTypes, R: RaftLogReader<C>> SimulatedReader<C, R> {
-    /// It asks again for the first entry that is missing, so that a wrong read is not taken for a loss.
+    /// Reads the first missing entry again, so that a faulty read is not mistaken for lost data.
     async fn read_after_restart(&mut self, range: Range<u64>) -> Vec<C::Entry> {
         const NAME: &str = "`try_get_log_entries`";
         let (stores, names) = (&self.node.stores, &self.node.names);

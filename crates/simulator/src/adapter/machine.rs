@@ -1,4 +1,4 @@
-//! Wraps the application's state machine. An error of it ends the node's process, so these methods return none.
+//! Wraps the application's state machine. An error in it ends the node's process, so these methods return no errors.
 #![allow(unreachable_pub, reason = "`SimulatedRaft` names these types with OpenRaft 0.10")]
 
 use std::fmt::Display;
@@ -19,7 +19,7 @@ use crate::stores::{BUILD_SNAPSHOT, Undropped};
 
 /// The application's state machine on a simulated node.
 pub struct SimulatedMachine<C: SimulatedTypes, S: 'static> {
-    /// Its snapshot builders ask it too.
+    /// Shared with its snapshot builders.
     machine: OnThread<Rc<Mutex<Undropped<S>>>>,
     pub(super) node: OnNode<C>,
     checks: StateChecks<S>,
@@ -65,15 +65,15 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
             .await
     }
 
-    /// How far its current snapshot is.
+    /// The applied state of its current snapshot.
     pub(super) async fn snapshot_end(&self) -> Option<Applied> {
         self.current_snapshot().await.map(|snapshot| self.node.names.snapshot(&snapshot.meta))
     }
 
     /// Waits until the log store has these entries, and splits them into the batches that the state machine gets.
     ///
-    /// OpenRaft also applies entries that only others have flushed. It does not start if a crash takes those from the log, but
-    /// not from the state machine.
+    /// OpenRaft also applies entries that only other nodes have flushed. It refuses to start if a crash removes those
+    /// from the log, but not from the state machine.
     pub(super) async fn batches<T>(
         &self,
         all: Vec<T>,
@@ -94,7 +94,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
         }
     }
 
-    /// `apply` lets the state machine apply these entries, and returns how many it has taken.
+    /// `apply` passes these entries to the state machine, and returns how many it consumed.
     pub(super) async fn apply_batch<E: Display>(
         &self,
         entries: &[Entry],
@@ -190,7 +190,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedBuilder<C, S> {
         let snapshot =
             stores.call(BUILD_SNAPSHOT, async { self.builder.build_snapshot().await }).await;
         stores.end(begun).await;
-        // It may rightly keep a newer snapshot that it has installed meanwhile.
+        // The state machine may legitimately keep a newer snapshot that it has installed meanwhile.
         let current = self.machine.snapshot_end().await;
         stores.snapshot_built(&names.snapshot(&snapshot.meta), current.as_ref());
         snapshot

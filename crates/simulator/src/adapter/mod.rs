@@ -1,7 +1,7 @@
 //! Translates between one version of OpenRaft and the rest of the simulator.
 //!
-//! The files here are the same for all versions. `v0_9` and `v0_10` name their types, implement their traits, and have what
-//! differs.
+//! The files here are shared by all versions. `v0_9` and `v0_10` name each version's types, implement its traits, and
+//! contain whatever differs.
 
 mod log;
 mod machine;
@@ -30,7 +30,7 @@ pub(crate) use own_network::OwnNetwork;
 pub(crate) use replica::{Stores, start};
 pub(crate) use state_checks::StateChecks;
 
-/// What all wrappers of one node have. OpenRaft requires that it can be sent to other threads, but never does it here.
+/// The state that all wrappers of one node share. OpenRaft requires it to be `Send`, but it never leaves its thread.
 type OnNode<C> = OnThread<Rc<Node<C>>>;
 
 struct Node<C: SimulatedTypes> {

@@ -19,7 +19,7 @@ use crate::raft::{Applied, Entry, Leader, LogId, Members, Request, Vote};
 pub(crate) struct Names<C: SimulatedTypes> {
     /// In the order of their numbers.
     nodes: Vec<(C::NodeId, C::Node)>,
-    /// Log ids name their leader in another form than votes do, from which the term cannot be read.
+    /// Log ids name their leader in a different form than votes do, and the term cannot be read from that form.
     leaders: RefCell<BTreeMap<LeaderOf<C>, Leader>>,
     terms: Rc<Terms>,
 }
@@ -54,7 +54,7 @@ impl<C: SimulatedTypes> Names<C> {
         Vote { number, candidate: candidate.map_or(0, |id| self.number(&id)), is_committed }
     }
 
-    /// `number` counts if the leader is new. Every leader saves its vote before it writes an entry.
+    /// `number` is used if the leader is new. Every leader saves its vote before it writes an entry.
     fn leader(&self, leader: &LeaderOf<C>, number: u64) -> Leader {
         let mut leaders = self.leaders.borrow_mut();
         if let Some(known) = leaders.get(leader).filter(|known| known.number >= number) {
@@ -107,7 +107,7 @@ impl<C: SimulatedTypes> Names<C> {
         self.applied(meta.last_log_id.as_ref(), &meta.last_membership)
     }
 
-    /// It has a text only if it `has_reader`.
+    /// The entry gets a text only if `has_reader`.
     pub(super) fn entry(&self, entry: &C::Entry, has_reader: bool) -> Entry {
         let membership = version::membership_of::<C>(entry);
         let members = membership.as_ref().map(|membership| self.members(membership));
@@ -137,7 +137,7 @@ impl<C: SimulatedTypes> Names<C> {
         }
     }
 
-    /// `None` if the entry has no request, or is of a type of the application's own.
+    /// `None` if the entry has no request, or if the application has its own entry type.
     pub(super) fn request_in(entry: &C::Entry) -> Option<Request> {
         match version::payload_of::<C>(entry)? {
             PayloadOf::<C>::Normal(request) => Some(Self::request(request.clone())),

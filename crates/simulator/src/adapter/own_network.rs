@@ -122,7 +122,7 @@ impl<C: SimulatedTypes> Calls<C> {
     }
 }
 
-/// The same future, and whether it has completed.
+/// Wraps the future, and returns a flag that is set when it completes.
 pub(super) fn watched<F: Future>(cancel: F) -> (impl Future<Output = F::Output>, Arc<AtomicBool>) {
     let has_completed = Arc::new(AtomicBool::default());
     let flag = Arc::clone(&has_completed);

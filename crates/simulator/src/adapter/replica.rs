@@ -1,4 +1,4 @@
-//! Starts the raft of a node, and lets the simulator use it.
+//! Starts a node's Raft instance, and exposes it to the simulator.
 
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
@@ -71,7 +71,7 @@ pub(crate) async fn start<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateM
     Ok(Rc::new(Running::<C, S> { raft: raft?, node, serve: network.map(|own| own.serve) }))
 }
 
-/// The raft of a node.
+/// The Raft instance of a node.
 pub(super) struct Running<C: SimulatedTypes, S: RaftStateMachine<C>> {
     pub(super) raft: SimulatedRaft<C, S>,
     pub(super) node: OnNode<C>,
@@ -111,7 +111,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> Replica for Running<C, S> {
         Box::pin(async move {
             #[cfg(feature = "alpha-25")]
             use openraft::async_runtime::watch::WatchReceiver as _;
-            // Unlike all metrics, these do not change with each entry.
+            // Unlike the full metrics, these do not change with each entry.
             let mut metrics = self.raft.server_metrics();
             changed();
             while metrics.changed().await.is_ok() {

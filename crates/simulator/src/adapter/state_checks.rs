@@ -1,4 +1,4 @@
-//! What a test checks in the states of all nodes.
+//! A test's own checks of each node's state.
 
 use std::hash::Hash;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use crate::observer::State;
 type Read<S, T> = Arc<dyn for<'a> Fn(&'a S) -> LocalBoxFuture<'a, T> + Send + Sync>;
 type ReadState<S> = Arc<dyn for<'a> Fn(&'a S, bool) -> LocalBoxFuture<'a, State> + Send + Sync>;
 
-/// The checks of a test, which run after each entry that a node applies.
+/// The checks of a test, which run after a node applies entries or installs a snapshot.
 pub(crate) struct StateChecks<S> {
     /// Its argument says whether a report will show the state.
     state: Option<ReadState<S>>,
@@ -54,7 +54,7 @@ impl<S: 'static> StateChecks<S> {
         self.invariants.push((name.into(), holds));
     }
 
-    /// What must be the same on all nodes.
+    /// Reads the state that must be the same on all nodes.
     pub(crate) async fn state(&self, machine: &S, has_reader: bool) -> Option<State> {
         let read = self.state.as_ref()?;
         Some(read(machine, has_reader).await)

@@ -13,7 +13,7 @@ use super::replica::Running;
 use super::version::{self, SimulatedTypes, VoteOf};
 use crate::message::{CallError, Content, Port};
 
-/// A node's access to the others, whose state machines are of the type `S`.
+/// A node's network factory. `S` is the type of the state machines.
 pub(super) struct Transport<C: SimulatedTypes, S> {
     port: OnThread<Port>,
     node: OnNode<C>,
@@ -45,7 +45,7 @@ impl<C: SimulatedTypes, S> Transport<C, S> {
 }
 
 impl<C: SimulatedTypes, S: RaftStateMachine<C>> Connection<C, S> {
-    /// Lets the other node run `serve`, which returns `None` if its raft has stopped.
+    /// Runs `serve` on the other node. `serve` returns `None` if Raft has stopped there.
     pub(super) async fn ask<T: 'static>(
         &self,
         content: Content,

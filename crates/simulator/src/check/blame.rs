@@ -1,4 +1,4 @@
-//! Whose fault a problem is.
+//! Decides whether the application or OpenRaft is to blame for a problem.
 
 use std::sync::Arc;
 
@@ -7,11 +7,12 @@ use super::trial::{Detail, Faults, Trial};
 use crate::application::Application;
 use crate::problem::{Kind, Problem};
 
-/// The reference stores get the same faults with so many seeds. Their timing may differ from the application's.
+/// The number of seeds with which the reference stores get the same faults. Their timing may differ from the
+/// application's.
 const REFERENCE_SEEDS: u64 = 10;
 
 pub(super) enum Blame {
-    /// The problem says what the application has done.
+    /// The problem itself shows that the application is at fault.
     Application,
     /// A known defect of OpenRaft, with its description.
     KnownDefect(&'static str),
@@ -19,7 +20,7 @@ pub(super) enum Blame {
     NewDefect,
     /// The reference stores fail even without faults.
     Setup,
-    /// Whether the reference stores were tried.
+    /// The cause is unknown. `has_reference` is whether the reference stores were tried.
     Unknown { has_reference: bool },
 }
 
@@ -45,7 +46,7 @@ impl Blame {
                 .problem
                 .is_some_and(|found| found.kind == problem.kind)
         };
-        // Many different defects keep a cluster from recovering. So only the very same run is evidence for one of them.
+        // Many different defects keep a cluster from recovering, so only the same seed counts as evidence.
         let seeds = if matches!(problem.kind, Kind::RaftPanic(_)) { REFERENCE_SEEDS } else { 1 };
         if !(0..seeds).any(fails) {
             return Self::Unknown { has_reference: true };

@@ -6,7 +6,7 @@ use std::sync::{Mutex, MutexGuard};
 use crate::fault::StoreCall;
 use crate::observer::Comparisons;
 
-/// The calls that a run can do without.
+/// The store calls that a run may never make.
 const OPTIONAL: [(StoreCall, &str); 4] = [
     (StoreCall::BuildSnapshot, "built a snapshot"),
     (StoreCall::InstallSnapshot, "installed a snapshot"),
@@ -36,7 +36,7 @@ impl Coverage {
         locked(&self.answers).values().any(|answers| answers.made > 0)
     }
 
-    /// Says how many answers the model could not judge, and why.
+    /// Describes how many responses were not compared with the model, and why.
     pub(super) fn missed_answers(&self) -> Option<String> {
         let seeds = locked(&self.answers);
         let example = seeds.values().find_map(|answers| answers.example.as_ref())?;
@@ -50,7 +50,7 @@ impl Coverage {
         ))
     }
 
-    /// Says what was not tested, and which settings decide that.
+    /// Describes which calls were not tested, and which settings affect that.
     pub(super) fn gap(&self) -> Option<String> {
         let made = locked(&self.calls);
         let missing = OPTIONAL.iter().filter(|(call, _)| !made.contains(call));

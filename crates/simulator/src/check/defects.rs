@@ -1,10 +1,10 @@
-//! The defects of OpenRaft that runs with right stores have shown. `docs/findings` describes them.
+//! The known defects of OpenRaft, which fail runs with correct stores. `docs/findings` describes them.
 
 use crate::problem::{Kind, Problem};
 
 /// A defect that ends in a panic or an error of OpenRaft.
 struct Defect {
-    /// How the versions begin that have it.
+    /// The prefix of the affected versions.
     versions: &'static str,
     /// The problem's text contains all of these.
     signs: &'static [&'static str],

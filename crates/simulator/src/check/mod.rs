@@ -33,7 +33,7 @@ use trial::{Detail, Outcome};
 pub(crate) use seeds::Seeds;
 pub(crate) use trial::{Faults, Trial};
 
-/// Longest virtual time of a test's own run.
+/// The virtual time limit of a test's own steps.
 const RUN_MAX: Duration = Duration::from_secs(3_600);
 
 /// Each run with this problem takes half a minute.
@@ -74,10 +74,10 @@ impl Test {
         Trial { seed, faults: Faults::Plan(self.application.setup().plan(seed)) }
     }
 
-    /// Makes a run, and prints what it has printed. Returns its events, and its problem with the blame for it.
+    /// Runs a trial and prints its output. Returns its events, and its problem with the blame for it.
     fn examine(&self, trial: &Trial, detail: Detail) -> (Vec<String>, Option<Finding>) {
         let mut outcome = trial.run(&self.application, detail);
-        // A copy of the process hangs if another test held a lock while it was made. That seldom happens twice.
+        // A forked process hangs if another test held a lock during the fork. That seldom happens twice.
         let kind = outcome.problem.as_ref().map(|found| &found.kind);
         if kind == Some(&STALLED) {
             self.name
@@ -121,7 +121,7 @@ impl Test {
         self.name.say(format_args!("{headline} It does not fail the test."));
     }
 
-    /// Makes one run. A failure gets a page with this name.
+    /// Runs one trial. `page` names the file with the page of a failure.
     pub(crate) fn repeat(&self, trial: &Trial, page: &str) -> Result<(), Failure> {
         match self.examine(trial, Detail::None).1 {
             Some(finding) if self.counts(&finding) => Err(self.filmed(finding, page)),
@@ -133,7 +133,7 @@ impl Test {
         }
     }
 
-    /// Repeats a failed run with a film, which takes longer than the run. Only this run quotes entries and states.
+    /// Reruns a failure to record a film, which is slower than a plain run. Only this run quotes entries and states.
     fn filmed(&self, mut finding: Finding, page: &str) -> Failure {
         if !finding.can_be_shown() {
             return self.failure(&finding);
@@ -152,7 +152,7 @@ impl Test {
         failure
     }
 
-    /// Leaves out faults as long as the same problem remains. Returns whether no further one can be left out.
+    /// Removes faults while the same problem remains. Returns whether the remaining faults are minimal.
     fn shorten(&self, finding: &mut Finding) -> bool {
         let (started, seed) = (Instant::now(), finding.trial.seed);
         let limit = self.application.setup().shortening;
@@ -176,7 +176,7 @@ impl Test {
         is_minimal
     }
 
-    /// Says at once what has failed. Then shortens it, and returns the whole report.
+    /// Prints the headline at once, then minimizes the faults and returns the full report.
     fn report(&self, mut finding: Finding) -> String {
         let (headline, limit) =
             (self.failure(&finding).headline(), self.application.setup().shortening.as_secs());
@@ -204,7 +204,7 @@ impl Test {
         report
     }
 
-    /// Shows a run in the browser until the process is ended: that of a seed, or of the file of a failure.
+    /// Shows a run in the browser until the process ends. `shown` is a seed, or the file of a failure.
     fn show(&self, shown: &str) {
         let (trial, is_shortened) = match shown.trim().parse() {
             Ok(seed) => (self.trial_of(seed), false),

@@ -9,15 +9,15 @@ use super::trial::Detail;
 use super::{Finding, Test};
 use crate::failure::begin_check;
 
-/// How often a check says how far it is.
+/// How often a check prints its progress.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
-/// A check describes so many of the seeds that end in a defect of OpenRaft. It counts the others.
+/// How many seeds that end in a defect of OpenRaft a check describes. It only counts the rest.
 const MENTIONS_MAX: u64 = 3;
-/// A check gives up when so many more seeds have ended in a defect of OpenRaft than have passed.
+/// A check gives up when the seeds that ended in a defect of OpenRaft outnumber those that passed by this much.
 const DEFECTS_AHEAD_MAX: u64 = 10;
 
-/// With the usual configuration, so many seeds make every call of the stores.
+/// With the default configuration, this many seeds exercise every call of the stores.
 const COVERING_SEEDS: u64 = 10;
 
 /// Which seeds a check runs. They start with 1.
@@ -35,7 +35,7 @@ struct Tally {
     defects: u64,
     /// The failure with the smallest seed.
     first: Option<Finding>,
-    /// When the check last said how far it is.
+    /// When the check last printed its progress.
     reported: Instant,
 }
 
@@ -114,11 +114,11 @@ impl Test {
         }
     }
 
-    /// Runs seeds until one fails. All smaller ones run to their end, so the report does not depend on which thread is faster.
+    /// Runs seeds until one fails. All smaller seeds still finish, so the report does not depend on thread timing.
     fn run_from(&self, first: u64, seeds: Seeds, started: Instant, tally: &Mutex<Tally>) {
         let (next, workers) =
             (AtomicU64::new(first), thread::available_parallelism().map_or(1, usize::from));
-        // Starting a thread takes a lock of the standard library, which a copy of the process must not inherit.
+        // Starting a thread takes a lock in the standard library, which a forked process must not inherit.
         let all_started = Barrier::new(workers);
         let work = || {
             all_started.wait();

@@ -23,10 +23,10 @@ use crate::system::{AbortReason, Aborted, Isolated, RunThread, STEP_MAX, isolate
 
 /// How long a script waits for an event.
 const WAIT_MAX: Duration = Duration::from_secs(60);
-/// A report quotes so many of the last lines that a process has printed before it ended.
+/// How many of the last lines of a dead process's output a report quotes.
 const QUOTED_LINES: usize = 4;
 
-/// A run to make.
+/// The seed and the faults of a run.
 #[derive(Clone)]
 pub(crate) struct Trial {
     pub(crate) seed: u64,
@@ -36,11 +36,11 @@ pub(crate) struct Trial {
 #[derive(Clone)]
 pub(crate) enum Faults {
     Plan(Vec<TimedFault>),
-    /// The text of a script that can be read.
+    /// The text of a valid script.
     Script(String),
 }
 
-/// What a run keeps besides its problem.
+/// What a run records besides its problem.
 #[derive(Clone, Copy)]
 pub(crate) enum Detail {
     None,
@@ -49,7 +49,7 @@ pub(crate) enum Detail {
     Film(Time),
 }
 
-/// What became of a run.
+/// The result of a run.
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Outcome {
     pub(crate) problem: Option<Problem>,
@@ -112,7 +112,7 @@ impl Trial {
                 load.end_faults_at(run.log().time());
             }
         }
-        // It reports a problem if the cluster does not recover in time.
+        // The load reports a problem if the cluster does not recover in time.
         run.advance(Time::MAX, || load.is_over());
         let problem = run.group.observer().check();
         let events = run.record.events.take().unwrap_or_default();

@@ -1,4 +1,4 @@
-//! What clients and tests ask of the leader.
+//! The requests that clients and tests send to the leader.
 
 use std::future::poll_fn;
 use std::rc::Rc;
@@ -13,20 +13,20 @@ use crate::application::OwnClient;
 use crate::message::{Content, MemberChange, Replica};
 use crate::raft::{Answer, Request};
 
-/// How long a client tries to get an answer, and how long it waits for one node.
+/// How long a client keeps retrying a request, and how long it waits for each attempt.
 const GIVE_UP: Duration = Duration::from_secs(1);
 const ATTEMPT: Duration = Duration::from_millis(300);
 
 impl Group {
-    /// Sends random requests, until one is answered that was sent when `goes_on` no longer said so.
-    /// `name` begins with the number of the client, and decides the requests.
+    /// Sends random requests, until one that was sent after `goes_on` turned false gets a response. `name` starts with
+    /// the number of the client, and seeds the requests.
     pub(super) async fn run_client(
         &self,
         name: &[u64],
         own_client: Option<&OwnClient>,
         goes_on: impl Fn() -> bool,
     ) {
-        // With streams of their own, the times of the requests are the same for all applications.
+        // Separate random streams keep the times of the requests the same for all applications.
         let [mut times, mut requests] =
             ["client", "requests"].map(|kind| self.runtime().rng(kind, name));
         let (client, record) = (name[0], &self.observer().record);
@@ -53,7 +53,7 @@ impl Group {
         }
     }
 
-    /// Sends a request to the leader until an answer comes. Without one, it may or may not have taken effect.
+    /// Sends a request to the leader, with retries. Without a response, it may or may not have taken effect.
     async fn write_from(
         &self,
         client: u64,
@@ -112,7 +112,7 @@ impl Group {
         self.ask_leader(timeout, change).await.is_some()
     }
 
-    /// Asks the leader until one gives an answer.
+    /// Calls `ask` on the current leader, and retries until it gets a response or times out.
     async fn ask_leader<T>(
         &self,
         timeout: Duration,
@@ -127,7 +127,7 @@ impl Group {
                 let asked = self.while_up(leader, Box::pin(ask(raft)));
                 match select(asked, runtime.sleep(until.since(runtime.now()))).await {
                     Either::Left((Some(answer), _)) => return Some(answer),
-                    // The cluster has another leader now, or none.
+                    // The leader has changed, or there is none.
                     Either::Left((None, _)) => {}
                     Either::Right(_) => break,
                 }
@@ -137,7 +137,7 @@ impl Group {
         None
     }
 
-    /// Polls a future as a part of this node. It ends with `None` if the node has crashed.
+    /// Polls a future in the context of this node. It resolves to `None` if the node crashes.
     fn while_up<T>(
         &self,
         node: u16,

@@ -1,4 +1,4 @@
-//! The engine's commands. Tests give the same faults as [`Fault`](crate::Fault).
+//! Executes the engine's commands. Tests inject the same faults through [`Fault`](crate::Fault).
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -14,7 +14,7 @@ use crate::application::Setup;
 use crate::fault::Fault;
 use crate::message::Replica;
 
-/// The commands that a group has besides those of its network.
+/// The commands that a group supports besides the network commands.
 const OF_NODES: [&str; 16] = [
     "crash",
     "restart",
@@ -34,7 +34,7 @@ const OF_NODES: [&str; 16] = [
     "say",
 ];
 
-/// The commands that an application has, as the page names them.
+/// The names of the commands that this application supports.
 pub(crate) fn names(setup: &Setup) -> Vec<&'static str> {
     let own =
         OF_NODES.into_iter().filter(|name| setup.can_transfer_leader || *name != "transfer_leader");
@@ -54,7 +54,7 @@ impl Group {
         raft.ok_or(CommandError::NotUp(id))
     }
 
-    /// Carries out a command. If it is refused, nothing has changed.
+    /// Executes a command. A refused command changes nothing.
     pub(crate) fn carry_out_command(&self, command: &Command) -> Result<(), CommandError> {
         match *command {
             Command::Crash { node } => match self.known(node)?.is_up.get() {

@@ -12,16 +12,16 @@ use crate::fault::{Fault, StoreCall, crash_at};
 use crate::message::MemberChange;
 use crate::stores::FLUSH;
 
-/// One of so many file operations fails.
+/// The number of upcoming file operations, or reads, from which the failing one is chosen.
 const FILE_OPERATIONS: u64 = 30;
 const FILE_READS: u64 = 6;
-/// How long a run's own membership change waits for an answer before it asks again.
+/// The timeout of each attempt at a membership change that is part of a run's faults.
 const CHANGE_MAX: Duration = Duration::from_secs(2);
 
 impl Group {
-    /// Carries out a fault, and records it.
+    /// Injects a fault, and records it.
     pub(crate) fn apply(&self, fault: Fault) {
-        // All others have an event of their own.
+        // All other faults record their own event.
         if let Fault::Demote(_)
         | Fault::Join(_)
         | Fault::FailFile(_)
@@ -42,7 +42,7 @@ impl Group {
         }
     }
 
-    /// Stops all flushes of a node, or lets them go on. Returns whether that is a change.
+    /// Blocks or unblocks the flushes of a node. Returns whether anything changed.
     pub(crate) fn hold_disk(&self, node: u16, is_held: bool) -> bool {
         let (changes, node) = (self.node(node).stores.disk.hold(is_held), NodeId(node));
         match is_held {
@@ -170,7 +170,7 @@ impl Group {
             while is_new && !change(MemberChange::AddLearner(node)).await {}
             let step =
                 if is_voter { MemberChange::Promote(node) } else { MemberChange::Demote(node) };
-            // The last voter stays one.
+            // The last voter is never demoted.
             let is_last = || {
                 let status = group.leader().and_then(|leader| group.status(leader));
                 status.is_some_and(|status| status.members.voters == [[node]])

@@ -1,4 +1,4 @@
-//! What happens to the cluster of a random run: clients write, faults come and end, and all nodes have to recover.
+//! Drives a run under load: clients write, faults begin and end, and all nodes have to recover.
 
 use std::cell::Cell;
 use std::rc::Rc;
@@ -13,16 +13,16 @@ use crate::fault::{TimedFault, faults_end};
 use crate::problem::Kind;
 
 const CLIENTS: u64 = 3;
-/// Longest virtual time that a cluster may need to recover from all faults, unless its election timeouts are long.
+/// The virtual time that a cluster has to recover from all faults, unless its election timeouts are long.
 const RECOVERY_MAX: Duration = Duration::from_secs(30);
-/// How often a run looks again for a leader, or whether all nodes have recovered.
+/// The interval at which a run polls for a leader, or for the recovery of all nodes.
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The clients of a run, and its nodes.
 #[derive(Clone)]
 pub(crate) struct Load {
     group: Group,
-    /// How many clients have got an answer after the last fault, and have stopped.
+    /// The number of clients that got a response after the last fault, and have stopped.
     stopped: Rc<Cell<u64>>,
     /// Whether all nodes have recovered from all faults.
     is_over: Rc<Cell<bool>>,
@@ -31,7 +31,7 @@ pub(crate) struct Load {
 }
 
 impl Load {
-    /// Lets clients write until the end of all faults. If it `goes_on`, they write again when all nodes have recovered.
+    /// Starts the clients, which write until all faults end. With `goes_on`, they resume once all nodes have recovered.
     pub(crate) fn start(group: &Group, goes_on: bool) -> Self {
         let faults_end = Rc::new(Cell::new(Time::MAX));
         let load = Self {
@@ -46,7 +46,7 @@ impl Load {
         load
     }
 
-    /// Lets faults happen, ends all of them, and then looks whether the cluster recovers.
+    /// Schedules these faults, their end, and the check that the cluster recovers.
     pub(crate) fn plan_faults(&self, faults: Vec<TimedFault>) {
         let end = Time::ZERO + faults_end(&faults);
         for TimedFault { at_ms, fault } in faults {
@@ -56,7 +56,7 @@ impl Load {
         self.end_faults_at(end);
     }
 
-    /// Ends all faults at this time, and then looks whether the cluster recovers.
+    /// Ends all faults at this time, and then checks that the cluster recovers.
     pub(crate) fn end_faults_at(&self, end: Time) {
         self.faults_end.set(end);
         self.at(end, Self::end_faults);
@@ -64,7 +64,7 @@ impl Load {
 
     fn end_faults(&self) {
         self.group.recover_all();
-        // A disk that was slow first has to work off its flushes.
+        // A disk that was slow first has to drain its backlog of flushes.
         let backlog = self.group.nodes().map(|(_, node)| node.stores.disk.backlog()).max();
         let elections = Duration::from_millis(self.group.0.elections.election_timeout_ms.1) * 10;
         let recovery_max = RECOVERY_MAX.max(elections) + backlog.unwrap_or_default();
@@ -84,7 +84,7 @@ impl Load {
         let has_faults = || group.runtime().now() < self.faults_end.get();
         group.run_client(&[client], own_client.as_ref(), has_faults).await;
         self.stopped.update(|stopped| stopped + 1);
-        // Looking at all nodes after each step would take most of the time.
+        // Checking all nodes after every step would dominate the run time.
         while !self.is_over() {
             group.sleep(POLL_INTERVAL).await;
             self.is_over
@@ -100,7 +100,8 @@ impl Load {
         self.is_over.get()
     }
 
-    /// Whether all nodes that have joined run, have applied the same entries, and have finished their snapshots.
+    /// Whether all nodes that have joined are running, have applied the same entries, and have finished their
+    /// snapshots.
     fn is_settled(&self) -> bool {
         let joined = self.group.nodes().filter(|(_, state)| state.has_started());
         let reached = |node| {
@@ -135,13 +136,13 @@ impl Load {
             waited.as_secs(),
             nodes.join("; ")
         );
-        // Then OpenRaft waits for the application, and not the other way round.
+        // If a call hangs, OpenRaft is waiting for the application, so the application is at fault.
         let call = group.nodes().find_map(|(_, state)| state.stores.hanging_call());
         let kind = call.map_or(Kind::NoRecovery, |call| Kind::Application(format!("{call} ends")));
         group.observer().report(kind, text);
     }
 
-    /// How far a node is, in a few words.
+    /// A short description of a node's progress.
     fn describe(&self, node: u16) -> String {
         let state = self.group.node(node);
         match (state.stores.hanging_call(), self.group.status(node)) {

@@ -1,4 +1,4 @@
-//! The nodes of a run, their links and their faults. It knows no version of OpenRaft.
+//! The nodes of a run, their links and their faults. This module is independent of the version of OpenRaft.
 
 mod clients;
 pub(crate) mod commands;
@@ -56,9 +56,9 @@ struct Node {
     is_up: Cell<bool>,
     is_paused: Cell<bool>,
     is_disk_full: Cell<bool>,
-    /// How often it was started.
+    /// The number of times that the node has started.
     starts: Cell<u32>,
-    /// The last entry that it had applied when its raft last ran.
+    /// The last entry that the node had applied when it was last running.
     applied: Cell<u64>,
 }
 
@@ -168,12 +168,12 @@ impl Group {
         (1..).zip(&self.0.nodes)
     }
 
-    /// Calls `run` as a part of this node: with its clock and its runtime.
+    /// Calls `run` in the context of this node, with its clock and its runtime.
     fn on_node<T>(&self, node: u16, run: impl FnOnce() -> T) -> T {
         self.runtime().enter(Owner { node, scope: 0 }, || self.processes().enter(node, run))
     }
 
-    /// `None` if the node's raft does not run.
+    /// `None` if Raft is not running on the node.
     fn status(&self, node: u16) -> Option<Status> {
         let replica = self.node(node).replica()?;
         Some(self.on_node(node, || replica.status()))
@@ -209,7 +209,7 @@ impl Group {
         self.0.wire.shutdown();
         processes.finish_threads();
         self.nodes().for_each(|(_, node)| node.stores.host.files.release());
-        // What goes wrong in the destructors of disks does not count.
+        // Panics in the destructors of disks are ignored.
         drop(catch_panic(|| runtime.enter(Owner::WORLD, || drop(self.0.instance.take()))));
     }
 }

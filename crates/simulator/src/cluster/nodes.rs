@@ -50,7 +50,7 @@ impl Group {
         });
     }
 
-    /// Opens the stores, starts raft, and records its roles. Returns how it has ended.
+    /// Opens the stores, starts Raft, and records its role changes. Returns why it stopped.
     async fn run_node(&self, node: u16, origin: Origin) -> String {
         let (state, from) = (self.node(node), Endpoint::Node(NodeId(node)));
         let start = NodeStart {
@@ -66,7 +66,7 @@ impl Group {
         state.replica.replace(Some(Rc::clone(&raft)));
         self.serve(node, Rc::clone(&raft));
         if node == 1 {
-            // It does nothing unless the node has crashed before it could do this.
+            // This has no effect unless the node crashed before it was initialized.
             raft.initialize(self.setup().member_count).await;
         }
         let mut last = None;
@@ -116,7 +116,7 @@ impl Group {
         state.is_paused.set(false);
         stores.crash();
         files.crash();
-        // Stores with files must unlock these, so their destructors run. What they write is taken back.
+        // Stores with files must release their locks, so their destructors run. What they write is rolled back.
         stores.crashed.is_crashing.set(!files.exist());
         let drop_rest = || {
             self.0.network.detach(Endpoint::Node(NodeId(node)));
@@ -146,7 +146,8 @@ impl Group {
         }
     }
 
-    /// Runs everything that can happen at this instant. A process that has crashed or panicked meanwhile ends, and soon restarts.
+    /// Runs everything that is ready at this instant. A node that crashes or panics meanwhile stops, and restarts after
+    /// a short delay.
     pub(crate) fn settle(&self) {
         loop {
             self.processes().settle();

@@ -19,7 +19,7 @@ impl Group {
         Port { network: self.0.network.clone(), from }
     }
 
-    /// Carries requests from an endpoint.
+    /// The links that carry this endpoint's requests.
     pub(crate) fn links(&self, from: Endpoint) -> Links {
         let group = self.clone();
         Links::new(move |request| {

@@ -16,7 +16,7 @@ use super::{Group, Node};
 use crate::raft::{Entry, Members, Status};
 
 impl Group {
-    /// The node that leads in the highest term, if it runs.
+    /// The running leader with the highest term.
     pub(crate) fn newest_leader(&self) -> Option<u16> {
         let running = self.nodes().filter(|(_, state)| !state.is_paused.get());
         let leads = |(node, _)| {
@@ -52,7 +52,7 @@ impl Group {
         is_reached(leader.0) && self.members().has_quorum(is_reached)
     }
 
-    /// The state of all nodes, with the ends of their logs or without.
+    /// The state of all nodes. With `logs`, it includes the tail of each log.
     pub(crate) fn state(&self, logs: bool) -> GroupState {
         let started = || self.nodes().filter(|(_, state)| state.has_started());
         let (messages, messages_total) = self.0.wire.message_views();
@@ -85,7 +85,7 @@ impl Group {
             (true, false) => NodeStatus::Up,
         };
         let view = NodeView {
-            // Nodes with other ids than their numbers have both.
+            // If a node's id differs from its number, its name shows both.
             name: if *name == node.to_string() { id.to_string() } else { format!("{id} {name}") },
             flush_latency_ns: nanos(state.stores.disk.latency.get()),
             disk_held: state.stores.disk.is_held(),
@@ -136,7 +136,8 @@ impl Group {
         GroupReplica { view, since_quorum_ack }
     }
 
-    /// The ids of the messages of one kind that are in flight between two endpoints, in the order in which they were sent.
+    /// The ids of the messages of one kind that are in flight between two endpoints, in the order in which they were
+    /// sent.
     pub(crate) fn in_flight(
         &self,
         kind: MessageKind,
@@ -152,7 +153,7 @@ impl Group {
         })
     }
 
-    /// The clients whose requests are on their way.
+    /// The clients with a request in flight.
     pub(crate) fn clients_with_messages(&self) -> Vec<u64> {
         self.0.wire.in_flight(|messages| {
             let clients = messages.filter_map(|(envelope, _)| match envelope.from {

@@ -1,4 +1,4 @@
-//! What happens in a run, as events and facts for the checkers.
+//! Collects the events and facts of a run, and passes them to the checkers.
 
 mod model;
 mod states;
@@ -43,10 +43,10 @@ pub(crate) struct Observer {
     checked_until: Cell<u64>,
     /// The entries that some node has begun to apply, by index.
     applied: RefCell<BTreeMap<u64, LogId>>,
-    /// Those of them with a membership.
+    /// Those of them that contain a membership.
     memberships: RefCell<Vec<Entry>>,
     model: RefCell<Option<Box<dyn Model>>>,
-    /// The last entry that a client has got an answer to.
+    /// The last entry for which a client has received a response.
     answered: Cell<u64>,
     checkers: RefCell<(Checkers, Vec<Timed>)>,
     pub(crate) states: States,
@@ -78,7 +78,7 @@ impl Observer {
         }
     }
 
-    /// Reports what must not happen. Only the first problem counts: others may follow from it.
+    /// Reports a problem. Only the first one is kept, because others may follow from it.
     pub(crate) fn report(&self, kind: Kind, text: impl Into<String>) {
         // The checkers run in batches, so they may not have seen an earlier one yet.
         self.check();
@@ -105,7 +105,7 @@ impl Observer {
         checkers.0.counts().fold((0, 0), |(count, sum), (_, _, more)| (count + 1, sum + more))
     }
 
-    /// How many answers of the application's own clients the model could judge.
+    /// How many responses to the application's own clients were compared with the model.
     pub(crate) fn comparisons(&self) -> Comparisons {
         self.model.borrow().as_ref().map(|model| model.comparisons()).unwrap_or_default()
     }
@@ -116,7 +116,7 @@ impl Observer {
         self.model.borrow().as_ref().filter(|_| is_read).map(|model| model.describe(answer))
     }
 
-    /// Runs the checkers if much has happened since they last did.
+    /// Runs the checkers if a full batch of events is waiting.
     pub(crate) fn check_sometimes(&self) {
         if self.trace.seq() > self.checked_until.get() + BATCH {
             self.checked_until.set(self.trace.seq());
@@ -153,7 +153,7 @@ impl Observer {
         self.applied.borrow().get(&index).copied()
     }
 
-    /// The last entry that a client has got an answer to.
+    /// The last entry for which a client has received a response.
     pub(crate) fn last_answered(&self) -> u64 {
         self.answered.get()
     }

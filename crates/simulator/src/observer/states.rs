@@ -14,7 +14,7 @@ const EQUAL_SHOWN: usize = 2;
 #[derive(Clone)]
 pub(crate) struct State {
     pub(crate) digest: u64,
-    /// The values in it. Empty if nobody will read them.
+    /// The values in it. Empty if no report will show them.
     values: Vec<String>,
 }
 
@@ -61,7 +61,7 @@ impl Hasher for Values {
     }
 
     fn write_u8(&mut self, byte: u8) {
-        // A text ends with this byte.
+        // A hashed string ends with this byte.
         if byte == 0xff && !self.text.is_empty() { self.end_text() } else { self.add(byte) }
     }
 
@@ -136,12 +136,12 @@ impl States {
     }
 }
 
-/// How a state differs from the first one after the same entry.
+/// How a state differs from the first one that was recorded after the same entry.
 #[derive(Debug, PartialEq)]
 pub(crate) struct Difference {
     /// The first one, such as "that of n1".
     pub(crate) from: String,
-    /// A new line for each of the two.
+    /// One line for each of the two states.
     pub(crate) values: String,
 }
 

@@ -1,4 +1,4 @@
-//! Puts the checkers' findings into the words of an application.
+//! Rewrites the checkers' findings in the application's terms.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -20,8 +20,8 @@ impl Terms {
         self.names.borrow_mut().insert(leader.number, leader.name);
     }
 
-    /// Replaces what only the checkers know in one of their texts. They number leaders, and know several shards with
-    /// replicas.
+    /// Replaces the checkers' internal names in one of their texts. The checkers number leaders, and assume several
+    /// shards with replicas.
     pub(crate) fn in_words(&self, text: &str) -> String {
         let text = text.replace("the group has", "the log has").replace(" of the group", "");
         let text = (1..=self.node_count).fold(text, |text, n| {

@@ -1,8 +1,8 @@
 //! Answers the calls that the page's worker makes to its engine. They are the calls of all hosts
 //! (`shardscope_engine::calls`), and a few that replace keyframes.
 //!
-//! The page goes back by itself, with the film of the run. So there are no keyframes, and each answer brings what the film has
-//! got since.
+//! The page seeks back by itself, using the film of the run. So there are no keyframes, and each response includes the
+//! newly recorded part of the film.
 
 use std::time::{Duration, Instant};
 
@@ -27,7 +27,7 @@ type Recording = shardscope_engine::cluster::Recording<Options>;
 type ReplayPlan = shardscope_engine::replay::ReplayPlan<Options>;
 type ScriptFile = shardscope_engine::script::ScriptFile<Options>;
 
-/// How long after it the timeline ends at first, so that the failure is on it.
+/// How far the initial timeline extends past the failure, so that it includes the failure.
 const AFTER_FAILURE: Duration = Duration::from_millis(1);
 /// Where the page opens if the run does not fail: after all faults, when the clients write again.
 const CALM: Duration = Duration::from_millis(8_500);
@@ -40,12 +40,12 @@ pub(super) struct StartOptions {
 
 /// The run that the page shows, with its branches.
 pub(super) struct Player {
-    /// The run that it opened with.
+    /// The options of the run with which the page opened.
     first: Options,
-    /// Where it goes first, and where it opens.
+    /// The page first advances to the first target, and then opens at the second.
     opening: [SeekTarget; 2],
     session: Session,
-    /// The number of the film. Each run that starts has a new one.
+    /// The number of the film. Each new run gets a new number.
     film: u64,
     /// All parts of the film, for a file.
     parts: Vec<String>,
@@ -106,7 +106,7 @@ pub(super) fn parse(call: &str) -> Option<(String, Vec<Value>)> {
     Some((name, call.split_off(1)))
 }
 
-/// The answer as the page reads it.
+/// Serializes a response for the page.
 pub(super) fn written(answer: Answer, film: &str) -> String {
     match answer {
         Ok(value) if film.is_empty() => format!("{{\"value\":{value}}}"),
@@ -119,7 +119,7 @@ shardscope_engine::declare_calls! {
     dispatch;
 
     with_run {
-        /// Where the page goes first, and where it opens.
+        /// The target to which the page first advances, and the one at which it opens.
         fn opening(&mut self) -> [SeekTarget; 2] {
             self.opening
         }
@@ -190,7 +190,7 @@ shardscope_engine::declare_calls! {
             run.replay_from_here(&ReplayPlan::from_text(&plan)?, seedOffset.into())?
         }
 
-        /// Starts the search for the moment from which on the outcome of a recording was fixed.
+        /// Starts the search for the moment at which the outcome of a recording was decided.
         fn startDecisionSearchIn(recording: String, question: Question) -> Option<DecisionSearchView> {
             DecisionSearchView::start(question, at_end(&recording)?.run().simulation())
         }
@@ -206,7 +206,7 @@ fn at_end(recording: &str) -> Result<Session, Error> {
 }
 
 impl Player {
-    /// The run stands at its start.
+    /// Creates a player whose run is at its start.
     pub(super) fn new(first: Options, failed: Option<Time>) -> Self {
         let session = Session::new(&first).expect("the test has run it");
         let (end, before) = match failed {

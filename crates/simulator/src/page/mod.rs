@@ -56,11 +56,11 @@ pub(crate) fn show(
     let server = Server::start(listener, move |request| routes.answer(request));
     let server = server.expect("the system can start a server");
     let url = format!("{}/?seed={}", server.url(), options.seed);
-    // The test harness would keep what `println!` writes until the test ends, which it never does.
+    // The test harness would capture the output of `println!` until the test ends, which it never does.
     let found = failure.map_or("This seed passes.".into(), |(_, problem)| format!("{problem}."));
     let text = format!("\n{found}\nThe run is at {url} until you press Ctrl+C.\n");
     drop(std::io::stderr().write_all(text.as_bytes()));
-    // With a port of their choice, people know where to look.
+    // A user who chose the port already knows the address.
     if port.is_none() {
         drop(open::that_detached(&url));
     }

@@ -1,4 +1,4 @@
-//! The addresses of the page's web server. Every request must name this machine as its host.
+//! The routes of the page's web server. Every request must name this machine as its host.
 
 use std::sync::Arc;
 use std::sync::mpsc::{self, Sender};
@@ -15,13 +15,13 @@ use crate::application::Application;
 use crate::run::options::set_application;
 use crate::system::catch_panic;
 
-/// A call of the page as JSON, and where its answer goes.
+/// A call from the page as JSON, and the channel for its response.
 pub(super) type Call = (String, Sender<String>);
 
 /// What all requests share.
 pub(super) struct Routes {
     site: Site<Embedded>,
-    /// To the thread with the run.
+    /// Sends calls to the thread that owns the run.
     calls: Sender<Call>,
     application: Arc<dyn Application>,
 }

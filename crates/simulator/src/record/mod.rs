@@ -1,4 +1,4 @@
-//! What somebody can read of a run later: what was wrong, the requests of its clients, and a film. It outlives a panic.
+//! The record of a run: its problem, the requests of its clients, and a film. It survives a panic.
 
 pub(crate) mod operations;
 
@@ -18,10 +18,10 @@ use crate::record::operations::Operations;
 const DETAILS_NS: u64 = 200_000_000;
 const END: Duration = Duration::from_millis(1);
 
-/// Follows one run.
+/// The record of one run.
 #[derive(Default)]
 pub(crate) struct Record {
-    /// Only the problem is recorded if nobody will read the rest.
+    /// Whether a report or a page will show the run. If not, only the problem is recorded.
     pub(crate) has_reader: bool,
     /// The first problem that was found.
     pub(crate) problem: RefCell<Option<Problem>>,
@@ -33,12 +33,12 @@ pub(crate) struct Record {
     pub(crate) operations: RefCell<Operations>,
     /// All events, if they are to be compared with those of another run.
     pub(crate) events: RefCell<Option<Vec<Event>>>,
-    /// What the page draws at each moment, if it needs the past as well.
+    /// The page's view at each moment, if the page needs to show the past.
     pub(crate) film: Option<RefCell<Film>>,
 }
 
 impl Record {
-    /// A record that somebody will read when the run has ended.
+    /// A record that a report or a page will show.
     pub(crate) fn with_reader() -> Self {
         Self { has_reader: true, ..Self::default() }
     }
@@ -55,13 +55,13 @@ impl Record {
         Self { film: Some(RefCell::new(film)), ..Self::with_reader() }
     }
 
-    /// What the film has got since the last call, as JSON text.
+    /// The part of the film that was recorded since the last call, as JSON.
     pub(crate) fn take_film(&self) -> String {
         let operations = |span_ns| self.operations_view(self.reached.get(), span_ns);
         self.film.as_ref().map_or_else(String::new, |film| film.borrow_mut().take(operations))
     }
 
-    /// Reports what must not happen. Only the first problem counts: others may follow from it.
+    /// Reports a problem. Only the first one is kept, because others may follow from it.
     pub(crate) fn report(&self, problem: Problem) {
         let mut first = self.problem.borrow_mut();
         if first.is_none() {
@@ -70,12 +70,12 @@ impl Record {
         }
     }
 
-    /// The first problem, as the engine knows them.
+    /// The first problem, as the engine's `Violation`.
     pub(crate) fn violation(&self) -> Option<Violation> {
         let Problem { time, text, .. } = self.problem.borrow().clone()?;
         let kind = EventKind::Noted { text: "found here".into() };
         let event = Event { seq: self.found_at.get(), time, kind };
-        // Its text says all.
+        // The text is a full description, so it needs no id or name.
         Some(Violation { id: "", name: "", text, event, operations: Vec::new() })
     }
 }

@@ -14,9 +14,9 @@ use crate::record::Record;
 
 /// Maximum number of operations that are kept.
 const OPERATIONS_MAX: usize = 100_000;
-/// A client's pending operation is among this many.
+/// A client's pending operation is among this many of the newest operations.
 const PENDING_MAX: usize = 64;
-/// For how long rates and latencies are measured.
+/// The window over which rates and latencies are measured.
 const SECOND: Duration = Duration::from_secs(1);
 
 /// A request of a client.
@@ -38,17 +38,17 @@ pub(crate) struct Operation {
     pub(crate) status: OperationStatus,
 }
 
-/// The operations of a run, in the order of their starts.
+/// The operations of a run, ordered by start time.
 #[derive(Default)]
 pub(crate) struct Operations {
-    /// The last ones.
+    /// The most recent operations.
     kept: VecDeque<Operation>,
     clients: BTreeMap<u64, Totals>,
     /// The starts and ends that the run's history has not read yet. The trace has no events of clients.
     pub(crate) unread: Vec<Event>,
 }
 
-/// To the history, every request is a write of the one key that stands for the whole application.
+/// The history treats every request as a write to a single key, which represents the whole application.
 const WRITE: ClientOperation = ClientOperation::Write(Change::Put { value: 0 });
 
 /// How many operations a client has had.
@@ -60,7 +60,7 @@ struct Totals {
 }
 
 impl Operations {
-    /// How many got no answer.
+    /// The number of operations that got no response.
     pub(crate) fn unanswered(&self) -> u64 {
         self.clients.values().map(|client| client.unknown).sum()
     }
@@ -166,10 +166,10 @@ impl Record {
         }
     }
 
-    /// What was served in the last second, of these operations.
+    /// The load of the last second, counting only the operations that `is_counted` accepts.
     pub(crate) fn load(&self, now: Time, is_counted: impl Fn(&Operation) -> bool) -> Load {
         let operations = self.operations.borrow();
-        // Operations are in the order of their starts, and none takes longer than a second or two.
+        // Operations are ordered by start time, and none takes longer than a second or two.
         let newest = operations.kept.iter().rev();
         let recent = newest.take_while(|one| now.since(one.started) < 4 * SECOND);
         let done = recent.filter(|one| one.status == OperationStatus::Done && is_counted(one));
@@ -186,7 +186,7 @@ impl Record {
         }
     }
 
-    /// All clients. The requests of `sending` are on their way.
+    /// Views of all clients. Those in `sending` have a request in flight.
     pub(crate) fn client_views(&self, now: Time, sending: &[u64]) -> Vec<ClientView> {
         let operations = self.operations.borrow();
         let view = |(id, totals): (&u64, &Totals)| {

@@ -1,4 +1,4 @@
-//! A run as the engine sees it: it takes commands, advances, and describes the moment.
+//! A run as the engine sees it: it takes commands, advances, and reports its current state.
 
 pub(crate) mod options;
 
@@ -30,7 +30,7 @@ pub(crate) struct Run {
     pub(crate) group: Group,
     pub(crate) record: Rc<Record>,
     events: GroupHistory,
-    /// Whether a panic outside of the nodes is a problem of the run. Otherwise it is the test's own.
+    /// Whether a panic outside the nodes is reported as a problem of the run. Otherwise it propagates to the test.
     catches_panics: bool,
     thread: Rc<RunThread>,
 }
@@ -44,7 +44,7 @@ pub(crate) struct Start {
 }
 
 impl Run {
-    /// A run at its start. `begin` spawns what uses its cluster.
+    /// Starts a run. `begin` spawns the tasks that use its cluster.
     pub(crate) fn start<T>(
         thread: &Rc<RunThread>,
         start: Start,
@@ -67,7 +67,7 @@ impl Run {
         })
     }
 
-    /// Lets the run do something, and records it. `None` if that panics.
+    /// Calls `act` on the run's thread, and records the effects. Returns `None` if it panics.
     fn act<T>(&mut self, act: impl FnOnce(&mut Self) -> T) -> Option<T> {
         Rc::clone(&self.thread).call(|| {
             let result =
@@ -115,7 +115,7 @@ impl Run {
         fired
     }
 
-    /// What the film has got since the last call, up to this moment.
+    /// The part of the film that was recorded since the last call.
     pub(crate) fn take_film(&self) -> String {
         if let Some(film) = &self.record.film {
             film.borrow_mut().add_frame(self);

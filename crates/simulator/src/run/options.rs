@@ -1,4 +1,4 @@
-//! The options of a run, as the engine's scripts, branches and recordings know them.
+//! The options of a run, as the engine's scripts, branches and recordings store them.
 
 use std::cell::{Cell, RefCell};
 use std::hash::{DefaultHasher, Hasher};
@@ -22,18 +22,18 @@ use crate::system::RunThread;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct Options {
-    /// Everything random follows from it.
+    /// The seed of the run.
     pub(crate) seed: u64,
     /// The faults; `None` for the random ones of the seed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) faults: Option<Vec<TimedFault>>,
-    /// Replaces the interval of heartbeats in the application's configuration.
+    /// Overrides the heartbeat interval in the application's configuration.
     #[serde(skip_serializing_if = "Option::is_none")]
     heartbeat_ms: Option<u64>,
-    /// Replaces its shortest and longest election timeout.
+    /// Overrides the minimum and maximum election timeout.
     #[serde(skip_serializing_if = "Option::is_none")]
     election_timeout_ms: Option<(u64, u64)>,
-    /// Replaces whether it uses pre-vote.
+    /// Overrides whether pre-vote is on.
     #[serde(skip_serializing_if = "Option::is_none")]
     pre_vote: Option<bool>,
 }
@@ -65,7 +65,7 @@ impl Options {
 }
 
 thread_local! {
-    /// Options are plain data, so what they start is here.
+    /// The application that options start. Options are plain data, so they cannot hold it.
     static APPLICATION: RefCell<Option<Arc<dyn Application>>> = const { RefCell::new(None) };
     /// When the first run failed, if runs have films.
     static FILMS: Cell<Option<Time>> = const { Cell::new(None) };
@@ -86,7 +86,7 @@ pub(crate) fn application() -> Arc<dyn Application> {
     application.expect("it is set before any options are used")
 }
 
-/// Most faults of a run: far more than a random one has.
+/// The maximum number of faults in a run: far more than a random plan has.
 const FAULTS_MAX: usize = 1_000;
 /// Timeouts that can be set: longer than a round trip, and short enough to wait for.
 const TIMEOUTS_MS: RangeInclusive<u64> = 5..=60_000;
@@ -99,7 +99,7 @@ impl RunOptions for Options {
         r#"openraft-simulator = { path = "../shardscope/crates/simulator" }"#,
     );
 
-    /// Each build of the test program can give another run.
+    /// Identifies the build of the test program, because another build can give a different run.
     fn build() -> String {
         static NAME: OnceLock<String> = OnceLock::new();
         let name = || {
@@ -120,7 +120,7 @@ impl RunOptions for Options {
         let record = FILMS.get().map_or_else(Record::with_reader, Record::with_film);
         let (application, options, faults) = (application(), self.clone(), self.plan());
         let start = Start { application, options, record, catches_panics: true };
-        // A person looks at this run, so it may stand still.
+        // A person controls this run, so it may be idle for any time.
         let thread = Rc::new(RunThread::start(self.seed, false));
         Ok(Run::start(&thread, start, |group| Load::start(group, true).plan_faults(faults)).0)
     }

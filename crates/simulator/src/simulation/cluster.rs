@@ -1,4 +1,4 @@
-//! What a test's own steps can do with the nodes of a run.
+//! The handle with which a test's own steps control the nodes of a run.
 
 use std::any::Any;
 use std::fmt;
@@ -19,8 +19,10 @@ use crate::fault::Fault;
 use crate::links::Links;
 use crate::message::MemberChange;
 
-/// The cluster of a run: a handle, cheap to clone. Time is virtual: only [`sleep`](Self::sleep) and what the
-/// nodes do take any.
+/// A handle to the cluster in [`Simulation::run`](crate::Simulation::run). It is cheap to clone.
+///
+/// Time is virtual, and advances only while the test awaits something, such as [`sleep`](Self::sleep) or
+/// [`write`](Self::write). A method panics if it is given the id of a node that does not exist.
 pub struct Cluster<C: SimulatedTypes, D, L: 'static, S: RaftStateMachine<C>> {
     group: Group,
     instance: Rc<TypedInstance<C, D, L, S>>,
@@ -29,7 +31,7 @@ pub struct Cluster<C: SimulatedTypes, D, L: 'static, S: RaftStateMachine<C>> {
 /// Why a write or a membership change was not acknowledged. It may still take effect.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum WriteError {
-    /// No node led the cluster, or the leader did not answer in time.
+    /// The cluster had no leader, or the leader did not respond in time.
     #[error("no leader acknowledged it within {0:?}")]
     TimedOut(Duration),
 }
@@ -49,17 +51,17 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         number
     }
 
-    /// Crashes a node: its process ends.
+    /// Crashes a node. It stays down until [`restart`](Self::restart).
     pub fn crash(&self, node: C::NodeId) {
         self.group.apply(Fault::Crash(self.number(&node)));
     }
 
-    /// Starts a crashed node from its disk.
+    /// Restarts a crashed node from its disk.
     pub fn restart(&self, node: C::NodeId) {
         self.group.apply(Fault::Restart(self.number(&node)));
     }
 
-    /// Cuts all links of a node.
+    /// Cuts all links of a node, in both directions.
     pub fn isolate(&self, node: C::NodeId) {
         self.group.apply(Fault::Isolate(self.number(&node)));
     }
@@ -86,22 +88,23 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         drop(self.group.carry_out_command(&Command::HealLink(Traffic::between(from, to))));
     }
 
-    /// Loses so many of a thousand messages on each link; as many are duplicated or overtaken.
+    /// Sets how many messages per thousand are lost on each link between nodes. The same share is duplicated, and
+    /// messages can be reordered.
     pub fn lose_messages(&self, permille: u16) {
         self.group.apply(Fault::LoseMessages(permille));
     }
 
-    /// Lets each flush of a node's disk take this long.
+    /// Sets the latency of each flush on a node's disk.
     pub fn slow_disk(&self, node: C::NodeId, latency: Duration) {
         self.group.set_flush_latency(self.number(&node), latency);
     }
 
-    /// Stops all flushes of a node's disk, until [`release_disk`](Self::release_disk).
+    /// Blocks all flushes on a node's disk until [`release_disk`](Self::release_disk).
     pub fn hold_disk(&self, node: C::NodeId) {
         self.group.hold_disk(self.number(&node), true);
     }
 
-    /// Lets a node's disk flush again.
+    /// Unblocks the flushes on a node's disk.
     pub fn release_disk(&self, node: C::NodeId) {
         self.group.hold_disk(self.number(&node), false);
     }
@@ -112,27 +115,27 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         self.group.set_node_clock(NodeId(self.number(&node)), ahead, 0);
     }
 
-    /// Stops a node in the middle of its work, like SIGSTOP.
+    /// Pauses a node, like `SIGSTOP`. Its clock keeps running.
     pub fn pause(&self, node: C::NodeId) {
         self.group.apply(Fault::Pause(self.number(&node)));
     }
 
-    /// Lets a paused node go on.
+    /// Resumes a paused node.
     pub fn resume(&self, node: C::NodeId) {
         self.group.apply(Fault::Resume(self.number(&node)));
     }
 
-    /// Ends the faults of all links.
+    /// Ends the faults of all links. Faults of nodes and disks remain.
     pub fn heal(&self) {
         self.group.apply(Fault::HealLinks);
     }
 
-    /// Lets virtual time pass.
+    /// Waits for this much virtual time.
     pub async fn sleep(&self, duration: Duration) {
         self.group.sleep(duration).await;
     }
 
-    /// The leader that a majority follows. Waits until there is one.
+    /// Waits until a majority follows one leader, and returns its id.
     pub async fn leader(&self) -> C::NodeId {
         loop {
             if let Some(leader) = self.group.leader() {
@@ -142,14 +145,15 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         }
     }
 
-    /// Writes through the leader. Tries again until `timeout`, so the request may be applied twice.
+    /// Writes through the leader. It retries until `timeout`, so the request may be applied twice.
     pub async fn write(&self, request: C::D, timeout: Duration) -> Result<C::R, WriteError> {
         let answer = self.group.write(Names::<C>::request(request), timeout).await;
         let answer = answer.ok_or(WriteError::TimedOut(timeout))?;
         Ok(*answer.downcast().expect("a run has one type of answer"))
     }
 
-    /// Links for a client of the application, in a test with [`Simulation::network`](crate::Simulation::network).
+    /// Returns [`Links`] for the application's own client, in a test with
+    /// [`Simulation::network`](crate::Simulation::network).
     pub fn client(&self) -> Links {
         self.group.links(Endpoint::Client(ClientId(0)))
     }
@@ -159,7 +163,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         self.change(MemberChange::AddLearner(self.number(&node)), timeout).await
     }
 
-    /// Makes these members the voters. All others are learners then.
+    /// Makes these members the voters, and all other members learners.
     pub async fn change_membership(
         &self,
         voters: impl IntoIterator<Item = C::NodeId>,
@@ -177,7 +181,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
             .ok_or(WriteError::TimedOut(timeout))
     }
 
-    /// What survives a crash of this node.
+    /// Returns the disk of a node: whatever survives its crashes.
     pub fn disk(&self, node: C::NodeId) -> &D {
         self.instance.disk(self.number(&node))
     }

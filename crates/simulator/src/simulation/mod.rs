@@ -1,4 +1,4 @@
-//! What a test says about its application, and the runs that it can ask for.
+//! The builder with which a test describes its application and starts runs.
 
 mod cluster;
 mod instance;
@@ -33,20 +33,35 @@ pub use cluster::{Cluster, WriteError};
 /// More nodes would only make runs slow.
 const NODES_MAX: usize = 64;
 
-/// After how many entries a node takes a snapshot, and how many it keeps before it.
+/// The number of entries between two snapshots, and the number that a node keeps before its snapshot.
 #[derive(Clone, Copy)]
 struct Snapshots {
     interval: u64,
     kept: u64,
 }
 
-/// A node that is down for half a second then needs a snapshot.
+/// With these, a node that is down for half a second needs a snapshot to catch up.
 const SNAPSHOTS_UNDER_LOAD: Snapshots = Snapshots { interval: 50, kept: 10 };
 /// A test with its own steps may count its writes and rely on these numbers.
 const SNAPSHOTS_OF_STEPS: Snapshots = Snapshots { interval: 100, kept: 20 };
 
-/// An application to test: its types `C`, what survives a crash of a node (`D`), its log store `L` and its state
-/// machine `S`.
+/// An application under test, with the options of its runs.
+///
+/// `C` is the type configuration, `D` is a node's disk (whatever survives a crash), `L` is the log store, and `S` is
+/// the state machine.
+///
+/// * Create a simulation with [`with_folders`](Self::with_folders) if the stores keep files, or with [`new`](Self::new)
+///   if they are in memory.
+/// * Check your data with [`same_state`](Self::same_state), [`invariant`](Self::invariant) and [`model`](Self::model).
+/// * Run it with random faults ([`check`](Self::check)), with given faults ([`repeat`](Self::repeat),
+///   [`follow`](Self::follow)), or with your own steps ([`run`](Self::run)).
+///
+/// The crate's documentation has an example, and lists [what every run checks](crate#what-is-checked).
+///
+/// # Panics
+/// Each method that starts a run panics if there is no member, if there are more than 64 nodes, if two nodes have the
+/// same id, or if OpenRaft rejects the configuration. It also panics if the runtime cannot be simulated
+/// [on this system](crate#other-systems).
 pub struct Simulation<C: SimulatedTypes, D, L: 'static, S: RaftStateMachine<C>> {
     members: Vec<(C::NodeId, C::Node)>,
     joining: Vec<(C::NodeId, C::Node)>,
@@ -69,14 +84,20 @@ type MakeDisk<I, D> = Arc<dyn Fn(&I) -> D + Send + Sync>;
 type Open<I, D, T> = Arc<dyn for<'a> Fn(I, &'a D) -> LocalBoxFuture<'a, T> + Send + Sync>;
 type MakeRequest<D> = Arc<dyn Fn(&mut Rng) -> D + Send + Sync>;
 type MakeModel = Arc<dyn Fn() -> Box<dyn Model> + Send + Sync>;
-/// Makes a client that sends through these links.
+/// Creates a client that sends through these links.
 type MakeClient = Arc<dyn Fn(Links) -> OwnClient + Send + Sync>;
 
 impl<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C>> Simulation<C, Folder, L, S> {
-    /// Simulates a cluster of `members` whose stores keep files. Each node gets an empty folder. `open` opens the stores of a node in
-    /// its folder, at the start and after each crash. `request` makes a random request.
+    /// Simulates a cluster of `members` whose stores keep files. Each node gets an empty [`Folder`].
     ///
-    /// The configuration is that of [`config`](Self::config) with OpenRaft's defaults.
+    /// `open` opens a node's stores in its folder, at the start and after each crash. If the state machine is in memory
+    /// and starts empty, create a new one there. `request` generates a random request.
+    ///
+    /// With `RaftStorage` on OpenRaft 0.9, return `Adaptor::new(store)` from `open`, as you do for `Raft::new`. Both
+    /// store types are then `Adaptor<C, Store>`, and your checks reach the store with `machine.storage().await`. Most
+    /// reports use the adaptor's method names, such as `purge` for `purge_logs_upto`.
+    ///
+    /// Nodes use OpenRaft's default configuration, with the changes that [`config`](Self::config) describes.
     pub fn with_folders(
         members: impl IntoIterator<Item = (C::NodeId, C::Node)>,
         open: impl AsyncFn(C::NodeId, &Path) -> (L, S) + Send + Sync + 'static,
@@ -99,10 +120,12 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C>> Simulation
 impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>>
     Simulation<C, D, L, S>
 {
-    /// Simulates a cluster of `members`. Each node starts with the disk `D::default()`. `open` opens the stores on
-    /// a disk, at the start and after each crash. `request` makes a random request.
+    /// Simulates a cluster of `members` whose stores are in memory. Each node starts with the disk `D::default()`.
     ///
-    /// The configuration is that of [`config`](Self::config) with OpenRaft's defaults.
+    /// `open` opens the stores on a disk, at the start and after each crash. Everything in the disk survives a crash,
+    /// so such a test cannot find a missing flush. `request` generates a random request.
+    ///
+    /// Nodes use OpenRaft's default configuration, with the changes that [`config`](Self::config) describes.
     pub fn new(
         members: impl IntoIterator<Item = (C::NodeId, C::Node)>,
         open: impl Fn(&D) -> (L, S) + Send + Sync + 'static,
@@ -114,7 +137,10 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         Self::with_disks(members, |_| D::default(), open, request)
     }
 
-    /// Like [`new`](Self::new), but `disk` makes the disk of each node.
+    /// Like [`new`](Self::new), but `disk` creates each node's disk from its id.
+    ///
+    /// A disk may create a folder, such as a `TempDir`; faults then affect the files in it. `disk` is the only code
+    /// that sees the real clock and real random numbers, so that such a folder gets a unique name.
     pub fn with_disks(
         members: impl IntoIterator<Item = (C::NodeId, C::Node)>,
         disk: impl Fn(&C::NodeId) -> D + Send + Sync + 'static,
@@ -149,34 +175,76 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         }
     }
 
-    /// These nodes are not members at first. In the runs of [`check`](Self::check) they join later.
+    /// Adds nodes that are not members at first.
+    ///
+    /// In [`check`](Self::check), each of them joins the running cluster: first as a learner, and then, through a joint
+    /// membership, as a voter. It usually needs a snapshot to catch up. Without such nodes, membership changes only
+    /// demote and promote the initial members.
+    ///
+    /// In [`run`](Self::run), a node joins when the test calls [`Cluster::add_learner`].
     #[must_use]
     pub fn joining(self, nodes: impl IntoIterator<Item = (C::NodeId, C::Node)>) -> Self {
         Self { joining: nodes.into_iter().collect(), ..self }
     }
 
-    /// Uses this configuration. Where it has OpenRaft's defaults, nodes take a snapshot every 50 entries and keep 10
-    /// entries before it (100 and 20 in [`run`](Self::run)), and a restarted leader does not lead again in its old term.
+    /// Uses this configuration for all nodes.
+    ///
+    /// Three settings are replaced if they have OpenRaft's default values:
+    ///
+    /// * `snapshot_policy`: nodes take a snapshot every 50 entries, or every 100 in [`run`](Self::run).
+    /// * `max_in_snapshot_log_to_keep`: nodes keep 10 entries before the snapshot, or 20 in `run`.
+    /// * `enable_leader_restore`, on the 0.10 alphas only: a restarted leader does not resume its old term. This avoids
+    ///   the defect in `docs/findings/leader-restore.md` in the repository.
+    ///
+    /// With your own thresholds or with long timeouts, a run may never reach a snapshot or a truncation. A check of ten
+    /// or more seeds prints a warning if none of its runs did.
     #[must_use]
     pub fn config(self, config: Config) -> Self {
         Self { config: Arc::new(config), ..self }
     }
 
-    /// Each crash is a power loss: a node also loses what it has not flushed. Of stores that keep no files, it loses the
-    /// entries that the log store has not acknowledged.
+    /// Makes each crash a power loss, in which a node also loses what it has not
+    /// [flushed](crate#what-counts-as-a-flush). A log store without files loses the entries that the simulated disk has
+    /// not flushed.
+    ///
+    /// Without this option, a crash leaves the files as `kill -9` does. Test both: only a plain crash finds a
+    /// half-rewritten file, and only a power loss finds a missing flush.
     #[must_use]
     pub fn power_loss(self) -> Self {
         Self { power_loss: true, ..self }
     }
 
-    /// Leaves these faults out of the runs of [`check`](Self::check), so that it gets past a defect that is known.
+    /// Leaves the matching faults out of the runs of [`check`](Self::check), so that it gets past a known bug.
+    ///
+    /// Do not leave out the end of a fault, such as [`Fault::Restart`]. This example turns off file errors, but not
+    /// full disks, which are the separate fault [`Fault::FillDisk`]:
+    ///
+    /// ```no_run
+    /// # use openraft::storage::{RaftLogStorage, RaftStateMachine};
+    /// # use openraft_simulator::{Fault, Folder, SimulatedTypes, Simulation};
+    /// # fn test<C, L, S>(simulation: Simulation<C, Folder, L, S>)
+    /// # where C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C> {
+    /// simulation.without(|fault| matches!(fault, Fault::FailFile(_) | Fault::FailSnapshot)).check(200);
+    /// # }
+    /// ```
     #[must_use]
     pub fn without(mut self, is_left_out: fn(Fault) -> bool) -> Self {
         self.left_out.push(is_left_out);
         self
     }
 
-    /// Compares the states of all nodes after each call of `apply`. `state` reads what must be the same.
+    /// Checks that all nodes have the same state after the same entry. `state` reads the part to compare: return a
+    /// `BTreeMap` or a sorted list, not a `HashMap`.
+    ///
+    /// This finds state that depends on the clock or on the order of a map, and entries that are applied twice after a
+    /// crash.
+    ///
+    /// States are compared after each call of `apply`, so the cause can be a few entries before the one in the report.
+    /// They are not compared while a restarted node catches up to where it was, because it may legitimately hold parts
+    /// of later entries.
+    ///
+    /// A report names two nodes, either of which can be the wrong one. It lists the hashed values around the
+    /// difference, except for `usize` and `isize`.
     #[must_use]
     pub fn same_state<T: Hash>(
         mut self,
@@ -186,7 +254,10 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         self
     }
 
-    /// Checks after each call of `apply` that this holds for the node's state machine. `name` says what must hold.
+    /// Checks a property of each node's state machine, after every call of `apply` or `install_snapshot`. A failure
+    /// quotes `name`, so it should say what must hold.
+    ///
+    /// The simulator splits half of the batches into single entries, so that intermediate states are checked too.
     #[must_use]
     pub fn invariant(
         mut self,
@@ -197,11 +268,19 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         self
     }
 
-    /// Checks that the answers to requests in the log are linearizable. `apply` is a model of the state machine: it changes a
-    /// state, and returns the right answer. It also gets the index of the entry, because some answers contain it.
+    /// Checks that the responses to requests in the log are linearizable.
+    ///
+    /// `apply` is a model of the state machine. It updates a state, which starts as `M::default()`, and returns the
+    /// expected response. It also gets the index of the entry, because some responses contain it.
+    ///
+    /// If the state machine deduplicates requests, the model must do so too. The simulator may replay the log through
+    /// the model, so `apply` must have no side effects. With your own [`client`](Self::client), further rules apply.
+    ///
+    /// In [`run`](Self::run), every entry is applied to the model, including retries. The responses of
+    /// [`Cluster::write`] are checked, but not those to requests that are sent through [`Cluster::client`].
     ///
     /// # Panics
-    /// If entries are of a type of the application's own.
+    /// If the application does not use OpenRaft's own `Entry` and `EntryPayload`.
     #[must_use]
     pub fn model<M: Default + 'static>(
         self,
@@ -218,9 +297,17 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         Self { model: Some(Arc::new(make)), ..self }
     }
 
-    /// Lets the application's own network layer take part. `address` reads the address of a node. `factory` makes the
-    /// network factory of a node, which sends its requests through these links instead of sockets. `serve` answers a
-    /// request with this path and body.
+    /// Uses the application's own network layer, instead of the simulator's.
+    ///
+    /// * `address` returns the address of a node. Each node needs its own.
+    /// * `factory` creates a node's `RaftNetworkFactory`, which must send through the given [`Links`] instead of
+    ///   sockets.
+    /// * `serve` handles a request on the receiving node. It gets that node's [`SimulatedRaft`], the path and the body,
+    ///   and returns the body of the response.
+    ///
+    /// A run then fails if a request goes to the wrong node. It also fails if the network layer returns
+    /// `StreamingError::Closed` for a snapshot that was not cancelled, because OpenRaft does not resend that snapshot.
+    /// The check that data is durable before a node acknowledges it is turned off.
     #[must_use]
     pub fn network<N: NetworkFor<C, S>>(
         self,
@@ -231,13 +318,39 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         Self { network: Some(OwnNetwork::new(address, factory, serve)), ..self }
     }
 
-    /// Lets the application's own client send the requests of [`check`](Self::check). `client` makes one, which sends
-    /// them through these links to the nodes of [`network`](Self::network). `write` writes through it, and returns the
-    /// answer if it gets one. With a [`model`](Self::model), each request must then take effect only once, and
-    /// an answer is compared only if a node has applied its request, unchanged, by then.
+    /// Sends the requests of [`check`](Self::check) through the application's own client.
+    ///
+    /// `client` creates a client that reaches the nodes of [`network`](Self::network) through the given [`Links`].
+    /// `write` sends one request with it, and returns the response if there is one.
+    ///
+    /// # With a model
+    ///
+    /// Responses are checked only if there is a [`model`](Self::model), and each request must then take effect only
+    /// once. The simulator finds requests in the log by their `Debug` text. If the log has a text more often than the
+    /// test made that request, the extra entries count as retries, and the model skips them. If the log has the text at
+    /// all, one of its entries must explain the response.
+    ///
+    /// A correct application can fail unless it follows these rules:
+    ///
+    /// * The `Debug` text shows the whole request.
+    /// * Each request has a unique id, drawn from the [`Rng`]. It can do without one only if it always goes through the
+    ///   log, and is either a read or never retried.
+    /// * The client and the server put a request into the log unchanged. Either all of its attempts go through the log,
+    ///   or none does.
+    /// * Writes that the server makes by itself, such as an expiry, differ from all requests of the test.
+    /// * A retried write changes nothing, and gets the same response as the first time. If the state machine responds
+    ///   with "duplicate" instead, `write` returns `None`.
+    ///
+    /// The model assumes that the first entry of a retried request takes effect. If that does not explain a response,
+    /// it tries up to 1,000 other choices, such as a later entry of the same request. It does not try every
+    /// linearizable choice.
+    ///
+    /// A response is compared only if a node has already applied an equal request. So if requests have ids, the model
+    /// cannot find a stale read that bypasses the log, or a write that is acknowledged too early or lost. The test
+    /// prints how many responses were not compared, and `check` fails if none was compared.
     ///
     /// # Panics
-    /// If the application's own network layer does not take part.
+    /// If [`network`](Self::network) has not been called.
     #[must_use]
     pub fn client<K: 'static>(
         self,
@@ -251,30 +364,71 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         Self { client: Some(instance::make_client::<C, K>(client, write)), ..self }
     }
 
-    /// Lets a defect of OpenRaft itself fail the test. Otherwise such a run ends early, and is only mentioned.
+    /// Makes a defect of OpenRaft itself fail the test.
+    ///
+    /// If OpenRaft panics, a guarantee of Raft is violated, or the cluster does not recover, the cause need not be in
+    /// your stores. The simulator compares such a failure with the known defects of your version, and runs the same
+    /// faults with its own reference stores. It blames OpenRaft if the defect is known, or if the reference stores fail
+    /// in the same way but pass without faults. In the second case, your configuration can be the cause too.
+    ///
+    /// By default, the test reports such a run and continues with the next seed. It fails only if more than one seed
+    /// ends like that, and fewer seeds pass.
+    ///
+    /// The reference stores use tokio, OpenRaft's default leader ids and no files. So they repeat a run exactly only if
+    /// your stores never wait.
     #[must_use]
     pub fn fail_on_openraft_defects(self) -> Self {
         Self { fails_on_openraft_defects: true, ..self }
     }
 
-    /// Sets for how long a check looks for the faults that a failure needs, in real time. The default is 20 s.
-    /// A run that has begun by then is finished.
+    /// Limits the search for the minimal faults of a failure, in real time. The default is 20 s.
+    ///
+    /// The search starts no new run after that time, and the report says if it was incomplete. With fewer faults, the
+    /// same rule may be broken at a different time, node or entry.
     #[must_use]
     pub fn shorten_for(self, duration: Duration) -> Self {
         Self { shortening: duration, ..self }
     }
 
-    /// Runs the cluster with the seeds 1 to `seeds`, each with other random faults, and panics at the first
-    /// problem. With the environment variable `SEED`, it runs that one alone. With `SHOW`, it shows that one in a browser.
+    /// Runs the seeds 1 to `seeds` in parallel, each under load and with its own random faults. Seed 1 runs twice, to
+    /// check that runs are deterministic.
+    ///
+    /// A failure is printed at once, and its full report follows after the search for the minimal faults. A long check
+    /// prints its progress when a seed ends, at most every ten seconds. What your stores print is shown if the test
+    /// fails, or with `--nocapture`.
+    ///
+    /// # Environment variables
+    ///
+    /// | variable | effect |
+    /// | --- | --- |
+    /// | `SEED=7` | Runs only this seed. |
+    /// | `SHOW=7` | Shows this seed in a browser. The path of a [`Failure::file`] works too. |
+    /// | `SHOW_CHECK=2` | Shows the test's second check instead of its first. |
+    /// | `SHOW_PORT=8080` | Serves the page on this port, and opens no browser. |
+    ///
+    /// # The page of `SHOW`
+    ///
+    /// A failing seed is shown with its minimal faults, shortly before the failure. A passing seed opens after all
+    /// faults have ended. A run that hangs or aborts cannot be shown. The test serves the page to this machine until
+    /// you press Ctrl+C, which leaves the nodes' [`Folder`]s behind.
+    ///
+    /// Going back in time is immediate. A command in the past reruns the application from the start, which takes as
+    /// long as the first time. If the rerun diverges, the page says so, and names the first differing event if it finds
+    /// one.
+    ///
+    /// The causes of an event are known back to the last timer of tokio or of a thread. If one of the test's faults
+    /// crashes a node, they show at most what the node was doing, and do not name the fault. The list of events also
+    /// says "crashed" when a node stops after an error or a panic, or because the test has failed.
     ///
     /// # Panics
-    /// With a report, if a run finds a problem. Also if `SEED` is not a number.
+    /// With a report, if a run finds a problem. With the first pair of differing events, if the two runs of seed 1
+    /// differ. Also if `SEED` is not a number.
     #[track_caller]
     pub fn check(&self, seeds: u64) {
         self.test().check(Seeds::Count(seeds));
     }
 
-    /// Like [`check`](Self::check), with as many seeds as start within this much real time.
+    /// Like [`check`](Self::check), but starts new seeds for this much real time, and lets the last ones finish.
     ///
     /// # Panics
     /// As `check` does.
@@ -283,10 +437,27 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         self.test().check(Seeds::Within(duration));
     }
 
-    /// Runs `test` with the cluster that follows from `seed`.
+    /// Starts the cluster with this seed, without load or random faults, and runs the test's own steps on it. Returns
+    /// the result of `test`.
+    ///
+    /// ```no_run
+    /// # use std::time::Duration;
+    /// # use openraft::storage::{RaftLogStorage, RaftStateMachine};
+    /// # use openraft_simulator::{Folder, SimulatedTypes, Simulation};
+    /// # fn test<C, L, S>(simulation: Simulation<C, Folder, L, S>, request: C::D)
+    /// # where C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C> {
+    /// let written = simulation.run(7, async move |cluster| {
+    ///     cluster.crash(cluster.leader().await);
+    ///     cluster.write(request, Duration::from_secs(5)).await
+    /// });
+    /// written.expect("no check fails").expect("the new leader acknowledges the write");
+    /// # }
+    /// ```
+    ///
+    /// The run stays in the test's process, and aborts that process after 30 s of real time without progress.
     ///
     /// # Errors
-    /// What was wrong.
+    /// If a check fails, or if `test` does not end within an hour of virtual time.
     #[track_caller]
     pub fn run<T: 'static>(
         &self,
@@ -297,24 +468,28 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
             .run(seed, |group| Box::pin(async move { test(Cluster::new(group)).await }))
     }
 
-    /// Runs the cluster under load while a script breaks it. Its commands are those of the page's tab "Script", such as
-    /// `at 2 s crash leader for 3 s`. After the last one, all faults end, and all nodes have to recover.
+    /// Runs a script under the same load as [`check`](Self::check). After its last command, all faults end, and the
+    /// cluster has to recover.
+    ///
+    /// The commands are those of the page's Script tab, such as `at 2 s crash leader for 3 s`. Where a command needs a
+    /// shard, write `the group` or `shard_a`. OpenRaft 0.9 has no `transfer_leader`.
     ///
     /// # Errors
-    /// What was wrong.
+    /// If a check fails.
     ///
     /// # Panics
-    /// If the script cannot be read, or if one of its commands is refused.
+    /// If the script cannot be parsed, or if one of its commands is refused.
     #[track_caller]
     pub fn follow(&self, seed: u64, script: &str) -> Result<(), Failure> {
         Script::parse(script).unwrap_or_else(|error| panic!("{error}"));
         self.test().repeat(&Trial { seed, faults: Faults::Script(script.to_owned()) }, "script")
     }
 
-    /// Repeats a failure from its file.
+    /// Runs the seed and the faults that a failure saved in its [`Failure::file`]. The simulation needs the same
+    /// options as the one that failed.
     ///
     /// # Errors
-    /// The same failure, if it still happens.
+    /// If a check still fails.
     ///
     /// # Panics
     /// If the file cannot be read.
@@ -327,11 +502,24 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         )
     }
 
-    /// Runs a seed under load with exactly these faults, each at its time in milliseconds. A failure prints this call, so that it can
-    /// be kept as a test. All faults end at 8 s. If one begins after that, they end 2 s after the last one.
+    /// Runs a seed under load with exactly these faults, each at its time in milliseconds.
+    ///
+    /// A report prints this call, so that you can keep it as a regression test. The simulation needs the same options
+    /// as the one that failed.
+    ///
+    /// ```no_run
+    /// # use openraft::storage::{RaftLogStorage, RaftStateMachine};
+    /// # use openraft_simulator::{Fault, Folder, SimulatedTypes, Simulation, StoreCall};
+    /// # fn test<C, L, S>(simulation: Simulation<C, Folder, L, S>)
+    /// # where C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C> {
+    /// simulation.repeat(1, &[(1647, Fault::CrashIn(StoreCall::Append, 36))]).unwrap();
+    /// # }
+    /// ```
+    ///
+    /// All faults end at 8 s. If one begins after that, they end 2 s after the last one.
     ///
     /// # Errors
-    /// What was wrong.
+    /// If a check fails.
     ///
     /// # Panics
     /// If a fault names a node that does not exist, or comes after more than an hour.
@@ -356,7 +544,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         self.test_with(SNAPSHOTS_UNDER_LOAD)
     }
 
-    /// Refuses what cannot be simulated.
+    /// Panics if this setup cannot be simulated.
     #[track_caller]
     fn test_with(&self, snapshots: Snapshots) -> Test {
         let nodes = self.nodes();
@@ -400,7 +588,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     }
 }
 
-/// The configuration of simulated nodes. What equals OpenRaft's default gets a value that suits short runs.
+/// The configuration of simulated nodes. Settings with OpenRaft's default values get values that suit short runs.
 fn simulated(mut config: Config, snapshots: Snapshots) -> Config {
     let default = Config::default();
     if config.snapshot_policy == default.snapshot_policy {

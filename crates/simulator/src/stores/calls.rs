@@ -1,4 +1,4 @@
-//! Runs the calls of a node's stores, and crashes the node in them.
+//! Runs the calls of a node's stores, and injects crashes into them.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
@@ -15,9 +15,9 @@ use super::NodeStores;
 use crate::fault::{Fault, StoreCall};
 use crate::system::{complete, in_call};
 
-/// One of so many file operations fails while a snapshot is installed.
+/// The number of file operations in a snapshot installation from which the failing one is chosen.
 const INSTALL_OPERATIONS: u64 = 8;
-/// A call that takes longer in virtual time hangs.
+/// A call that takes more virtual time than this counts as hanging.
 const CALL_MAX: Duration = Duration::from_secs(20);
 
 /// The only call that OpenRaft does not wait for.
@@ -34,11 +34,11 @@ pub(crate) struct CallFaults {
     pub(crate) made: RefCell<BTreeSet<StoreCall>>,
 }
 
-/// A call that has begun, with the crash that it has taken.
+/// A call in progress, with the pending crash that it has claimed.
 #[must_use]
 pub(crate) struct Begun(Option<Fault>);
 
-/// Lists a call while it runs.
+/// Keeps a call in `open_calls` while it runs.
 struct OpenCall<'a>(&'a NodeStores, (&'static str, Time));
 
 impl<'a> OpenCall<'a> {
@@ -59,8 +59,8 @@ impl Drop for OpenCall<'_> {
 impl NodeStores {
     /// Runs a call of a store. `name` says which, such as "`append`".
     ///
-    /// It never returns if the node crashes meanwhile. An error stops OpenRaft, so it ends the process too. It is a problem unless a
-    /// file operation has failed.
+    /// It never returns if the node crashes meanwhile. An error stops OpenRaft, so it ends the node's process too, and
+    /// is reported unless a file operation has failed.
     pub(crate) async fn call<T, E: Display>(
         &self,
         name: &'static str,
@@ -102,7 +102,7 @@ impl NodeStores {
         self.call(name, async { Ok::<T, Infallible>(call.await) }).await
     }
 
-    /// The oldest call that has taken far too long so far.
+    /// The oldest call in progress, if it is hanging.
     pub(crate) fn hanging_call(&self) -> Option<&'static str> {
         let (name, since) = *self.open_calls.borrow().first()?;
         (self.observer.runtime.now().since(since) > CALL_MAX).then_some(name)
@@ -112,7 +112,7 @@ impl NodeStores {
         self.open_calls.borrow().iter().any(|(name, _)| *name == BUILD_SNAPSHOT)
     }
 
-    /// A call that changes a store begins.
+    /// Marks the start of a call that changes a store.
     pub(crate) fn begin(&self, call: StoreCall) -> Begun {
         let files = &self.host.files;
         self.faults.made.borrow_mut().insert(call);
@@ -133,7 +133,7 @@ impl NodeStores {
         Begun(crash)
     }
 
-    /// The call is complete. It never returns if the node crashes now.
+    /// Marks the end of the call. It never returns if the node crashes at this point.
     pub(crate) async fn end(&self, Begun(crash): Begun) {
         match crash {
             Some(Fault::CrashIn(..)) => self.crash_now().await,
@@ -142,7 +142,7 @@ impl NodeStores {
         }
     }
 
-    /// Cancels the crash and the failed operation that the node still waits for.
+    /// Cancels the node's pending crash and file error.
     pub(crate) fn end_faults(&self) {
         self.crashes_after_append.set(false);
         self.host.files.cancel_failure();

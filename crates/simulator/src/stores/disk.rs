@@ -1,4 +1,4 @@
-//! How long the flushes of a node take.
+//! Simulates the latency of a node's flushes.
 
 use std::cell::{Cell, RefCell};
 use std::time::Duration;
@@ -9,14 +9,14 @@ use shardscope_runtime::runtime::{Owner, Runtime, Time};
 /// The latency of a flush without faults.
 pub(crate) const FLUSH: Duration = Duration::from_millis(1);
 
-/// A disk that does one flush after the other.
+/// A disk that performs one flush at a time.
 pub(crate) struct Disk {
     runtime: Runtime,
     owner: Owner,
     pub(crate) latency: Cell<Duration>,
-    /// When it has done all flushes so far.
+    /// When all queued flushes will be complete.
     busy_until: Cell<Time>,
-    /// While it is held: the flushes that wait. Each goes on when its sender is dropped.
+    /// The blocked flushes, while the disk is held. Each continues when its sender is dropped.
     held: RefCell<Option<Vec<oneshot::Sender<()>>>>,
 }
 
@@ -26,14 +26,14 @@ impl Disk {
         Self { runtime, owner, latency: Cell::new(FLUSH), busy_until, held }
     }
 
-    /// Starts a flush. Returns when the disk will have done it and all before it.
+    /// Queues a flush. Returns the time at which it and all earlier ones will be complete.
     pub(super) fn start_flush(&self) -> Time {
         let done = self.runtime.now().max(self.busy_until.get()) + self.latency.get();
         self.busy_until.set(done);
         done
     }
 
-    /// Waits until the disk has done a flush that ends at `done`.
+    /// Waits for a flush that is due at `done`.
     pub(super) async fn end_flush(&self, done: Time) {
         let (sender, receiver) = oneshot::channel::<()>();
         self.runtime.at(done, self.owner, move || drop(sender));
@@ -53,7 +53,7 @@ impl Disk {
         self.end_flush(self.start_flush()).await;
     }
 
-    /// Stops all flushes, or lets them go on. Returns whether that is a change.
+    /// Blocks or unblocks all flushes. Returns whether anything changed.
     pub(crate) fn hold(&self, is_held: bool) -> bool {
         let changes = self.is_held() != is_held;
         if changes {
@@ -66,7 +66,7 @@ impl Disk {
         self.held.borrow().is_some()
     }
 
-    /// How long it needs for the flushes that it has begun.
+    /// The time until all queued flushes are complete.
     pub(crate) fn backlog(&self) -> Duration {
         let now = self.runtime.now();
         self.busy_until.get().max(now).since(now)

@@ -25,7 +25,7 @@ impl NodeStores {
     /// `save` is the store's call.
     pub(crate) async fn save_vote(&self, vote: Vote, save: impl Future<Output = ()>) {
         self.disk.flush().await;
-        // OpenRaft takes everything before a saved vote for durable too.
+        // OpenRaft assumes that everything before a saved vote is durable too.
         let last = self.log.borrow().last_index();
         self.until_durable(last).await;
         self.log.borrow_mut().save_vote(vote);
@@ -36,8 +36,8 @@ impl NodeStores {
         self.end(begun).await;
     }
 
-    /// How many entries of an append the store gets. Before a crash it is one, so that the rest cannot overwrite what a truncation
-    /// has left behind.
+    /// How many entries of an append the store gets. Before a crash it is one, so that the rest cannot overwrite what a
+    /// truncation has left behind.
     pub(crate) fn append_limit(&self) -> usize {
         if self.crashes_after_append.get() { 1 } else { usize::MAX }
     }
@@ -72,7 +72,7 @@ impl NodeStores {
         self.log.borrow_mut().appended(append.end);
     }
 
-    /// The store has acknowledged the entries. Returns when OpenRaft may learn that.
+    /// The store has acknowledged the entries. Returns when the acknowledgement can be passed on to OpenRaft.
     pub(crate) async fn acknowledged(&self, Append { call, flushed, begun, is_last, .. }: Append) {
         self.log.borrow_mut().acknowledged(call);
         self.end(begun).await;
@@ -88,8 +88,8 @@ impl NodeStores {
         self.wake_waiting();
     }
 
-    /// The store has dropped the callback without calling it. OpenRaft 0.10 does not notice that, and lets each callback stand for
-    /// all earlier ones. So a group commit needs only its last one.
+    /// The store has dropped the callback without calling it. OpenRaft 0.10 does not notice that, and treats each
+    /// callback as covering all earlier ones. So a group commit needs to call only its last one.
     #[cfg(feature = "alpha-25")]
     pub(crate) async fn callback_dropped(&self, Append { call, begun, .. }: Append) {
         if !self.log.borrow().is_last_call(call) {
@@ -126,7 +126,7 @@ impl NodeStores {
         self.end(begun).await;
     }
 
-    /// The store's log ends with `last`, right after it had to remove all entries from this index on.
+    /// Checks `last`, the end of the store's log, right after a truncation from this index on.
     pub(crate) fn check_truncated(&self, from: u64, last: Option<LogId>) {
         let allowed_end = from.max(next_index(self.log.borrow().purged));
         if let Some(last) = last.filter(|last| last.index >= allowed_end) {
@@ -164,7 +164,7 @@ impl NodeStores {
     pub(super) fn row(&self, entry: &Entry) -> RowFact {
         let (replica, LogPoint { term, index }) = (self.replica(), entry.id.point());
         match entry.members.as_ref().map(crate::raft::Members::fact) {
-            // The checkers count from 1. The initial membership, at index 0, is like a snapshot for them.
+            // The checkers count from 1, so they treat the initial membership, at index 0, as a snapshot.
             Some(config) if index == 0 => {
                 let snapshot = SnapshotFact { at: LogPoint::default(), range: RANGE, config };
                 RowFact::Snapshot { replica, snapshot }

@@ -1,8 +1,8 @@
-//! What a log store must have, by the calls that it got.
+//! A model of what a log store must contain, given the calls that it has received.
 //!
-//! A call that had not returned at a crash may have happened or not. OpenRaft requires that writes take effect in
-//! their order. So when the store acknowledges an append, everything before it is durable too. A truncation without a
-//! later acknowledgement may be lost: the entries that it removed may be there again.
+//! A call that had not returned at a crash may or may not have taken effect. OpenRaft requires that writes take effect
+//! in order, so an acknowledged append makes everything before it durable too. A truncation without a later
+//! acknowledgement may be lost, so the entries that it removed may reappear.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Bound, Range, RangeBounds};
@@ -10,14 +10,15 @@ use std::ops::{Bound, Range, RangeBounds};
 use super::Breach;
 use crate::raft::{Entry, LogId, Vote, entry_text, next_index};
 
-/// What one log store has, and what it may have after a crash.
+/// What one log store contains, and what it may contain after a crash.
 #[derive(Default)]
 pub(crate) struct LogModel {
     /// The last call that writes entries. Calls are numbered from 1.
     last_call: u64,
     /// The last call that the store has acknowledged.
     acknowledged_call: u64,
-    /// The last call that OpenRaft knows to be durable. The simulated disk passes an acknowledgement on when its flush ends.
+    /// The last call that OpenRaft knows to be durable. The simulated disk passes an acknowledgement on when its flush
+    /// ends.
     durable_call: u64,
     entries: BTreeMap<u64, KnownEntry>,
     /// Entries that a truncation has removed, and that may still be on the disk.
@@ -31,7 +32,7 @@ pub(crate) struct LogModel {
     vote: Option<Vote>,
     /// The vote of a call that has not returned.
     new_vote: Option<Vote>,
-    /// How often entries were removed.
+    /// The number of truncations and purges so far.
     removals: u64,
     /// The index after the last one that the store must be able to read.
     readable_end: u64,
@@ -43,14 +44,14 @@ struct KnownEntry {
     call: u64,
 }
 
-/// A read that has begun.
+/// A read in progress.
 pub(crate) struct Read {
     removals: u64,
     /// The indices that it must return.
     expected: Range<u64>,
 }
 
-/// What a log store has after a restart.
+/// The contents of a log store after a restart.
 pub(crate) struct FoundLog {
     pub(crate) vote: Option<Vote>,
     pub(crate) purged: Option<LogId>,
@@ -103,7 +104,7 @@ impl LogModel {
         self.entries.keys().next_back().copied().unwrap_or_default()
     }
 
-    /// The index of the last entry, also if that was purged.
+    /// The index of the last entry, even if it was purged.
     pub(crate) fn last(&self) -> u64 {
         self.last_index().max(self.purged.map_or(0, |purged| purged.index))
     }
@@ -158,7 +159,7 @@ impl LogModel {
         self.vote
     }
 
-    /// A read begins that must return the first `count` entries of this range.
+    /// Starts a read that must return the first `count` entries of this range.
     pub(crate) fn begin_read(&self, range: &impl RangeBounds<u64>, count: u64) -> Read {
         let from = match range.start_bound() {
             Bound::Included(from) => *from,
@@ -176,7 +177,7 @@ impl LogModel {
         Read { removals: self.removals, expected }
     }
 
-    /// The first entry that a read has not returned in its place.
+    /// The first entry that a read failed to return at the expected position.
     pub(crate) fn missed_by(
         &self,
         read: Read,
@@ -192,7 +193,7 @@ impl LogModel {
             .find_map(|(known, id)| known.filter(|known| Some(known.id) != id))
     }
 
-    /// The first of these entries that was appended with different content, and that one.
+    /// The first of these entries whose content differs from what was appended, in both versions.
     pub(crate) fn first_changed(
         &self,
         mut read: impl Iterator<Item = Entry>,
@@ -204,7 +205,7 @@ impl LogModel {
         })
     }
 
-    /// From now on, the store has what was found after a restart.
+    /// Resets the model to what was found after a restart.
     pub(super) fn restart(&mut self, found: &FoundLog) {
         let call = self.last_call + 1;
         let known = |entry: &Entry| (entry.id.index, KnownEntry { entry: entry.clone(), call });
@@ -221,8 +222,9 @@ impl LogModel {
         };
     }
 
-    /// Compares what the store has after a restart with what it must have. It may have purged by itself up to `covered`, the end
-    /// of its snapshot or of its state machine. With `repairs_end`, its last entry may be one that it says it has purged.
+    /// Compares the store's contents after a restart with the model. The store may have purged by itself up to
+    /// `covered`, the end of its snapshot or of its state machine. With `repairs_end`, its last entry may be one that
+    /// it reports as purged.
     pub(super) fn check_restart(
         &self,
         found: &FoundLog,
@@ -281,7 +283,7 @@ impl LogModel {
     }
 
     fn check_vote(&self, returned: Option<Vote>) -> Result<(), Breach> {
-        // Nobody campaigns in term 0, so such a vote is as good as none.
+        // No node campaigns in term 0, so such a vote is equivalent to none.
         let real = |vote: Option<Vote>| vote.filter(|vote| vote.number > 0);
         let (found, saved) = (real(returned), real(self.vote));
         if found == saved || found.is_some() && found == self.new_vote {
@@ -328,7 +330,7 @@ impl LogModel {
                 ));
             }
         }
-        // A purge need not be durable, so entries that it has removed may be there again.
+        // A purge need not be durable, so purged entries may reappear.
         for (index, entry) in found.range(first.max(next_index(self.purged))..) {
             let removed = self.removed.iter().filter(|known| known.call > self.acknowledged_call);
             let mut candidates = self.entries.get(index).into_iter().chain(removed);

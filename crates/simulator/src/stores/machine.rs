@@ -1,4 +1,4 @@
-//! What the state machine of a node applies, builds and installs.
+//! Checks the entries and snapshots that a node's state machine applies, builds and installs.
 
 use shardscope_runtime::event::{EntryKind, EventKind};
 use shardscope_runtime::id::ReplicaAddress;
@@ -10,8 +10,8 @@ use crate::observer::{Difference, State};
 use crate::raft::{Applied, Entry, LogId, SnapshotEnd, entry_text, membership_text, next_index};
 
 impl NodeStores {
-    /// Whether the state machine gets the next entries one at a time, so that the states after all of them can be compared.
-    /// Otherwise it gets them in one batch, as from OpenRaft.
+    /// Whether the state machine gets the next entries one at a time, so that the states after all of them can be
+    /// compared. Otherwise it gets them in one batch, as from OpenRaft.
     pub(crate) fn splits_batch(&self) -> bool {
         self.batches.borrow_mut().chance(1, 2)
     }
@@ -26,7 +26,7 @@ impl NodeStores {
         index >= self.unsure_until.get()
     }
 
-    /// The state machine has applied these entries. Then it says that it is at `found`, and has this state.
+    /// The state machine has applied these entries. Afterwards it reports `found` as applied, and has this state.
     pub(crate) fn applied(&self, entries: &[Entry], found: Option<LogId>, state: Option<&State>) {
         let Some((last, before)) = entries.split_last() else { return };
         if before.iter().any(|entry| Some(entry.id) == found) {
@@ -89,7 +89,8 @@ impl NodeStores {
         self.observer.trace.record(EventKind::SnapshotTaken { node, shard, replica, index });
     }
 
-    /// The state machine has installed `snapshot`. Then it says that it is at `found`, and has this state and this snapshot.
+    /// The state machine has installed `snapshot`. Afterwards it reports `found` as applied, and has this state and
+    /// this snapshot.
     pub(crate) fn snapshot_installed(
         &self,
         snapshot: &Applied,
@@ -155,7 +156,7 @@ impl NodeStores {
         self.check_snapshot_covers_purged();
     }
 
-    /// The state machine has this snapshot now.
+    /// Records the state machine's current snapshot.
     pub(crate) fn has_snapshot(&self, snapshot: Option<&Applied>) {
         snapshot.inspect(|snapshot| self.check_applied("`get_current_snapshot`", snapshot));
         let end = SnapshotEnd::of(snapshot);

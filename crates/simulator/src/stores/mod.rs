@@ -1,4 +1,4 @@
-//! The stores of one node, as the simulator sees them. It makes their calls take time, crashes the node in them, checks their
+//! The simulator's view of one node's stores. It adds latency to their calls, injects crashes into them, checks their
 //! results, and tells the checkers what is durable.
 
 mod calls;
@@ -34,7 +34,7 @@ pub(crate) use log_model::{FoundLog, LogModel};
 pub(crate) use restart::{Found, Repairs};
 pub(crate) use undropped::{Crashed, Undropped};
 
-/// The checkers know ranges of keys. An application has one.
+/// The checkers work with key ranges. An application has a single one.
 const RANGE: KeyRange = KeyRange { start: Key(1), end: Key(2) };
 
 /// A rule that a store has broken, and a text for [`NodeStores::report`].
@@ -48,16 +48,16 @@ pub(crate) struct NodeStores {
     pub(crate) crashed: Rc<Crashed>,
     pub(crate) disk: Disk,
     pub(crate) log: RefCell<LogModel>,
-    /// The last entry that OpenRaft has called committed.
+    /// The last entry that OpenRaft has reported as committed.
     pub(crate) committed: Cell<u64>,
-    /// The highest such entry, also before the last restart.
+    /// The highest such entry, including those before the last restart.
     committed_max: Cell<u64>,
     faults: Rc<CallFaults>,
-    /// The calls that have not returned, with their starts, oldest first.
+    /// The calls in progress, with their start times, oldest first.
     open_calls: RefCell<Vec<(&'static str, Time)>>,
     /// Whether the node crashes when its log store next acknowledges an entry.
     crashes_after_append: Cell<bool>,
-    /// What waits until entries or snapshots are durable. Each goes on when its sender is dropped.
+    /// The tasks that wait for entries or snapshots to become durable. Each continues when its sender is dropped.
     waiting: RefCell<Vec<oneshot::Sender<()>>>,
     /// Rows that are not durable yet, each with the number of its call.
     unflushed: RefCell<VecDeque<(u64, Rc<Vec<RowFact>>)>>,
@@ -71,7 +71,7 @@ pub(crate) struct NodeStores {
     newest_snapshot: Cell<Option<LogId>>,
     /// The last entry in the last snapshot that it has installed.
     installed: Cell<Option<LogId>>,
-    /// Decides how the state machine gets its entries.
+    /// Decides which batches are split into single entries.
     batches: RefCell<Rng>,
 }
 
@@ -155,7 +155,7 @@ impl NodeStores {
         self.observer.probe.record(|| Fact::Crashed { node: self.node });
     }
 
-    /// Waits until `holds`, which is about what is durable.
+    /// Waits until `holds`, a condition on what is durable, is true.
     async fn until(&self, holds: impl Fn() -> bool) {
         while !holds() {
             let (sender, receiver) = oneshot::channel();

@@ -1,4 +1,4 @@
-//! Checks what the stores of a node have after a restart.
+//! Checks the contents of a node's stores after a restart.
 
 use shardscope_runtime::id::ReplicaAddress;
 use shardscope_runtime::probe::RowFact;
@@ -6,19 +6,19 @@ use shardscope_runtime::probe::RowFact;
 use super::{Breach, FoundLog, NodeStores};
 use crate::raft::{Applied, LogId, SnapshotEnd, entry_text, membership_text, next_index};
 
-/// What both stores have.
+/// The contents of both stores.
 pub(crate) struct Found {
     pub(crate) log: FoundLog,
     pub(crate) machine: Applied,
     pub(crate) snapshot: Option<Applied>,
 }
 
-/// What a version of OpenRaft puts right when it starts.
+/// The inconsistencies that a version of OpenRaft repairs when it starts.
 #[derive(Clone, Copy)]
 pub(crate) struct Repairs {
     /// It loads a snapshot into a state machine that is behind it.
     pub(crate) loads_snapshot: bool,
-    /// It takes a log whose last entry comes before the purged one, if the state machine has applied that.
+    /// It accepts a log whose last entry comes before the purged one, if the state machine has applied the purged one.
     pub(crate) takes_early_end: bool,
 }
 
@@ -27,8 +27,8 @@ impl Found {
         self.snapshot.as_ref()?.last
     }
 
-    /// Whether the state machine is ahead of both the log and the snapshot, as after a crash in the middle of an installation.
-    /// OpenRaft would purge the log beyond the snapshot then, and fail an assertion.
+    /// Whether the state machine is ahead of both the log and the snapshot, as after a crash in the middle of an
+    /// installation. OpenRaft would purge the log beyond the snapshot then, and fail an assertion.
     pub(crate) fn needs_snapshot(&self) -> bool {
         next_index(self.machine.last)
             > next_index(self.log.last).max(next_index(self.snapshot_end()))
@@ -36,7 +36,7 @@ impl Found {
 }
 
 impl NodeStores {
-    /// Compares what the stores have with what they must have.
+    /// Compares the contents of the stores with what they must contain.
     pub(crate) fn check_restart(&self, found: &Found, repairs: Repairs) {
         let Repairs { loads_snapshot, takes_early_end } = repairs;
         let repairs_end = takes_early_end && found.machine.last >= found.log.purged;
@@ -55,7 +55,8 @@ impl NodeStores {
         self.has_snapshot(found.snapshot.as_ref());
     }
 
-    /// Replaces all that the checkers know of this disk. The crash may have taken more than they assume, such as a purge.
+    /// Replaces everything that the checkers know about this disk. The crash may have lost more than they assume, such
+    /// as a purge.
     fn rows_of(&self, Found { log, machine, snapshot }: &Found) -> Vec<RowFact> {
         let ReplicaAddress { shard, replica, .. } = self.address();
         let mut rows = vec![
@@ -63,7 +64,7 @@ impl NodeStores {
             RowFact::Record { replica, shard, destroyed: false },
         ];
         rows.extend(log.entries.iter().map(|entry| self.row(entry)));
-        // Without a snapshot, the state machine stands for what was purged.
+        // Without a snapshot, the state machine covers the purged entries.
         let base = snapshot.as_ref().or(log.purged.map(|_| machine));
         rows.extend(base.and_then(|base| self.snapshot_row(base)));
         rows.extend(log.purged.map(|purged| RowFact::Purged { replica, at: purged.point() }));

@@ -15,7 +15,7 @@ impl NodeStores {
         }
     }
 
-    /// `call` has returned how far the state machine or a snapshot is.
+    /// `call` has returned this applied state of the state machine or of a snapshot.
     pub(crate) fn check_applied(&self, call: &str, found: &Applied) {
         self.check_id(call, "its last entry", found.last);
         self.check_id(call, "the entry of its membership", found.membership);
@@ -57,7 +57,8 @@ impl NodeStores {
         );
     }
 
-    /// `read_committed` has returned this. It may be lower than what was saved, and a store may take it from its state machine.
+    /// `read_committed` has returned this. It may be lower than what was saved, and a store may take it from its state
+    /// machine.
     pub(crate) fn check_committed(&self, found: Option<LogId>) {
         let known = self.committed_max.get().max(self.given.get());
         match found.filter(|found| found.index > known) {

@@ -1,8 +1,8 @@
 //! Stores that a crash does not drop.
 //!
-//! A process that is killed runs no destructor. So a crash keeps the stores of a node in memory, until the run ends and
-//! their destructors can change nothing any more. Stores with files are an exception: their destructors run, because
-//! they unlock the files, and what they write is taken back (`system::files`).
+//! A killed process runs no destructors. So a crash keeps a node's stores in memory until the run ends, when their
+//! destructors can do no harm. Stores with files are an exception: their destructors run, because they unlock the
+//! files, and what they write is rolled back (`system::files`).
 
 use std::any::Any;
 use std::cell::{Cell, RefCell};

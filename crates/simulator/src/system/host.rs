@@ -21,7 +21,7 @@ impl Host {
         Arc::new(Self { files, panic: Mutex::default(), has_panicked: AtomicBool::default() })
     }
 
-    /// Whether its process has crashed or panicked in this step. Nothing that the process still does counts.
+    /// Whether its process has crashed or panicked in this step. Anything that the process does afterwards is ignored.
     pub(crate) fn is_stopping(&self) -> bool {
         self.files.has_crashed() || self.has_panicked.load(Ordering::Relaxed)
     }

@@ -1,9 +1,10 @@
 //! What the application gets from the operating system: files, threads, the clock and random numbers.
 //!
-//! Some functions of the C library are defined here once more. The linker prefers these to the library's, so the whole test
-//! program calls them. Each calls the library's own function, unless a simulation is concerned.
+//! This module redefines some functions of the C library. The linker prefers these definitions, so the whole test
+//! program calls them. Each forwards to the library's own function, unless the call concerns a simulation.
 //!
-//! The folders `linux` and `portable` have the same interface. Only `linux` can simulate tokio, the clock and random numbers.
+//! The folders `linux` and `portable` have the same interface. Only `linux` can simulate tokio, the clock and random
+//! numbers.
 
 #[cfg(any(all(target_os = "linux", target_env = "gnu"), target_os = "macos"))]
 #[macro_use]
@@ -47,7 +48,7 @@ thread_local! {
     static IS_BYPASSED: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Runs a part of the simulator itself. It calls the C library's own functions.
+/// Runs the simulator's own code, whose calls go straight to the C library.
 pub(crate) fn bypass<T>(run: impl FnOnce() -> T) -> T {
     struct Restore(bool);
     impl Drop for Restore {
@@ -84,6 +85,6 @@ pub(crate) enum AbortReason {
     Stalled,
     /// The runtime's thread waited for something that no thread was going to do.
     Deadlock,
-    /// The process ended like this.
+    /// The process exited with this status.
     Exited(String),
 }

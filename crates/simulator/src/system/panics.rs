@@ -1,4 +1,5 @@
-//! Panics in a run, as values. Printed, they would fill the terminal: a failure is repeated many times to shorten it.
+//! Captures the panics of a run as values. Printing them would fill the terminal, because a failure is rerun many times
+//! to minimize its faults.
 
 use std::cell::{Cell, RefCell};
 use std::fmt;
@@ -60,7 +61,7 @@ pub(crate) fn catch_panic<T>(run: impl FnOnce() -> T) -> Result<T, Panic> {
     let result = catch_unwind(AssertUnwindSafe(run));
     IS_QUIET.set(before);
     result.map_err(|payload| {
-        // It has no record if it comes from another thread.
+        // A panic from another thread has no record here.
         let text = payload.downcast_ref::<String>().cloned().unwrap_or_default();
         LAST.take().unwrap_or(Panic { text, ..Panic::default() })
     })

@@ -5,7 +5,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// Defines each function for the whole program. In its body, the name after `with` is the C library's own function.
 ///
-/// A function with a variable number of arguments is defined with all that it can have. Linux passes them like fixed ones.
+/// A function with a variable number of arguments is defined with all that it can have. Linux passes them like fixed
+/// ones.
 macro_rules! replace {
     ($($(#[$attribute:meta])* fn $name:ident($($argument:ident: $type:ty),*) -> $result:ty, with $original:ident $body:block)*) => {$(
         $(#[$attribute])*
@@ -23,7 +24,7 @@ macro_rules! replace {
                 $body
             }
 
-            // The linker leaves out what nothing refers to.
+            // The linker drops unreferenced symbols.
             #[used]
             static KEPT: Function = $name;
         };
@@ -32,7 +33,7 @@ macro_rules! replace {
 
 /// The address of the C library's own function. `name` ends with a zero byte.
 ///
-/// `found` is no `OnceLock`, because that waits with a function that is replaced.
+/// `found` cannot be a `OnceLock`, because that blocks through a function that is replaced here.
 pub(super) fn find(found: &AtomicUsize, name: &str) -> usize {
     let mut address = found.load(Ordering::Relaxed);
     if address == 0 {
@@ -44,7 +45,8 @@ pub(super) fn find(found: &AtomicUsize, name: &str) -> usize {
 }
 
 fn look_up(name: &CStr) -> usize {
-    // Before glibc 2.36, `dlsym` finds the oldest version of these functions, whose type of condition variable is another one.
+    // Before glibc 2.36, `dlsym` finds the oldest version of these functions, which uses a different type of condition
+    // variable.
     #[cfg(target_os = "linux")]
     if name.to_bytes().starts_with(b"pthread_cond_") {
         // SAFETY: both names are C strings.
@@ -57,7 +59,7 @@ fn look_up(name: &CStr) -> usize {
     unsafe { libc::dlsym(libc::RTLD_NEXT, name.as_ptr()) as usize }
 }
 
-/// Fails as a function of the C library does: sets the error number, and returns -1.
+/// Fails as a C library function does: sets `errno`, and returns -1.
 pub(super) fn fail<T: From<i8>>(error: c_int) -> T {
     // SAFETY: it is this thread's error number.
     unsafe {

@@ -1,4 +1,4 @@
-//! Ends the test program if a run in it stands still in real time.
+//! Aborts the test program if a run stalls in real time.
 
 use std::io::Write as _;
 use std::sync::Arc;
@@ -34,7 +34,7 @@ impl Watchdog {
         Self { steps, _stop: stop }
     }
 
-    /// The run has made a step.
+    /// Records that the run has made progress.
     pub(super) fn step(&self) {
         self.steps.fetch_add(1, Ordering::Relaxed);
     }
@@ -57,7 +57,7 @@ fn end_process(seed: u64) -> ! {
          `await`.\n",
         STEP_MAX.as_secs()
     );
-    // The test harness would keep what `eprintln!` writes.
+    // The test harness would capture the output of `eprintln!`.
     drop(std::io::stderr().write_all(text.as_bytes()));
     std::process::abort()
 }

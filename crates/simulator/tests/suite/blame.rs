@@ -1,4 +1,4 @@
-//! Whose fault a failure is.
+//! Tests whether a failure is blamed on the application or on OpenRaft.
 
 use openraft::BasicNode;
 use openraft_simulator::Simulation;

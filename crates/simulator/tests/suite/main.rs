@@ -1,7 +1,7 @@
 //! Tests of a small application, in one program: most of its build is OpenRaft with the application's types.
 //!
-//! They use OpenRaft's own runtime, and give the same verdicts with every version of OpenRaft. `cargo xtask test --all` builds them
-//! with each. With the features `portable` and `single-threaded`, only those of `raft_runtime` can run.
+//! They use OpenRaft's own runtime, and give the same verdicts with every version of OpenRaft. `cargo xtask test --all`
+//! builds them with each. With the features `portable` and `single-threaded`, only those of `raft_runtime` can run.
 
 #[cfg(feature = "alpha-37")]
 mod old_paths;
@@ -26,7 +26,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 #[cfg(target_os = "linux")]
 type Runtime = openraft::impls::TokioRuntime;
 
-/// Number of seeds that a right store must pass. The variable `SEEDS` can set another number, such as 200.
+/// Number of seeds that a correct store must pass. The variable `SEEDS` can set another number, such as 200.
 fn right_seeds() -> u64 {
     std::env::var("SEEDS").map_or(4, |seeds| seeds.parse().expect("SEEDS is a number"))
 }
@@ -34,7 +34,7 @@ fn right_seeds() -> u64 {
 /// Number of seeds within which a bug must be found.
 const WRONG_SEEDS: u64 = 100;
 
-/// The report of a bug that random faults must find. The faults are left as they are.
+/// The report of a bug that random faults must find. The faults are not minimized.
 macro_rules! found_in {
     ($simulation:expr) => {
         crate::report_of(|| {
@@ -50,7 +50,7 @@ fn report_of(check: impl FnOnce()) -> String {
     panic.downcast_ref::<String>().expect("it is a report").clone()
 }
 
-/// What another test tells the person who runs it.
+/// Runs another test in a child process, and returns what it printed to the terminal.
 #[cfg(target_os = "linux")]
 fn printed_by(test: &str, variables: &[(&str, &str)]) -> String {
     let mut command =

@@ -147,12 +147,12 @@ fn parsed<T: DeserializeOwned>(text: &[u8]) -> T {
     serde_json::from_slice(text).expect("the other side has written it")
 }
 
-/// What a client is told.
+/// The response to a client's write.
 type Written = Result<u64, Refusal>;
 
 #[derive(Serialize, serde::Deserialize)]
 enum Refusal {
-    /// The node has not tried, because another one leads.
+    /// The node did not attempt the write, because it is not the leader.
     LedBy(Option<u64>),
     /// The request may or may not take effect.
     Failed,
@@ -233,7 +233,7 @@ fn over_links(variant: Variant, code: Code) -> Simulation<Types, Disk, Store, St
         if matches!(code, Code::RetriesReads | Code::InventsReads) {
             add.by *= rng.below(2);
         }
-        // The id tells it from other requests with the same counter.
+        // The id distinguishes it from other requests for the same counter.
         add.labels.insert("id".to_owned(), rng.next_u64());
         add
     };

@@ -69,7 +69,7 @@ fn list<'a>(film: &'a Value, name: &str) -> &'a [Value] {
     film[name].as_array().expect("it is a list")
 }
 
-/// A value of a view, with those that it refers to.
+/// Expands a value of a view, including the values that it refers to.
 fn build(film: &Value, value: &Value) -> Value {
     match value {
         Value::Array(items) => items.iter().map(|item| build(film, item)).collect(),
@@ -185,7 +185,7 @@ fn ask(address: &str, request: &str) -> (String, String) {
     (status, String::from_utf8(body).expect("it is text"))
 }
 
-/// Given a test that runs with `SHOW`: then it serves the page, and only to this machine's own.
+/// Given a test that runs with `SHOW`: then it serves the page, and only to requests from this machine.
 #[test]
 fn a_run_is_shown_to_this_machine_only() {
     let program = std::env::current_exe().expect("this is a program");
@@ -378,8 +378,8 @@ fn runs_that_differ_are_reported() {
     assert!(report.starts_with("two runs with seed 1 differ"), "{report}");
 }
 
-/// Given a test that fails, when it runs in a terminal: then it says so before it shortens the failure, although its output is
-/// captured.
+/// Given a test that fails, when it runs in a terminal: then it says so before it shortens the failure, although its
+/// output is captured.
 #[test]
 fn a_failure_is_printed_at_once() {
     let printed = printed_by("stores::a_forgotten_vote_is_found", &[]);

@@ -1,4 +1,4 @@
-//! Right stores pass, and bugs in stores are found.
+//! Correct stores pass, and bugs in stores are found.
 
 use openraft::BasicNode;
 use openraft_simulator::{Fault, StoreCall};

@@ -1,4 +1,4 @@
-//! Right stores with files pass, and bugs in them are found.
+//! Correct stores with files pass, and bugs in them are found.
 
 use openraft_simulator::Fault;
 
@@ -68,7 +68,7 @@ fn a_write_that_fails_on_a_full_disk_and_counts_as_done_is_found() {
     assert!(report.contains("which its log store had acknowledged"), "{report}");
 }
 
-// OpenRaft 0.9 takes a dropped callback for an error.
+// OpenRaft 0.9 treats a dropped callback as an error.
 #[cfg(feature = "alpha-25")]
 #[test]
 fn a_callback_that_is_dropped_after_a_failed_flush_is_found() {

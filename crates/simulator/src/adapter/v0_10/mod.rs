@@ -52,7 +52,7 @@ std::cfg_select! {
         use openraft::ChangeMembers;
         pub(super) use openraft::raft::{AppendResult as AppendResponse, AppendResult as StreamAppendResult};
 
-        /// Types with OpenRaft's default membership. The checkers know no other quorums than majorities.
+        /// Types with OpenRaft's default membership. The checkers support only majority quorums.
         pub trait MajorityTypes:
             RaftTypeConfig<
                 Membership = Membership<NodeIdOf<Self>, NodeOf<Self>>,
@@ -83,8 +83,11 @@ std::cfg_select! {
     }
 }
 
-/// The types of an application that can be simulated. Every [`RaftTypeConfig`] is one if its requests and entries can be cloned, and
-/// it has OpenRaft's default membership.
+/// The type configurations that can be simulated.
+///
+/// It is implemented for every [`RaftTypeConfig`] whose requests and entries are `Clone`, and whose node ids and nodes
+/// are `Send + Sync`. On OpenRaft 0.10.2, `Membership` and `MembershipEdit` must also be the defaults, because the
+/// checks count majorities.
 pub trait SimulatedTypes:
     MajorityTypes<Entry: Clone, D: Clone, NodeId: Send + Sync, Node: Send + Sync>
 {
@@ -105,7 +108,8 @@ pub trait SimulatedConfig:
 #[cfg(feature = "alpha-37")]
 impl<C: SimulatedTypes<AsyncRuntime = crate::RaftRuntime, Node: Default>> SimulatedConfig for C {}
 
-/// The raft of a simulated node. It is the application's own, except that its state machine is observed.
+/// The `Raft` of a simulated node. The simulator wraps the state machine `S` to observe it, so code that takes this
+/// type must be generic over the state machine.
 pub type SimulatedRaft<C, S> = Raft<C, SimulatedMachine<C, S>>;
 
 // Before alpha.29, the type configuration says what a snapshot contains.
@@ -143,9 +147,10 @@ pub(crate) fn uses_tokio<C: SimulatedTypes>() -> bool {
     TypeId::of::<C::AsyncRuntime>() == TypeId::of::<openraft::impls::TokioRuntime>()
 }
 
-/// Sets what only this version has, where it has OpenRaft's default.
+/// Changes the defaults that would trigger a known defect of this version.
 pub(crate) fn avoid_defects(config: &mut Config) {
-    // In the alphas, a leader that has lost entries in a crash would lead in the same term again, and give their log ids to others.
+    // In the alphas, a leader that has lost entries in a crash would lead in the same term again, and give their log
+    // ids to others.
     if cfg!(not(feature = "openraft-0.10")) {
         config.enable_leader_restore.get_or_insert(false);
     }
@@ -180,7 +185,7 @@ pub(super) fn membership_of<C: SimulatedTypes>(
     entry.get_membership()
 }
 
-/// `None` if entries or their payloads are of a type of the application's own.
+/// `None` if the application has its own entry or payload type.
 pub(super) fn payload_of<C: SimulatedTypes>(entry: &C::Entry) -> Option<&PayloadOf<C>> {
     let entry: &DefaultEntryOf<C> = (entry as &dyn Any).downcast_ref()?;
     (&entry.payload as &dyn Any).downcast_ref()
@@ -222,7 +227,7 @@ pub(super) async fn new_raft<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftSta
     Raft::new(id, config, network, log, machine).await.map_err(|fatal| fatal.to_string())
 }
 
-/// `read` also gets how long ago a quorum has last answered a leader.
+/// `read` also gets the time since a quorum last acknowledged the leader.
 pub(super) fn with_metrics<C: SimulatedTypes, S: RaftStateMachine<C>, T>(
     raft: &SimulatedRaft<C, S>,
     read: impl FnOnce(&RaftMetrics<C>, Option<Duration>) -> T,
@@ -232,8 +237,8 @@ pub(super) fn with_metrics<C: SimulatedTypes, S: RaftStateMachine<C>, T>(
     read(&metrics, metrics.last_quorum_acked.as_ref().map(|at| at.elapsed()))
 }
 
-/// Commits the joint membership before `change`, unless there is one already. OpenRaft skips it if only one voter changes,
-/// but stores must be able to keep one. Returns whether the change can follow.
+/// Commits the joint membership before `change`, unless there is one already. OpenRaft skips it if only one voter
+/// changes, but stores must be able to keep one. Returns whether the change can follow.
 #[cfg(feature = "openraft-0.10")]
 pub(super) async fn enter_joint<C: SimulatedTypes, S: RaftStateMachine<C>>(
     raft: &SimulatedRaft<C, S>,

@@ -49,8 +49,10 @@ pub(super) const REPAIRS: Repairs = Repairs { loads_snapshot: false, takes_early
 pub(super) const TRUNCATE: &str =
     if cfg!(feature = "storage-v2") { "`truncate`" } else { "`delete_conflict_logs_since`" };
 
-/// The types of an application that can be simulated. Every [`RaftTypeConfig`] with the usual responder is one if its entries can
-/// be cloned, and its requests can be cloned and printed.
+/// The type configurations that can be simulated.
+///
+/// It is implemented for every [`RaftTypeConfig`] with the default `Responder` whose entries are `Clone`, whose
+/// requests are `Clone + Debug`, and whose node ids and nodes are `Send + Sync`.
 pub trait SimulatedTypes:
     RaftTypeConfig<
         Entry: Clone,
@@ -73,7 +75,7 @@ impl<C> SimulatedTypes for C where
 {
 }
 
-/// The raft of a simulated node: `Raft<C>`, whatever its state machine `S`.
+/// The `Raft` of a simulated node. On OpenRaft 0.9 it is `Raft<C>` for every state machine `S`.
 pub type SimulatedRaft<C, S> = Ignoring<Raft<C>, S>;
 
 /// A network factory that can send the snapshots of the state machine `S`.
@@ -117,7 +119,7 @@ pub(super) fn membership_of<C: SimulatedTypes>(
     entry.get_membership().cloned()
 }
 
-/// `None` if entries are of a type of the application's own.
+/// `None` if the application has its own entry type.
 pub(super) fn payload_of<C: SimulatedTypes>(entry: &C::Entry) -> Option<&PayloadOf<C>> {
     (entry as &dyn Any).downcast_ref::<Entry<C>>().map(|entry| &entry.payload)
 }
@@ -156,7 +158,7 @@ pub(super) async fn new_raft<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftSta
     Raft::new(id, config, network, log, machine).await.map_err(|fatal| fatal.to_string())
 }
 
-/// `read` also gets how long ago a quorum had answered a leader when the metrics were last updated.
+/// `read` also gets the time since a quorum last acknowledged the leader, as of the last update of the metrics.
 pub(super) fn with_metrics<C: SimulatedTypes, S, T>(
     raft: &SimulatedRaft<C, S>,
     read: impl FnOnce(&RaftMetrics<C::NodeId, C::Node>, Option<Duration>) -> T,

@@ -1,4 +1,5 @@
-//! `RaftStorage` on the wrappers. Without OpenRaft's feature `storage-v2`, only its `Adaptor` can implement the newer traits.
+//! `RaftStorage` on the wrappers. Without OpenRaft's feature `storage-v2`, only its `Adaptor` can implement the newer
+//! traits.
 
 use std::fmt::Debug;
 use std::ops::RangeBounds;
@@ -11,8 +12,8 @@ use super::{LogIdOf, MembershipOf, MetaOf, SimulatedTypes, Stored, VoteOf};
 use crate::adapter::log::{SimulatedLog, SimulatedReader};
 use crate::adapter::machine::{SimulatedBuilder, SimulatedMachine};
 
-/// One of the two stores. An `Adaptor` locks its store for each call, and the simulator lets a call of one wait for the other. So
-/// each has an `Adaptor` of its own.
+/// One of the two stores. An `Adaptor` locks its store for each call, and the simulator lets a call of one wait for the
+/// other. So each has an `Adaptor` of its own.
 pub(super) enum Half<C: SimulatedTypes, L: 'static, S: 'static> {
     Log(SimulatedLog<C, L>),
     Machine(SimulatedMachine<C, S>),

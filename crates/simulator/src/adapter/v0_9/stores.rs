@@ -13,11 +13,11 @@ use super::{LogIdOf, SimulatedTypes, Stored, VoteOf};
 use crate::adapter::log::{Needed, SimulatedLog, SimulatedReader, checked_read};
 use crate::adapter::machine::{SimulatedBuilder, SimulatedMachine};
 
-/// This version returns the results of both as one.
+/// This version merges the results of the call and of its callback.
 const APPEND: &str =
     if cfg!(feature = "storage-v2") { "`append` or its callback" } else { "`append_to_log`" };
 
-/// OpenRaft's text is all that tells a dropped callback from other errors.
+/// Only OpenRaft's error text distinguishes a dropped callback from other errors.
 fn explain_append_error(error: impl Display) -> String {
     let text = error.to_string();
     match text.ends_with("channel closed") && cfg!(feature = "storage-v2") {
@@ -33,7 +33,8 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>> SimulatedLog<C, L> {
         self.node.stores.call("`read_vote`", async { self.store.read_vote().await }).await
     }
 
-    /// Returns when the entries are durable. This version waits for that anyway, and only `blocking_append` can make a callback.
+    /// Returns when the entries are durable. This version waits for that anyway, and only `blocking_append` can make a
+    /// callback.
     pub(super) async fn append_durably(&mut self, entries: Vec<C::Entry>) {
         let ((entries, append), stores) =
             (self.begin_append(entries), Rc::clone(&self.node.stores));

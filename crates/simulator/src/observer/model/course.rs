@@ -8,13 +8,13 @@ use super::Logged;
 /// The positions of the entries that must have no effect.
 pub(super) type Skipped = BTreeSet<usize>;
 
-/// What the model makes of the log, with one choice of entries.
+/// The result of running the model on the log, with one choice of entries.
 pub(super) struct Course<R, M> {
     pub(super) skipped: Skipped,
     state: M,
-    /// The answers by position, as far as the model has come.
+    /// The answers by position, as far as the model has run.
     pub(super) answers: Vec<Option<Rc<R>>>,
-    /// The positions of the entries that explain an answer which a client has got.
+    /// The positions of the entries that already explain an answer to a client.
     taken: BTreeSet<usize>,
 }
 

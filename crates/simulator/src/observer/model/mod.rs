@@ -3,9 +3,9 @@
 //! A history is linearizable if some order of its requests explains all answers, and no request comes before one that
 //! had been answered when it was sent. The log gives this order, so the model makes one step for each entry.
 //!
-//! A request that a client has resent can have several entries, and only one of them may take effect. The model assumes that
-//! this is the first. Only if that does not explain an answer does it look for another choice: a read, for example, is
-//! answered by its last entry.
+//! A request that a client has resent can have several entries, and only one of them may take effect. The model assumes
+//! that this is the first. Only if that does not explain an answer does it look for another choice: a read, for
+//! example, is answered by its last entry.
 
 mod course;
 mod search;
@@ -39,8 +39,9 @@ pub(crate) trait Model {
     /// The application's own client is asked to send a request.
     fn sent(&mut self, request: &Request);
 
-    /// The application's own client returned this answer. `after` had been answered when it was asked. Returns the index
-    /// of an entry that explains the answer, or `None` if no node has applied such a request yet or an earlier answer was wrong.
+    /// The application's own client returned this answer. `after` had been answered when it was asked. Returns the
+    /// index of an entry that explains the answer, or `None` if no node has applied such a request yet or an earlier
+    /// answer was wrong.
     fn check_request(
         &mut self,
         after: u64,
@@ -52,7 +53,7 @@ pub(crate) trait Model {
     fn comparisons(&self) -> Comparisons;
 }
 
-/// How many answers of the application's own clients a model could judge.
+/// How many answers to the application's own clients were compared with a model.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Comparisons {
     pub(crate) made: u64,
@@ -66,7 +67,7 @@ pub(crate) struct Comparisons {
 pub(crate) struct Replay<D, R, M, F> {
     requests: PhantomData<D>,
     apply: F,
-    /// The entries with a request. A position is one in this list.
+    /// The entries that contain a request. Positions are indices into this list.
     log: Vec<Logged>,
     /// The requests of the application's own clients, by their digest.
     sent: BTreeMap<u64, Sent>,
@@ -74,7 +75,8 @@ pub(crate) struct Replay<D, R, M, F> {
     answers: Vec<(Vec<usize>, Rc<R>)>,
     course: Course<R, M>,
     comparisons: Comparisons,
-    /// After a wrong answer, nothing is compared: each further one would take a whole search, and only the first is reported.
+    /// After a wrong answer, nothing is compared: each further one would take a whole search, and only the first is
+    /// reported.
     has_failed: bool,
 }
 
@@ -115,12 +117,13 @@ impl<D, R, M: Default, F> Replay<D, R, M, F> {
         &self.sent[&self.log[skipped].digest.expect("only a request that was sent can be repeated")]
     }
 
-    /// A sentence after a full stop, about the last repetition of this request, or else of any.
+    /// A sentence to append to a report, about the last resend of this request, or else of any request.
     fn repetition(&self, digest: u64) -> String {
         let mut repeated = self.course.skipped.iter().rev().copied();
         let own = repeated.clone().find(|at| self.log[*at].digest == Some(digest));
         let Some(at) = own.or_else(|| repeated.next()) else { return String::new() };
-        // Name the entries only for a unique request: the log does not say which of several equal requests an entry belongs to.
+        // Name the entries only for a unique request: the log does not say which of several equal requests an entry
+        // belongs to.
         let entries = match self.sent_of(at) {
             Sent { count: 1, entries, .. } => {
                 let [first, again] = [0, 1].map(|nth| self.log[entries[nth]].index);

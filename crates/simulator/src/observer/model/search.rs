@@ -43,12 +43,13 @@ where
         None
     }
 
-    /// The choices in which one skipped entry replaces a free one. Those for the `own` entries of an unexplained answer come
-    /// first, and then the newest.
+    /// The choices in which one skipped entry replaces a free one. Those for the `own` entries of an unexplained answer
+    /// come first, and then the newest.
     ///
     /// Other entries matter only if they are writes. A write can be deduplicated only if no other request equals it.
     fn exchanges(&self, course: &Course<R, M>, own: &[usize]) -> Vec<Skipped> {
-        // An answer to an equal request may have taken one of them because its own entry is skipped or taken, and so on.
+        // An answer to an equal request may have taken one of them because its own entry is skipped or taken, and so
+        // on.
         let mut own: BTreeSet<_> = own.iter().collect();
         for (entries, _) in self.answers.iter().rev() {
             if entries.iter().any(|at| own.contains(at)) {

@@ -91,8 +91,9 @@ fn a_report_does_not_guess_which_of_several_equal_requests_was_repeated() {
     assert!(report.ends_with("more often than the test had made that request"), "{report}");
 }
 
-/// Lets clients resend at random. Their reads are all equal. A service that `deduplicates` remembers only the writes that have
-/// succeeded, so a refused one can succeed when it is resent. Returns the number of answers that were compared.
+/// Lets clients resend at random. Their reads are all equal. A service that `deduplicates` remembers only the writes
+/// that have succeeded, so a refused one can succeed when it is resent. Returns the number of answers that were
+/// compared.
 fn serve(seed: u64, deduplicates: bool) -> Result<u64, String> {
     let mut rng = Runtime::new(seed, WakeOrder::Fifo).rng("clients", &[]);
     let mut model = Replay::new(account);
@@ -146,7 +147,8 @@ fn a_service_that_applies_resent_writes_again_fails() {
     (1..=300).for_each(|seed| assert!(serve(seed, false).is_err(), "seed {seed}"));
 }
 
-/// `follow` runs its script to the end even after a wrong answer. Searching again for each later answer would take minutes.
+/// `follow` runs its script to the end even after a wrong answer. Searching again for each later answer would take
+/// minutes.
 #[test]
 fn the_model_rests_after_a_wrong_answer() {
     let steps = std::cell::Cell::new(0);

@@ -1,4 +1,5 @@
-//! The reference stores: in memory, and so simple that a failure with them is not theirs. Every call is atomic and durable.
+//! The reference stores. They are in memory, and so simple that they can be ruled out as the cause of a failure. Every
+//! call is atomic and durable.
 
 #[cfg(feature = "alpha-25")]
 #[path = "v0_10.rs"]

@@ -12,12 +12,12 @@ pub(super) const PAGE_BYTES: u64 = 4_096;
 #[derive(Clone, Default)]
 pub(super) struct Contents {
     pub(super) length: u64,
-    /// By their offsets. A page may lack zeros at its end.
+    /// Keyed by offset. A page may omit trailing zeros.
     pub(super) pages: BTreeMap<u64, Vec<u8>>,
 }
 
 impl Contents {
-    /// All pages of a file that are no holes.
+    /// Reads all pages of a file, except for holes.
     pub(super) fn read(path: &Path) -> io::Result<Self> {
         let file = File::open(path)?;
         let length = file.metadata()?.len();

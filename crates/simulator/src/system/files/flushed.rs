@@ -1,7 +1,8 @@
 //! What each file contained when it was last flushed.
 //!
-//! A flush only notes the length of the file. A page is copied before its first change after that, so the cost follows the
-//! bytes that are written. Changes through a mapping cannot be seen: each flush copies the whole of a mapped file.
+//! A flush records only the length of the file. A page is copied before its first change after that, so the cost is
+//! proportional to the bytes written. Changes through a memory mapping cannot be observed, so each flush copies a
+//! mapped file in full.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,16 +14,17 @@ use std::time::SystemTime;
 
 use super::contents::{Contents, pages_of, pages_with_data, read_page};
 
-/// Only on Linux do all functions that change a file tell the simulator.
+/// Only on Linux does the simulator intercept every function that changes a file.
 const SEES_ALL_CHANGES: bool = cfg!(all(target_os = "linux", target_pointer_width = "64"));
 
-/// Identifies a file, also after it was renamed. A new file may get the number of a deleted one.
+/// Identifies a file, even after a rename. A new file may reuse the inode number of a deleted one.
 type FileId = (u64, u64, Option<SystemTime>);
 
 /// The durable contents of a node's files.
 #[derive(Default)]
 pub(super) struct Flushed {
-    /// The flushed length of each file, and the flushed contents of the pages that have changed since, or of all if it is copied.
+    /// The flushed length of each file, and the flushed contents of the pages that have changed since, or of all if it
+    /// is copied.
     files: BTreeMap<FileId, Contents>,
     mapped: BTreeSet<FileId>,
 }
@@ -32,7 +34,7 @@ impl Flushed {
         !SEES_ALL_CHANGES || self.mapped.contains(id)
     }
 
-    /// Everything in these folders is durable.
+    /// Marks everything in these folders as durable.
     pub(super) fn reset(&mut self, folders: &[PathBuf]) {
         *self = Self::default();
         self.flush_all(folders);
@@ -51,7 +53,7 @@ impl Flushed {
         self.files.insert(id, contents);
     }
 
-    /// These bytes of the file are about to change. A range without an end is about to be cut off.
+    /// These bytes of the file are about to change. An unbounded range is about to be truncated.
     pub(super) fn keep(&mut self, path: &Path, bytes: Range<u64>) {
         let Some((id, _)) = identify(path).filter(|(id, _)| !self.is_copied(id)) else { return };
         let Some(flushed) = self.files.get_mut(&id) else { return };
@@ -113,14 +115,14 @@ impl Flushed {
     }
 }
 
-/// `None` if the path leads to no regular file.
+/// `None` if the path does not lead to a regular file.
 fn identify(path: &Path) -> Option<(FileId, Metadata)> {
     let found = fs::metadata(path).ok().filter(Metadata::is_file)?;
     let (device, inode, _) = numbers(&found);
     Some(((device, inode, found.created().ok()), found))
 }
 
-/// The device of a file, its inode, and the number of its names.
+/// The device of a file, its inode, and its link count.
 #[cfg(unix)]
 fn numbers(file: &Metadata) -> (u64, u64, u64) {
     use std::os::unix::fs::MetadataExt;

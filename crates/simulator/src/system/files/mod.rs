@@ -1,8 +1,8 @@
 //! The files of a simulated node: which operations on them fail, and what a crash leaves.
 //!
-//! If only the process of a node ends, its files stay as they are at that moment: what destructors write after it is
-//! taken back. A power loss also takes what was not flushed. Names are durable at once, as if the system wrote its journal all
-//! the time.
+//! If only a node's process crashes, its files stay as they are at that moment, and whatever destructors write
+//! afterwards is rolled back. A power loss also discards what was not flushed. File names are durable at once, as if
+//! the file system committed its journal after every operation.
 #![cfg_attr(
     not(any(all(target_os = "linux", target_env = "gnu"), target_os = "macos")),
     expect(dead_code, reason = "nothing tells this module about files here")
@@ -51,24 +51,24 @@ pub(crate) struct Files {
 #[derive(Default)]
 struct State {
     folders: Vec<PathBuf>,
-    /// Whether the node opens its stores. The folders that it creates meanwhile are its own.
+    /// Whether the node is opening its stores. Folders that it creates meanwhile belong to it.
     is_opening: bool,
-    /// `None` if crashes are no power losses.
+    /// `None` unless crashes are power losses.
     flushed: Option<Flushed>,
     /// How many bytes can still be written; `None` if the disk is not full.
     room: Option<u64>,
     failure: Option<PlannedFailure>,
     /// Whether an operation has failed since the node started.
     has_failed: bool,
-    /// How many steps the node makes before it crashes.
+    /// The number of steps until the node crashes.
     steps_left: Option<u32>,
     remains: Option<Remains>,
     remarks: Remarks,
 }
 
-/// An operation that is to fail.
+/// A pending file error.
 struct PlannedFailure {
-    /// How many succeed before it.
+    /// The number of operations that succeed before it.
     after: u32,
     /// Whether only reads count.
     is_read: bool,
@@ -79,11 +79,11 @@ enum Operation {
     Read,
     /// It writes these bytes.
     Write(Range<u64>),
-    /// It reserves room for the file.
+    /// It preallocates space for the file.
     Allocate,
     /// It sets the length of the file.
     Resize(u64),
-    /// It opens the file, and empties it.
+    /// It opens the file and truncates it.
     Empty,
     Flush,
     /// It flushes the whole file system.
@@ -92,7 +92,7 @@ enum Operation {
         expect(dead_code, reason = "only Linux has it")
     )]
     FlushAll,
-    /// It deletes the file, or moves another one in its place.
+    /// It deletes the file, or renames another one over it.
     Replace,
 }
 
@@ -107,7 +107,7 @@ fn is_watching() -> bool {
     FOLDER_COUNT.load(Ordering::Relaxed) > 0
 }
 
-/// The files that this path is one of.
+/// The `Files` that this path belongs to.
 fn owner_of(path: &Path) -> Option<Arc<Files>> {
     let folders = FOLDERS.read().expect(NO_PANIC);
     folders.iter().find(|(folder, _)| path.starts_with(folder)).map(|(_, files)| Arc::clone(files))
@@ -120,7 +120,7 @@ fn current() -> Option<Arc<Files>> {
 
 /// This thread has tried to create a folder.
 fn folder_created(path: &Path, is_created: bool) {
-    // While a thread ends, it has no list any more.
+    // The list is already gone while the thread exits.
     let _ = CREATED.try_with(|created| {
         created.borrow_mut().as_mut().map(|created| created.push((path.to_owned(), is_created)))
     });
@@ -160,7 +160,7 @@ impl Files {
         disk
     }
 
-    /// The node begins to open its stores, or has done so.
+    /// Sets whether the node is opening its stores.
     pub(crate) fn set_opening(&self, is_opening: bool) {
         self.state().is_opening = is_opening;
     }
@@ -170,7 +170,7 @@ impl Files {
     }
 
     fn add(self: &Arc<Self>, path: &Path) {
-        // The library's functions know files by their real paths.
+        // The intercepted functions identify files by their canonical paths.
         let Ok(path) = fs::canonicalize(path) else { return };
         if owner_of(&path).is_none() {
             self.state().folders.push(path.clone());
@@ -180,7 +180,7 @@ impl Files {
         }
     }
 
-    /// The run has ended.
+    /// Unregisters the node's folders at the end of the run.
     pub(crate) fn release(&self) {
         bypass(|| {
             let own = std::mem::take(&mut self.state().folders);
@@ -196,12 +196,12 @@ impl Files {
         self.exist.load(Ordering::Relaxed)
     }
 
-    /// Only this many more bytes fit on the disk; `None` if it has room again.
+    /// Limits the free space on the disk, in bytes. `None` removes the limit.
     pub(crate) fn set_room(&self, room: Option<u64>) {
         self.state().room = room;
     }
 
-    /// After this many others, one operation fails, or one read.
+    /// Makes one operation fail after this many others. With `is_read`, only reads count.
     pub(crate) fn plan_failure(&self, after: u32, is_read: bool) {
         self.state().failure = Some(PlannedFailure { after, is_read });
     }
@@ -252,7 +252,7 @@ impl Files {
         self.has_crashed.load(Ordering::Relaxed)
     }
 
-    /// Puts back what the crash has left.
+    /// Restores the files to the state that the crash left them in.
     pub(crate) fn restore(&self) {
         bypass(|| {
             let mut state = self.state();
@@ -275,15 +275,15 @@ impl Files {
         });
     }
 
-    /// The application begins an operation on the file `name`, whose contents are at `path`. Returns how many bytes of a write
-    /// fit on the disk.
+    /// The application begins an operation on the file `name`, whose contents are at `path`. Returns how many bytes of
+    /// a write fit on the disk.
     fn begin(
         self: &Arc<Self>,
         name: &Path,
         path: &Path,
         operation: &Operation,
     ) -> Result<u64, Error> {
-        // Operations of other nodes and of the test never fail by plan.
+        // Injected errors never affect operations by other nodes or by the test.
         let is_own = current().is_some_and(|own| Arc::ptr_eq(&own, self));
         let state = &mut *self.state();
         if is_own && !matches!(operation, Operation::Read) {
@@ -314,7 +314,7 @@ impl Files {
         Ok(fitting)
     }
 
-    /// The application asks the system to write this file back, which is no flush.
+    /// The application starts a writeback of this file, which does not count as a flush.
     #[cfg(all(target_os = "linux", target_pointer_width = "64"))]
     fn write_back(&self, path: &Path) {
         let mut state = self.state();
@@ -322,7 +322,7 @@ impl Files {
         state.remarks.written_back(name);
     }
 
-    /// What may explain a failure of this node: sentences, each after a full stop.
+    /// Sentences to append to a report, which may explain a failure of this node.
     pub(crate) fn remarks(&self) -> String {
         self.state().remarks.text()
     }
@@ -355,7 +355,7 @@ impl State {
         false
     }
 
-    /// Takes the room for an operation. Returns how many of its bytes fit.
+    /// Reserves disk space for an operation. Returns how many of its bytes fit.
     fn take_room(&mut self, operation: &Operation) -> Result<u64, Error> {
         let Some(room) = &mut self.room else { return Ok(u64::MAX) };
         let (wanted, fitting) = match operation {

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::{Error, Operation};
 
-/// The most files that a sentence names.
+/// The maximum number of files that a sentence names.
 const NAMED_MAX: usize = 3;
 
 /// Paths are relative to the node's folder.
@@ -13,11 +13,11 @@ const NAMED_MAX: usize = 3;
 pub(super) struct Remarks {
     /// The last failed operation, and the number of crashes since.
     error: Option<(String, u32)>,
-    /// The last file to which only a part of a write went, unless it was emptied or removed since.
+    /// The last file that got a partial write, unless it was emptied or removed since.
     cut_off: Option<PathBuf>,
     /// The files for which `sync_file_range` was called after their last flush.
     written_back: BTreeSet<PathBuf>,
-    /// One of these at the last power loss.
+    /// One such file at the time of the last power loss.
     lost: Option<PathBuf>,
     /// The files that lost changes in the last power loss that discarded any.
     unflushed: Vec<PathBuf>,
@@ -76,7 +76,7 @@ impl Remarks {
         self.lost = std::mem::take(&mut self.written_back).pop_first().filter(|_| is_power_loss);
     }
 
-    /// Sentences, each after a full stop.
+    /// Sentences to append to a report. Each is preceded by a full stop.
     pub(super) fn text(&self) -> String {
         let error = self.error.as_ref().map_or_else(String::new, |(error, crashes)| {
             let when = match crashes {

@@ -1,4 +1,4 @@
-//! What the C library's functions need to know of the process of a node.
+//! The state of a node's process that the intercepted C functions need.
 
 use std::cell::{Cell, RefCell};
 use std::sync::Arc;
@@ -6,7 +6,8 @@ use std::task::Waker;
 
 use crate::system::Host;
 
-/// One process of a node. Only the thread whose turn it is uses it. It is never freed, because threads may outlive their run.
+/// One process of a node. Only the thread whose turn it is uses it. It is never freed, because threads may outlive
+/// their run.
 pub(super) struct Context {
     /// 0 for the clients and the test itself.
     pub(super) node: u16,
@@ -15,10 +16,11 @@ pub(super) struct Context {
     pub(super) has_ended: Cell<bool>,
     /// The node's clock, when the process last ran.
     pub(super) clock_ns: Cell<u64>,
-    /// For how long it has blocked the run's thread. The run cannot advance meanwhile, so its clock is that much ahead.
+    /// How long the process has blocked the run's thread. The run cannot advance meanwhile, so the process's clock is
+    /// ahead by that much.
     pub(super) ahead_ns: Cell<u64>,
     entropy: Cell<u64>,
-    /// Decides whose turn it is. If threads take one more turn, the application still gets the same random numbers.
+    /// The scheduler's own random stream, so that an extra turn does not change the application's random numbers.
     turns: Cell<u64>,
     /// The task that runs its tokio runtime and its threads.
     pub(super) driver: RefCell<Option<Waker>>,
@@ -32,7 +34,7 @@ pub(super) struct Context {
 pub(super) struct RuntimeTurn {
     /// Ends the turn.
     pub(super) waker: Waker,
-    /// How often the runtime has looked for events without sleeping.
+    /// How often the runtime has polled for events without sleeping.
     pub(super) rounds: u32,
     pub(super) end: Option<TurnEnd>,
 }

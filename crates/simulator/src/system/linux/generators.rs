@@ -1,9 +1,9 @@
 //! Seeds the random numbers with which `tokio::select!` and `futures::select!` choose among ready branches.
 //!
-//! Both crates keep a generator in each thread, and seed it from a counter of the whole program, which other tests and earlier
-//! runs advance. Neither has a stable way to set it. So this module looks which bytes of the thread's local storage change when a
-//! number is drawn, and overwrites these. If a future version keeps its state elsewhere, nothing is written, and the check for
-//! determinism fails.
+//! Both crates keep a thread-local generator, and seed it from a global counter that other tests and earlier runs
+//! advance. Neither has a stable API to set it. So this module finds the bytes of thread-local storage that change when
+//! a number is drawn, and overwrites them. If a future version keeps its state elsewhere, nothing is written, and the
+//! determinism check fails.
 
 use std::ffi::{c_int, c_void};
 use std::sync::{Once, OnceLock};
@@ -13,18 +13,18 @@ use futures::future::ready;
 
 /// The size of the state of both generators.
 const STATE_BYTES: usize = 8;
-/// After so many draws, every byte of a state has changed.
+/// After this many draws, every byte of a state has changed.
 const DRAWS: usize = 16;
 
 thread_local! {
-    /// All local variables of a program have the same distance from each other in every thread.
+    /// The offsets between a program's thread-local variables are the same in every thread.
     static ANCHOR: u8 = const { 0 };
 }
 
-/// A generator that each thread has.
+/// A thread-local random number generator.
 pub(super) struct Generator {
     draw: fn(),
-    /// The distances of the bytes of its state from [`ANCHOR`].
+    /// The offsets of its state's bytes from [`ANCHOR`].
     state: OnceLock<Option<[isize; STATE_BYTES]>>,
 }
 
@@ -52,11 +52,11 @@ pub(super) fn locate() {
     FORKED.call_once(fork_after_rand);
 }
 
-/// Once a program has used `rand` 0.8 and then forked, that crate seeds each new generator twice. So a run would depend on
-/// the tests before it. After this function, it always does.
+/// Once a program has used `rand` 0.8 and then forked, that crate seeds each new generator twice, so a run would depend
+/// on earlier tests. This function makes sure that it always seeds twice.
 fn fork_after_rand() {
     drop(rand_0_8::thread_rng());
-    // SAFETY: the copy ends at once, and `waitpid` may get no place for a status.
+    // SAFETY: the child exits at once, and `waitpid` accepts a null status pointer.
     unsafe {
         match libc::fork() {
             0 => libc::_exit(0),
@@ -92,9 +92,9 @@ fn anchor() -> usize {
 
 fn find_state(draw: fn()) -> Option<[isize; STATE_BYTES]> {
     let (start, length) = local_storage()?;
-    // SAFETY: it is the local storage of this thread.
+    // SAFETY: it is this thread's own thread-local storage.
     let read = |at: usize| unsafe { start.add(at).read_volatile() };
-    // An allocator may have local variables too, so nothing is allocated between the draws.
+    // An allocator may have thread-local variables too, so nothing is allocated between the draws.
     let (mut before, mut has_changed) = (vec![0; length], vec![false; length]);
     draw();
     (0..length).for_each(|at| before[at] = read(at));
@@ -107,7 +107,7 @@ fn find_state(draw: fn()) -> Option<[isize; STATE_BYTES]> {
     distances.collect::<Vec<_>>().try_into().ok()
 }
 
-/// The start and the length of the local storage that the program has in this thread.
+/// The start and the length of the program's thread-local storage in this thread.
 fn local_storage() -> Option<(*const u8, usize)> {
     type Found = Option<(*const u8, usize)>;
     unsafe extern "C" fn read(

@@ -1,7 +1,7 @@
-//! Runs something in a copy of the test's process.
+//! Runs a function in a forked copy of the test's process.
 //!
-//! So every run starts with the same global variables, and whatever it leaves behind ends with it. A store that hangs or aborts
-//! ends only the copy.
+//! Every run therefore starts with the same global variables, and its changes to them end with it. A store that hangs
+//! or aborts ends only the copy.
 
 use std::ffi::{c_int, c_void};
 use std::fs::{self, File};
@@ -21,10 +21,10 @@ use shardscope_runtime::runtime::Time;
 use super::generators;
 use crate::system::{AbortReason, Aborted, Isolated, STEP_MAX, bypass, panics};
 
-/// How long a copy may take to start its run, or to clean up after it. It hangs at its start if another thread of the test program
-/// held a lock while the process was copied.
+/// How long a copy may take to start its run, or to clean up after it. It hangs at its start if another thread of the
+/// test program held a lock during the fork.
 const START_MAX_S: u32 = 5;
-/// The end of what a run has printed is kept, up to this size.
+/// How much of the end of a run's output is kept.
 const OUTPUT_BYTES_MAX: u64 = 4 << 20;
 
 const CALL_BYTES_MAX: usize = 48;
@@ -33,11 +33,11 @@ const MILLISECOND_NS: u64 = 1_000_000;
 /// Null except in a copy.
 static PROGRESS: AtomicPtr<Progress> = AtomicPtr::new(std::ptr::null_mut());
 
-/// How far a run has come, in memory that both processes share.
+/// The progress of a run, in memory that both processes share.
 struct Progress {
     time_ns: AtomicU64,
     node: AtomicU16,
-    /// The name of the store's call that is being polled, up to the first zero.
+    /// The name of the store's call that is being polled, terminated by a zero byte.
     call: [AtomicU8; CALL_BYTES_MAX],
     is_deadlocked: AtomicBool,
 }
@@ -54,7 +54,7 @@ pub(super) fn is_isolated() -> bool {
 pub(super) fn note_step(time: Time) {
     if let Some(progress) = progress() {
         let before_ns = progress.time_ns.swap(time.as_nanos(), Relaxed);
-        // A system call in every step would take a fiftieth of the run.
+        // A system call in every step would cost 2 % of the run time.
         if before_ns == 0 || before_ns / MILLISECOND_NS != time.as_nanos() / MILLISECOND_NS {
             end_after(STEP_MAX.as_secs() as u32);
         }
@@ -99,8 +99,8 @@ fn exit(code: c_int) -> ! {
     unsafe { libc::_exit(code) }
 }
 
-/// Calls `run` in a copy of this process. `run` passes its result to a function, and may clean up after that. `ended` gets the id
-/// of the copy when it is gone.
+/// Calls `run` in a copy of this process. `run` passes its result to a function, and may clean up after that. `ended`
+/// gets the id of the copy when it is gone.
 pub(crate) fn isolated<T: Serialize + DeserializeOwned>(
     run: impl FnOnce(&mut dyn FnMut(T)) + Send,
     ended: impl FnOnce(u32),

@@ -54,7 +54,8 @@ pub(super) fn wait_for_flush() {
     Simulated::with(|own| (!own.is_main()).then(|| own.sleep(FLUSH_NS)));
 }
 
-/// Calls `make` with the real clock and real random numbers. Runs with the same seed must not give their folders the same names.
+/// Calls `make` with the real clock and real random numbers, so that runs with the same seed do not give their folders
+/// the same names.
 ///
 /// It runs on another thread if `protects_run`, because `rand` seeds each thread only once.
 pub(crate) fn with_real_names<T>(protects_run: bool, make: impl FnOnce() -> T) -> T {
@@ -62,7 +63,7 @@ pub(crate) fn with_real_names<T>(protects_run: bool, make: impl FnOnce() -> T) -
     // SAFETY: the calling thread waits while the other one uses the value.
     unsafe impl<T> Send for Sendable<T> {}
     let make = Sendable(|| {
-        // The maps of this thread get simulated keys, once and for all.
+        // Initialize this thread's hash keys first, so that they come from the seed.
         std::hint::black_box(std::hash::RandomState::new());
         Simulated::with(|own| own.thread.is_real.set(true));
         let made = make();

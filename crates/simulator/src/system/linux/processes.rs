@@ -24,9 +24,9 @@ const BUSY_NS: u64 = 100_000;
 pub(crate) struct Processes {
     runtime: Runtime,
     own: Simulated,
-    /// By node.
+    /// Indexed by node.
     running: RefCell<Vec<Option<Rc<Process>>>>,
-    /// All that were started.
+    /// The contexts of all processes that were started.
     contexts: RefCell<Vec<&'static Context>>,
 }
 
@@ -78,7 +78,8 @@ impl Processes {
         self.wake_runtimes_with_tasks();
     }
 
-    /// Code of this node has run outside of its tokio runtime, and may have set a timer. Only a turn of the runtime tells.
+    /// Code of this node has run outside its tokio runtime, and may have set a timer. Only a turn of the runtime
+    /// reveals that.
     pub(crate) fn look_for_timers(&self, node: u16) {
         self.get(node).inspect(|process| process.context.wake_runtime());
     }
@@ -168,7 +169,7 @@ impl Processes {
         if context.is_woken.get() || due_ns.is_some_and(|due| due <= context.now_ns()) {
             context.wake_driver();
         } else if let Some(due_ns) = due_ns {
-            // On the node's clock, without what the process is ahead.
+            // Convert to the node's clock by subtracting how far the process is ahead.
             let deadline_ns = due_ns - context.ahead_ns.get();
             if sleep.as_ref().is_none_or(|(known, _)| *known != deadline_ns) {
                 let duration = Duration::from_nanos(due_ns - context.now_ns());
@@ -182,22 +183,22 @@ impl Processes {
         Poll::Pending
     }
 
-    /// Whether this timer of the run stands for one of tokio or of a thread.
+    /// Whether this timer of the run represents a timer of tokio or of a thread.
     pub(crate) fn is_foreign_timer(&self, timer: u64) -> bool {
         self.running.borrow().iter().flatten().any(|process| process.timer.get() == Some(timer))
     }
 
-    /// Ends the process of a node. `drop_rest` drops what the run has of it.
+    /// Ends the process of a node. `drop_rest` drops the state that the run holds for it.
     ///
-    /// Its threads run until they wait, before and after that: a change of a disk in memory is never cut in half, and destructors
-    /// can release files. Then they stay where they are.
+    /// Before and after that, its threads run until they block, so that a change to a disk in memory is never
+    /// interrupted, and destructors can release files. Then they stay blocked.
     pub(crate) fn end(&self, node: u16, drop_rest: impl FnOnce()) {
         let Some(process) = self.get(node) else { return drop_rest() };
         let (context, scheduler) = (process.context, self.own.scheduler);
         context.end();
         self.enter_process(&process, || {
             bypass(|| scheduler.finish(context));
-            // What goes wrong in destructors, which a crash would not run, does not count.
+            // A real crash would not run destructors, so their panics are ignored.
             drop(catch_unwind(AssertUnwindSafe(drop_rest)));
             if let Some(tokio) = process.tokio.take() {
                 tokio.shutdown_background();
@@ -215,7 +216,7 @@ impl Processes {
         bypass(|| ended.for_each(|context| self.own.scheduler.finish(context)));
     }
 
-    /// Runs everything that can happen at this instant.
+    /// Runs everything that is ready at this instant.
     pub(crate) fn settle(&self) {
         self.wake_runtimes_with_tasks();
         self.runtime.run_ready();

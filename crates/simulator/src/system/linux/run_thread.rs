@@ -1,4 +1,5 @@
-//! The thread of a run. It must be a new one: `HashMap` and `rand` ask the system for random numbers only once in each thread.
+//! The thread of a run. It must be a new one: `HashMap` and `rand` ask the system for random numbers only once in each
+//! thread.
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -11,7 +12,7 @@ use super::{generators, isolation};
 use crate::system::watchdog::Watchdog;
 use crate::system::{bypass, panics};
 
-/// Without optimization, the futures of OpenRaft and of a store need megabytes. Only what is used takes memory.
+/// Without optimization, the futures of OpenRaft and of a store need megabytes. Unused stack takes no memory.
 const STACK_BYTES: usize = 64 << 20;
 
 /// A function on the stack of the calling thread, which waits until it has returned.
@@ -29,7 +30,7 @@ pub(crate) struct RunThread {
 }
 
 impl RunThread {
-    /// Unless `is_watched`, the run may stand still for any time.
+    /// With `is_watched`, the run is aborted if it stalls.
     pub(crate) fn start(seed: u64, is_watched: bool) -> Self {
         panics::install_hook();
         generators::locate();
@@ -68,7 +69,7 @@ impl RunThread {
         result.expect("the job has run").unwrap_or_else(|panic| resume_unwind(panic))
     }
 
-    /// The run has made a step.
+    /// Records that the run has made progress.
     pub(crate) fn step(&self, time: Time) {
         isolation::note_step(time);
         self.watchdog.iter().for_each(Watchdog::step);
@@ -82,8 +83,8 @@ impl Drop for RunThread {
     }
 }
 
-/// The threads of a run take turns, which is several times faster on one processor. And a store that sizes a pool by the number of
-/// processors gets the same number on every machine.
+/// Pins the run to one processor. Its threads take turns, which is several times faster that way. A store that sizes a
+/// pool by the number of processors also gets the same number on every machine.
 fn stay_on_this_processor() {
     // SAFETY: an empty set consists of zeros, and the call gets its size. If it fails, the run is only slower.
     unsafe {

@@ -1,6 +1,6 @@
 //! The threads of a run take turns: one runs until it waits. The run's own thread, the main one, decides which is next.
 //!
-//! So only one thread at a time uses what is here, and no lock is needed. Virtual time stands still during a turn.
+//! Only one thread at a time uses this state, so it needs no lock. Virtual time does not advance during a turn.
 
 use std::cell::{Cell, RefCell};
 use std::ffi::c_int;
@@ -11,11 +11,11 @@ use super::context::Context;
 use super::isolation;
 use crate::system::{IS_BYPASSED, bypass};
 
-/// For how long the main thread may wait while others only sleep and wake again.
+/// How long the main thread may stay blocked while other threads only sleep and wake again.
 const BLOCKED_MAX_NS: u64 = 60_000_000_000;
-/// How long it waits for a thread outside of the run, when all of its own wait.
+/// How long the main thread waits for a thread outside the run, once all threads of the run are blocked.
 const OUTSIDE_WAIT: Duration = Duration::from_secs(1);
-/// How often the threads of a process that has ended may sleep, before they stay where they are.
+/// How often the threads of an ended process may sleep before they stay blocked.
 const LAST_SLEEPS_MAX: usize = 32;
 
 thread_local! {
@@ -118,7 +118,7 @@ impl Simulated {
         Self { thread, ..self }
     }
 
-    /// The new thread waits for its first turn.
+    /// Blocks the new thread until its first turn.
     pub(super) fn begin(self) {
         take_turn(self.thread);
         if !self.thread.is_released.load(Ordering::Relaxed) {
@@ -126,13 +126,13 @@ impl Simulated {
         }
     }
 
-    /// The thread has ended, or could not be started.
+    /// Unregisters a thread that has ended, or could not be started.
     pub(super) fn remove(self) {
         self.scheduler.others.borrow_mut().retain(|other| !std::ptr::eq(*other, self.thread));
         self.wake(Key::End(self.thread.handle.get()), usize::MAX);
     }
 
-    /// The calling thread ends, and with it its last turn.
+    /// Ends the calling thread's last turn.
     pub(super) fn exit(self) {
         self.remove();
         OWN.set(None);
@@ -196,7 +196,7 @@ impl Thread {
         }))
     }
 
-    /// From when on it can run; `None` if only another thread can wake it.
+    /// The earliest time at which it can run; `None` if only another thread can wake it.
     fn due_ns(&self) -> Option<u64> {
         self.waits.get().map_or(Some(0), |wait| wait.deadline_ns)
     }
@@ -211,7 +211,7 @@ impl Thread {
 }
 
 impl Scheduler {
-    /// Whether any thread of the run is one for which `is_it` holds.
+    /// Whether `is_it` accepts any thread of the run.
     pub(super) fn has_thread(&self, is_it: impl Fn(&Thread) -> bool) -> bool {
         is_it(self.main) || self.others.borrow().iter().any(|thread| is_it(thread))
     }
@@ -261,8 +261,8 @@ impl Scheduler {
         }
     }
 
-    /// Runs the thread of another process that is due first. A destructor may be joining it, or it may hold work from a global
-    /// queue. Returns whether there is such a thread.
+    /// Runs the thread of another process that is due first. A destructor may be joining it, or it may hold work from a
+    /// global queue. Returns whether there is such a thread.
     fn wake_sleeper(&self, context: &Context, limit_ns: u64) -> bool {
         let sleeps = |thread: &&Thread| thread.due_ns().is_some_and(|due| due < limit_ns);
         let first = self.others.borrow().iter().copied().filter(sleeps).min_by_key(|t| t.due_ns());
@@ -271,7 +271,8 @@ impl Scheduler {
         self.run_any(context, |other| std::ptr::eq(other, thread))
     }
 
-    /// The main thread waits for something that no thread of the run is going to do. Another test may.
+    /// The main thread is waiting for something that no thread of the run will do. A thread of another test still
+    /// might.
     fn wait_for_outside(&self) {
         let is_woken = match self.main.waits.get().map(|wait| wait.key) {
             Some(Key::Futex(address, value)) => wait_on_futex(address, value, Some(OUTSIDE_WAIT)),
@@ -292,7 +293,7 @@ impl Scheduler {
         }
     }
 
-    /// This process has ended. The threads that it has borrowed work for their own processes again.
+    /// Returns the threads that an ended process had borrowed to their own processes.
     pub(super) fn return_threads(&self, context: &Context) {
         for thread in self.others.borrow().iter().filter(|thread| thread.belongs_to(context)) {
             thread.context.set(thread.home);
@@ -300,7 +301,7 @@ impl Scheduler {
         }
     }
 
-    /// The run has ended. The threads that are left become ordinary ones.
+    /// Turns the remaining threads into ordinary ones, at the end of the run.
     pub(super) fn release(&self) {
         OWN.set(None);
         for thread in self.others.take() {

@@ -11,7 +11,8 @@ use super::{threads, with_local};
 
 /// A call that yields more often than this may be waiting for another task, so the other tasks get a turn.
 ///
-/// They cannot get one at every yield: `FuturesUnordered`, for example, yields only if its threads have not answered yet.
+/// They cannot get one at every yield: `FuturesUnordered`, for example, yields only if its threads have not answered
+/// yet.
 const YIELDS_MAX: u32 = 100;
 
 thread_local! {
@@ -58,8 +59,9 @@ impl Wake for CallWaker {
     }
 }
 
-/// Completes a call of a store, or a task that it has spawned. Virtual time stands still while the store's threads work for it, and
-/// nothing else happens in the run. It is pending only if it waits for something in the run, such as virtual time.
+/// Completes a call of a store, or a task that it has spawned. While the store's threads work for it, virtual time does
+/// not advance, and nothing else happens in the run. It is pending only if it waits for something in the run, such as
+/// virtual time.
 pub(crate) async fn complete<F: Future>(call: F) -> F::Output {
     let mut call = pin!(call);
     let own = Arc::new(CallWaker { run: thread::current().id(), wakes: Mutex::default() });

@@ -1,4 +1,5 @@
-//! Runs nodes on other systems than Linux. Only `RaftRuntime` is simulated here: threads really run, and the run waits for them.
+//! Runs nodes on systems other than Linux. Only `RaftRuntime` is simulated here: threads are real, and the run waits
+//! for them.
 
 mod calls;
 #[cfg(test)]
@@ -34,7 +35,7 @@ pub(super) fn current_node() -> Option<Option<Arc<Host>>> {
 #[cfg(any(all(target_os = "linux", target_env = "gnu"), target_os = "macos"))]
 pub(super) use unneeded::{wait_for_flush, wake_pollers};
 
-/// What the functions for files do for threads that take turns.
+/// The file functions call these hooks, which matter only where threads take turns.
 #[cfg(any(all(target_os = "linux", target_env = "gnu"), target_os = "macos"))]
 mod unneeded {
     pub(in crate::system) fn wake_pollers() {}
@@ -71,7 +72,7 @@ pub(crate) struct RunThread {
 }
 
 impl RunThread {
-    /// Unless `is_watched`, the run may stand still for any time.
+    /// With `is_watched`, the run is aborted if it stalls.
     pub(crate) fn start(seed: u64, is_watched: bool) -> Self {
         panics::install_hook();
         let watchdog = is_watched.then(|| Watchdog::start(seed));
@@ -88,7 +89,7 @@ impl RunThread {
         with_local(&CURRENT, Arc::clone(&self.threads), run)
     }
 
-    /// The run has made a step.
+    /// Records that the run has made progress.
     pub(crate) fn step(&self, _: Time) {
         self.watchdog.iter().for_each(Watchdog::step);
     }
@@ -168,12 +169,14 @@ impl Processes {
         false
     }
 
-    /// Ends the process of a node. `drop_rest` drops what the run has of it. Its threads cannot be stopped.
+    /// Ends the process of a node. `drop_rest` drops the state that the run holds for it. Its threads cannot be
+    /// stopped.
     pub(crate) fn end(&self, node: u16, drop_rest: impl FnOnce()) {
         self.running.borrow_mut().remove(&node);
-        // What goes wrong in destructors, which a crash would not run, does not count.
+        // A real crash would not run destructors, so their panics are ignored.
         drop(catch_unwind(AssertUnwindSafe(|| with_local(&NODE, None, drop_rest))));
-        // Nor does the work that they hand to threads, so it must be done before the files are restored.
+        // Work that destructors hand to threads must be rolled back too, so it has to finish before the files are
+        // restored.
         self.finish_threads();
     }
 
@@ -182,7 +185,7 @@ impl Processes {
         threads::wait(|| true);
     }
 
-    /// Runs everything that can happen at this instant.
+    /// Runs everything that is ready at this instant.
     pub(crate) fn settle(&self) {
         loop {
             self.runtime.run_ready();

@@ -1,14 +1,14 @@
-//! The threads that stores start, and whether they work.
+//! Tracks the threads that stores start, and whether they are busy.
 //!
-//! Virtual time stands still while one of them does. So a store can wait for its threads in every call, and each run
-//! takes the same course however long they take.
+//! Virtual time does not advance while one of them is busy. So a store can wait for its threads in every call, and a
+//! run does not depend on how long they take.
 
 use std::cell::RefCell;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-/// Whether the simulator learns of each new thread, and can ask the system what it does.
+/// Whether the simulator sees each new thread, and can query its state.
 const ARE_KNOWN: bool =
     cfg!(any(all(target_os = "linux", target_env = "gnu"), target_os = "macos"));
 /// Elsewhere, threads count as idle after this time.
@@ -31,12 +31,12 @@ pub(super) struct Threads {
 
 /// Waits until the threads of the current run are idle.
 ///
-/// A thread can go on working after it has answered, so `has_answer` ends the wait only where threads cannot be watched.
+/// A thread can keep working after it has answered, so `has_answer` ends the wait only where threads cannot be watched.
 pub(super) fn wait(has_answer: impl Fn() -> bool) {
     let Some(threads) = CURRENT.with_borrow(Clone::clone) else { return };
     let start = Instant::now();
     let is_over = || match threads.are_known {
-        // A thread can wake one that was just seen idle, and then wait itself. So it takes two looks.
+        // A thread can wake one that was just seen idle, and then block itself. So two passes are needed.
         true => threads.are_idle() && threads.are_idle(),
         false => has_answer() || start.elapsed() > UNKNOWN_MAX,
     };
@@ -98,7 +98,7 @@ mod c_library {
 
     type Start = extern "C-unwind" fn(*mut c_void) -> *mut c_void;
 
-    /// Whose thread it is, and what it runs.
+    /// The owner of a new thread, and the function that it runs.
     struct NewThread(Arc<Threads>, Start, *mut c_void);
 
     replace! {

@@ -1,4 +1,4 @@
-//! The same counters, with all data in real files. Each [`Files`] is a right way to write them, or a bug.
+//! The same counters, with all data in real files. Each [`Files`] is a correct way to write them, or a bug.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions};
@@ -24,7 +24,7 @@ pub(crate) enum Files {
     BlockingTasks,
     /// A thread flushes the log, and then acknowledges its entries.
     FlushedByThread,
-    /// Most snapshots that it builds, and purges, are only in memory. A crash takes both.
+    /// Most of its snapshots and purges are only in memory, so a crash loses both.
     CompactedLater,
 
     // Bugs.
@@ -76,7 +76,7 @@ struct Inner {
     log_file: BufWriter<File>,
     machine: Counters,
     snapshot: Option<Counters>,
-    /// To the thread that flushes the log.
+    /// Sends work to the thread that flushes the log.
     flushes: Option<mpsc::Sender<(File, Callback)>>,
 }
 
@@ -150,7 +150,7 @@ impl Inner {
             snapshot,
             flushes: start_flusher(files),
         };
-        // It removes half a line.
+        // This removes a partial last line.
         inner.rewrite_log("new-log")?;
         Ok(inner)
     }
@@ -341,7 +341,7 @@ impl Backend for InFiles {
                     &Counters { values: inner.machine.values.clone(), ..snapshot.clone() },
                 )?;
             }
-            // Either order of these two is right.
+            // Either order is correct.
             let order = if inner.files == Files::Flushed {
                 ["snapshot", "machine"]
             } else {

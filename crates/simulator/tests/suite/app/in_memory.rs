@@ -1,4 +1,4 @@
-//! The counters on a disk in memory. Each [`Variant`] is a right way to write its stores, or a bug.
+//! The counters on a disk in memory. Each [`Variant`] is a correct way to write its stores, or a bug.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::ops::{Bound, RangeBounds};
@@ -25,7 +25,7 @@ pub(crate) enum Variant {
     /// Every call changes the disk at once.
     Usual,
 
-    // Right, and merely take their time.
+    // Correct variants.
     /// Each change is on the disk a little before its call returns.
     DurableBeforeReturning,
     /// Appends are on the disk and acknowledged after their call has returned.
@@ -42,7 +42,7 @@ pub(crate) enum Variant {
     SharedPool,
     /// Appends are flushed by a task that waits for a thread.
     FlushedByTask,
-    /// A request that comes again gets the first answer again.
+    /// A repeated request gets the same answer as the first time.
     AppliesRequestsOnce,
     /// How long a change takes depends on the wall clock, a `HashMap`, `rand` and `select!`.
     UsesEverything,
@@ -52,7 +52,7 @@ pub(crate) enum Variant {
     SlowBuild,
     /// After a restart, the log starts after the snapshot.
     PurgedWhenOpened,
-    /// The same, but the entries stay, so the log can end before it starts. Only OpenRaft 0.9 takes that.
+    /// The same, but the entries stay, so the log can end before it starts. Only OpenRaft 0.9 accepts that.
     PurgedOnlyInName,
     /// `apply` panics, and catches that.
     CatchesPanics,
@@ -241,7 +241,7 @@ fn change_membership(
     counters.membership = Membership::new(*counters.membership.log_id(), members(voters, nodes));
 }
 
-/// Waits until a thread that the first caller has started has done this.
+/// Runs `work` on a global thread that the first caller starts, and waits for it.
 fn in_pool(work: impl FnOnce() + Send + 'static) {
     type Work = Box<dyn FnOnce() + Send>;
     static POOL: LazyLock<mpsc::Sender<Work>> = LazyLock::new(|| {
@@ -259,7 +259,7 @@ fn in_pool(work: impl FnOnce() + Send + 'static) {
     receiver.recv().expect("the thread does not panic");
 }
 
-/// Up to two milliseconds, from everything that makes real runs differ.
+/// Up to two milliseconds, derived from every source of nondeterminism in real runs.
 async fn unpredictable() -> Duration {
     let of_map = HashMap::from([(0, ()), (1, ()), (2, ())]).into_keys().next().unwrap_or_default();
     let of_tokio = tokio::select! { one = ready(0) => one, other = ready(1) => other };

@@ -1,6 +1,7 @@
-//! A small application to test: counters. It has many ways to write its stores, right ones and wrong ones.
+//! A small application to test: counters. Its stores come in many variants, some correct and some with a bug.
 //!
-//! All of them are a [`Backend`] behind one [`Store`], because most of the build is OpenRaft with the types of the stores.
+//! All of them are a [`Backend`] behind one [`Store`], because most of the build is OpenRaft with the types of the
+//! stores.
 
 pub(crate) mod in_files;
 pub(crate) mod in_memory;
@@ -48,7 +49,7 @@ impl fmt::Display for Add {
     }
 }
 
-/// The right answer to a request.
+/// The expected answer to a request.
 pub(crate) fn model(counters: &mut BTreeMap<String, u64>, add: &Add, _index: u64) -> u64 {
     let value = counters.entry(add.counter.clone()).or_default();
     *value += add.by;

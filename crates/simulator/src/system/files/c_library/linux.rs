@@ -1,4 +1,4 @@
-//! The functions for files that only Linux has, and those that show which pages change between two flushes.
+//! The file functions that only Linux has, and those that reveal which pages change between two flushes.
 
 use std::ffi::{c_char, c_int, c_uint, c_void};
 

@@ -8,8 +8,8 @@ use std::sync::atomic::AtomicUsize;
 use super::{flushing, open_node_file};
 use crate::system::replace::find;
 
-/// Rust flushes files with this function. It has a variable number of arguments. On ARM, macOS passes those in memory, after all
-/// that fit into registers.
+/// Rust flushes files with this function. It has a variable number of arguments. On ARM, macOS passes those in memory,
+/// after all that fit into registers.
 #[unsafe(no_mangle)]
 unsafe extern "C" fn fcntl(
     file: c_int,
@@ -30,7 +30,7 @@ unsafe extern "C" fn fcntl(
 fn original_fcntl(file: c_int, command: c_int, argument: usize) -> c_int {
     type Function = unsafe extern "C" fn(c_int, c_int, ...) -> c_int;
     static FOUND: AtomicUsize = AtomicUsize::new(0);
-    // The linker leaves out what nothing refers to.
+    // The linker drops unreferenced symbols.
     std::hint::black_box(fcntl as *const ());
     // SAFETY: the C library declares it with this type. A command without an argument ignores it.
     unsafe {

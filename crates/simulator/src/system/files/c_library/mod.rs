@@ -97,7 +97,7 @@ struct NodeFile {
 }
 
 impl NodeFile {
-    /// Returns how many bytes may be written, or the number of an error.
+    /// Returns how many bytes may be written, or an `errno`.
     fn begin(&self, operation: &Operation) -> Result<u64, c_int> {
         bypass(|| self.files.begin(&self.name, &self.path, operation)).map_err(
             |error| match error {
@@ -126,7 +126,7 @@ fn open_node_file(file: c_int) -> Option<NodeFile> {
     Some(found)
 }
 
-/// Carries out an operation, unless it is to fail.
+/// Performs an operation, unless a fault makes it fail.
 fn unless_failing<T: From<i8>>(
     file: Option<NodeFile>,
     operation: &Operation,
@@ -154,7 +154,7 @@ fn resizing(file: Option<NodeFile>, length: off_t, resize: impl FnOnce() -> c_in
 #[derive(Clone, Copy, Default)]
 struct WriteMode {
     at: Option<off_t>,
-    /// Flags of `open` that hold for this call too.
+    /// Flags of `open` that apply to this call too.
     flags: c_int,
 }
 

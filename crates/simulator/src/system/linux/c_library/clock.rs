@@ -8,13 +8,13 @@ use super::Simulated;
 use crate::system::platform::scheduler::Key;
 
 const SECOND_NS: u64 = 1_000_000_000;
-/// What the monotonic clock shows at the start of a run: enough to subtract a month from it.
+/// The monotonic clock at the start of a run: large enough to subtract a month from it.
 const UPTIME_NS: u64 = 3_000_000 * SECOND_NS;
-/// What the wall clock shows then: 2027-01-01 00:00:00 UTC.
+/// The wall clock at the start of a run: 2027-01-01 00:00:00 UTC.
 const DATE_NS: u64 = 1_798_761_600 * SECOND_NS;
-/// A thread that reads the clock this often in one turn waits for it to advance. Each further reading takes a microsecond.
+/// A thread that reads the clock this often in one turn is busy-waiting. Each further reading takes a microsecond.
 const READINGS_MAX: u32 = 100_000;
-/// A thread that yields this often in one turn waits for another one, and sleeps for so long.
+/// A thread that yields this often in one turn is waiting for another one, so it sleeps for `YIELD_NS`.
 const YIELDS_MAX: u32 = 16;
 const YIELD_NS: u64 = 20_000;
 
@@ -91,7 +91,7 @@ fn sleep(deadline: impl FnOnce(Simulated) -> Option<u64>) -> Option<c_int> {
     Simulated::with(|own| own.wait(Key::Time, deadline(own))).map(|_| 0)
 }
 
-/// `None` if there is no time, or if it never comes.
+/// `None` if the pointer is null, or if the time is too large ever to be reached.
 fn nanoseconds(time: *const timespec) -> Option<u64> {
     // SAFETY: the callers of the C library pass a time or null.
     let time = unsafe { time.as_ref() }?;
@@ -104,7 +104,8 @@ pub(super) fn after(own: Simulated, duration: *const timespec) -> Option<u64> {
     own.context().now_ns().checked_add(nanoseconds(duration)?)
 }
 
-/// The time of the process when either clock shows this. They are decades apart, so the time tells which is meant.
+/// Converts a reading of either clock to the time of the process. The clocks are decades apart, so the value shows
+/// which one is meant.
 pub(super) fn at(time: *const timespec) -> Option<u64> {
     let time_ns = nanoseconds(time)?;
     Some(time_ns.saturating_sub(if time_ns > DATE_NS / 2 { DATE_NS } else { UPTIME_NS }))

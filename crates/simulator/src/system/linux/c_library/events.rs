@@ -1,4 +1,4 @@
-//! tokio sleeps in `epoll_wait`, and so tells when its next timer is due. It has no API for that.
+//! Intercepts `epoll_wait`, whose timeout reveals when tokio's next timer is due. Tokio has no API for that.
 
 use std::ffi::{c_int, c_void};
 
@@ -6,7 +6,7 @@ use super::Simulated;
 use crate::system::platform::context::{Context, TurnEnd};
 use crate::system::platform::scheduler::Key;
 
-/// A runtime that looks for events this often without sleeping is busy. It polls up to 61 tasks in each round.
+/// A runtime that polls for events this often without sleeping is busy. It polls up to 61 tasks in each round.
 const ROUNDS_MAX: u32 = 32;
 
 replace! {

@@ -16,7 +16,7 @@ const CONTENDED: u32 = 2;
 /// How long another test may hold a global mutex.
 const OTHER_TEST_MAX: Duration = Duration::from_secs(1);
 
-/// Carries out a futex operation, if the calling thread is simulated.
+/// Performs a futex operation, if the calling thread is simulated.
 pub(super) fn futex(
     address: usize,
     operation: c_int,
@@ -28,7 +28,7 @@ pub(super) fn futex(
         let deadline_ns = match operation & libc::FUTEX_CMD_MASK {
             libc::FUTEX_WAIT => clock::after(own, time),
             libc::FUTEX_WAIT_BITSET => clock::at(time),
-            // If no thread of the run waits, one outside of it may.
+            // If no thread of the run is waiting, a thread outside the run may be.
             libc::FUTEX_WAKE | libc::FUTEX_WAKE_BITSET => {
                 return Some(own.wake(key, value as usize).cast_signed())
                     .filter(|woken| *woken > 0);
@@ -59,7 +59,7 @@ fn is_global(address: usize) -> bool {
 
 replace! {
     fn pthread_mutex_lock(mutex: *mut pthread_mutex_t) -> c_int, with original {
-        // A thread outside of the run does not tell when it unlocks.
+        // A thread outside the run does not notify the scheduler when it unlocks.
         let is_held_in_run = |own: Simulated| own.scheduler.has_thread(|thread| thread.id.get() == owner_of(mutex));
         // SAFETY: the caller's mutex.
         let try_lock = || unsafe { libc::pthread_mutex_trylock(mutex) };

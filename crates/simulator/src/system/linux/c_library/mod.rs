@@ -1,4 +1,5 @@
-//! The C library's functions for time, random numbers, threads and waiting. They differ only on the threads of a run.
+//! The C library's functions for time, random numbers, threads and waiting. They behave differently only on the threads
+//! of a run.
 
 mod clock;
 mod events;

@@ -18,7 +18,7 @@ struct NewThread {
     argument: *mut c_void,
 }
 
-/// A thread calls the destructors of its keys up to this often.
+/// The maximum number of rounds in which a thread calls the destructors of its keys.
 const DESTRUCTOR_ROUNDS: usize = 4;
 
 replace! {
@@ -60,7 +60,7 @@ extern "C-unwind" fn run_thread(new: *mut c_void) -> *mut c_void {
     start(argument)
 }
 
-/// The destructors of local variables run after the thread's function, and belong to its last turn. So the turn ends in the last
+/// Thread-local destructors run after the thread's function, and belong to its last turn. So the turn ends in the last
 /// round of destructors.
 fn exit_in_round(round: usize) {
     static KEY: OnceLock<pthread_key_t> = OnceLock::new();
