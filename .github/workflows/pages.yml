@@ -27,10 +27,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           ref: ${{ github.event.workflow_run.head_sha }}
-      - run: rustup toolchain install stable --profile minimal --target wasm32-unknown-unknown
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 20
+      - uses: ./.github/actions/set-up
       - name: Get the earlier versions
         run: |
           if git fetch --depth=1 origin versions; then

@@ -1,4 +1,4 @@
-# Builds the program `shardscope` for a tag such as v0.2.0, and publishes it with the page as one file.
+# Tests a tag such as v0.2.0, builds the program `shardscope`, and publishes it with the page as one file.
 name: release
 
 on:
@@ -9,14 +9,15 @@ permissions:
   contents: write
 
 jobs:
+  tests:
+    uses: ./.github/workflows/tests.yml
+
   package:
+    needs: tests
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v4
-      - run: rustup toolchain install stable --profile minimal --target wasm32-unknown-unknown
-      - uses: actions/setup-node@v4
-        with:
-          node-version: 20
+      - uses: ./.github/actions/set-up
       - run: cargo xtask package --out release
       - run: cargo xtask dist --out dist && cp dist/shardscope.html release/
       - uses: actions/upload-artifact@v4
@@ -40,10 +41,10 @@ jobs:
       - uses: actions/download-artifact@v4
         with:
           name: package
-      - run: rustup toolchain install stable --profile minimal
+      - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
       - run: |
           tar xf shardscope-*.tar.gz
-          cargo install --locked --root out --path "$(ls -d shardscope-*/)crates/shardscope"
+          cargo install --locked --profile published --root out --path "$(ls -d shardscope-*/)crates/shardscope"
           tar czf "shardscope-${{ matrix.target }}.tar.gz" -C out/bin .
       - uses: actions/upload-artifact@v4
         with:

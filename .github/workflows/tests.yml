@@ -1,10 +1,11 @@
-# Runs `.ci/run` for every change, and all tests every night.
+# Runs `.ci/run` for every change and before every release, and all tests every night.
 name: tests
 
 on:
   push:
     branches: [main]
   pull_request:
+  workflow_call:
   schedule:
     - cron: "17 2 * * *"
   workflow_dispatch:
@@ -13,28 +14,35 @@ permissions:
   contents: read
 
 jobs:
-  tests:
+  usual:
+    if: github.event_name == 'push' || github.event_name == 'pull_request'
     runs-on: ubuntu-latest
-    timeout-minutes: 240
-    env:
-      CARGO_INCREMENTAL: "0"
-      CARGO_PROFILE_DEV_CODEGEN_UNITS: "1"
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/set-up
+      - run: .ci/run
+
+  all:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    timeout-minutes: 300
     steps:
       - uses: actions/checkout@v4
         with:
-          # The upgrade tests build the server of an earlier commit.
+          # Some suites build the programs of earlier commits.
           fetch-depth: 0
-      - run: rustup toolchain install stable --profile default --target wasm32-unknown-unknown
-      - uses: actions/setup-node@v4
+      - uses: ./.github/actions/set-up
+      - run: cargo xtask test --all
+
+  # Users have the newest Rust. Its new warnings are no failure.
+  stable:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: ./.github/actions/set-up
         with:
-          node-version: 20
-      - uses: actions/cache@v4
-        with:
-          path: |
-            .tools/bin
-            .tools/*.stamp
-          key: tools-${{ hashFiles('xtask/src/setup/cargo_tools.rs', 'Cargo.lock') }}
-      - if: github.event_name == 'push' || github.event_name == 'pull_request'
-        run: .ci/run
-      - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-        run: cargo xtask test --all
+          rust: stable
+      - run: cargo xtask test
