@@ -2,6 +2,7 @@
 
 mod document;
 mod headlines;
+mod machine;
 mod report;
 
 use clap::ValueEnum;

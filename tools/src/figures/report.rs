@@ -7,9 +7,13 @@ use std::path::Path;
 
 use crate::date::today;
 use serde::Serialize;
+use shardscope_sim::OPENRAFT_VERSION;
 
 use super::document::Document;
-use super::headlines;
+use super::{headlines, machine};
+
+/// The block of the document that says when and where the last complete run was made.
+const RUN_BLOCK: &str = "run";
 
 /// A measured value.
 #[derive(Serialize)]
@@ -115,19 +119,16 @@ struct Section {
 }
 
 impl Section {
-    /// Formats the section for the document: its table, today's date and the command.
+    /// Formats the section for the document. Targets are only printed: a reader needs the figure.
     fn text(&self) -> String {
-        let Self { name, figures, missing } = self;
-        let mut text = String::from("| figure | median | min, max | target |\n|---|---:|---|---|");
-        for figure in figures {
-            let [name, median, unit, min, max, target, verdict] = figure.cells();
+        let mut text = String::from("| figure | median | min, max |\n|---|---:|---|");
+        for figure in &self.figures {
+            let [name, median, unit, min, max, ..] = figure.cells();
             let spread = if min.is_empty() { min } else { format!("{min}, {max}") };
-            let target = if verdict == "MISSED" { format!("{target}: missed") } else { target };
             let median = if unit.is_empty() { median } else { format!("{median} {unit}") };
-            text += &format!("\n| {name} | {median} | {spread} | {target} |");
+            text += &format!("\n| {name} | {median} | {spread} |");
         }
-        text += &format!("\n\nMeasured on {} with `cargo xtask bench --only {name}`.", today());
-        for why in missing {
+        for why in &self.missing {
             text += &format!("\n\nNot measured: {why}");
         }
         text
@@ -154,10 +155,20 @@ impl Report {
         fs::write(path, document.text)
     }
 
+    /// A run that has measured every section is described once. Otherwise each new table says where it comes from.
     fn update(&self, document: &mut Document) {
+        let run =
+            format!("on {} with OpenRaft {OPENRAFT_VERSION}: {}.", today(), machine::describe());
+        let measured = self.sections.iter().filter(|section| !section.figures.is_empty());
+        let is_whole = measured.count() == super::Section::ALL.len();
+        if is_whole {
+            document.set_block(RUN_BLOCK, &format!("Measured in one run {run}"));
+        }
+        let origin =
+            if is_whole { String::new() } else { format!("\n\nMeasured separately {run}") };
         for section in &self.sections {
             if !section.figures.is_empty() || document.block(&section.name).is_none() {
-                document.set_block(&section.name, &section.text());
+                document.set_block(&section.name, &(section.text() + &origin));
             }
         }
         headlines::update(document);
@@ -278,6 +289,19 @@ mod tests {
     #[test]
     fn a_count_is_a_whole_number() {
         let failed = Figure::count("failed", 0.0).with_target(Target::AtMost(0.0));
-        assert!(updated("", &report("phases", failed)).contains("| failed | 0 |  | at most 0 |"));
+        assert!(updated("", &report("phases", failed)).contains("| failed | 0 |  |\n"));
+    }
+
+    #[test]
+    fn a_table_says_if_it_is_not_from_the_last_whole_run() {
+        let mut whole = Report::default();
+        for section in crate::figures::Section::ALL {
+            whole.add(&section.name(), vec![speed(1.0)], Vec::new());
+        }
+        let counts = |text: &str| ["in one run", "separately"].map(|s| text.matches(s).count());
+        let first = updated("", &whole);
+        let mixed = updated(&first, &report("idle", speed(2.0)));
+        assert_eq!([counts(&first), counts(&mixed)], [[1, 0], [1, 1]]);
+        assert_eq!(updated(&mixed, &whole), first);
     }
 }
