@@ -1,7 +1,6 @@
 //! Prints `www/engine/view.d.ts`: the TypeScript types of everything that the page and the engine exchange.
 //!
-//! `cargo xtask renew` writes the file, and `cargo xtask check` compares it. It is no test, because the derives of ts-rs
-//! would slow down the build of all tests.
+//! `cargo xtask renew` writes the file, and `cargo xtask test --ci` compares it.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;

@@ -37,9 +37,10 @@ pub(crate) fn run(project: &Project) -> Result<()> {
             process::run(&format.dir(&project.root), "cargo fmt")
                 .with_context(|| format!("run `cargo fmt {}`", selection.join(" ")))?;
         }
-        // Its manifests are generated, so cargo does not know of it.
-        let versions = cmd!("rustfmt", "--check", "--edition=2024", "tests/versions/main.rs");
-        process::run(&versions.dir(&project.root), "rustfmt")
+        // Their manifests are generated, so cargo does not know of them.
+        let files = ["tests/versions/main.rs", "tests/packaged/failure_page.rs"];
+        let format = cmd("rustfmt", [["--check", "--edition=2024"], files].concat());
+        process::run(&format.dir(&project.root), "rustfmt")
     });
     check("clippy", &|| clippy(project));
     check("clippy for wasm32", &|| clippy_for_wasm(project));

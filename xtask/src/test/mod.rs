@@ -3,8 +3,12 @@
 //! A suite that cannot run, or that runs no test, counts as failed. No test is ever retried.
 
 mod browser;
+mod declarations;
+mod history;
 mod installation;
 mod native;
+mod old_programs;
+mod packaged;
 mod suites;
 mod tally;
 pub(crate) mod unit_tests;

@@ -3,18 +3,16 @@
 //! Cargo compiles a crate again for each set of features. So all suites of the workspace use one build, with the same
 //! packages and features.
 
-use std::path::PathBuf;
-use std::process::ExitCode;
-use std::{env, fs};
+use std::env;
 
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 use duct::{Expression, cmd};
+use xtask::process;
 use xtask::project::Project;
-use xtask::{process, step};
 
 use super::tally::{Runner, Tally};
 use super::unit_tests::without_optimization;
-use super::{Context, Selection};
+use super::{Context, Selection, declarations, history};
 use crate::cluster::SERVER;
 use crate::page::TOOLS_PROFILE;
 
@@ -23,7 +21,7 @@ pub(super) const PROFILE: &str = "dev";
 
 /// The workspace's build. It has the planted bugs, which do nothing unless a run names one. The page's engine has none,
 /// and its runs are compared with those of this build.
-const WORKSPACE: [&str; 6] = [
+pub(super) const WORKSPACE: [&str; 6] = [
     "--workspace",
     "--exclude=shardscope-web",
     "--exclude=openraft-simulator",
@@ -92,27 +90,9 @@ pub(super) fn build_old_servers(&Context { project, .. }: &Context<'_>) -> Resul
 }
 
 fn build_old_server(project: &Project, commit: &str) -> Result<()> {
-    let sources = old_sources(project, commit);
-    let stamp = sources.join("commit.stamp");
-    step::once(
-        project,
-        "sources of the old server",
-        || step::is_stamped(&stamp, commit),
-        || {
-            step::remove_folder(&sources)?;
-            fs::create_dir_all(&sources)?;
-            let archive = cmd!("git", "archive", commit).dir(&project.root);
-            process::run(&archive.pipe(cmd!("tar", "--extract").dir(&sources)), "git archive")
-                .context("this needs the history of the repository: run `git fetch --unshallow`")?;
-            step::write_stamp(&stamp, commit)
-        },
-    )?;
+    let sources = history::sources(project, commit)?;
     let command = cmd!("cargo", "build", "--locked", "--package", SERVER, "--target-dir=target");
     process::run(&command.env("CARGO_PROFILE_DEV_OPT_LEVEL", "0").dir(sources), "cargo build")
-}
-
-fn old_sources(project: &Project, commit: &str) -> PathBuf {
-    project.target.join("old-servers").join(commit)
 }
 
 pub(super) fn usual(&Context { project, selection }: &Context<'_>) -> Result<Tally> {
@@ -155,6 +135,15 @@ pub(super) fn simulator(context: &Context<'_>) -> Result<Tally> {
     cargo_test(context.project, &SIMULATOR, &[])
 }
 
+/// Nextest does not run these.
+pub(super) fn doctests(&Context { project, .. }: &Context<'_>) -> Result<Tally> {
+    let run = |packages: &[&str]| {
+        let command = cargo(project, &["test", "--doc", "--no-fail-fast"], packages, &[])?;
+        Tally::of(&command, Runner::Libtest).map(Tally::settled)
+    };
+    Ok(run(&WORKSPACE)? + run(&SIMULATOR)?)
+}
+
 /// As it runs where tokio cannot be simulated.
 pub(super) fn portable_simulator(context: &Context<'_>) -> Result<Tally> {
     cargo_test(
@@ -171,7 +160,7 @@ pub(super) fn example(context: &Context<'_>) -> Result<Tally> {
 pub(super) fn upgrades(&Context { project, .. }: &Context<'_>) -> Result<Tally> {
     let (runner, command) = test_command(project, &WORKSPACE, &["--ignored", UPGRADE_TESTS])?;
     let [first, second] = OLD_COMMITS.map(|commit| {
-        let old = old_sources(project, commit).join("target/debug").join(SERVER);
+        let old = history::sources(project, commit)?.join("target/debug").join(SERVER);
         Tally::of(&command.env("SHARDSCOPE_OLD_SERVER", old), runner).map(Tally::settled)
     });
     Ok(first? + second?)
@@ -195,25 +184,21 @@ pub(super) fn verify(context: &Context<'_>) -> Result<Tally> {
 pub(super) fn rustdoc(context: &Context<'_>) -> Result<Tally> {
     let arguments = ["doc", "--profile", TOOLS_PROFILE, "--workspace", "--no-deps"];
     let command = cmd("cargo", arguments).env("RUSTDOCFLAGS", "-D warnings");
-    one_test(&command.dir(&context.project.root), "cargo doc")
+    Tally::of_program(&command.dir(&context.project.root), "cargo doc")
 }
 
 /// `cargo xtask renew`: writes all files that are generated from the code or from its runs.
 pub(crate) fn renew(project: &Project) -> Result<()> {
     let (_, command) = test_command(project, &WORKSPACE, &[GOLDEN_TESTS])?;
     process::run(&command.env("UPDATE_GOLDEN", "1"), "the test runner")?;
+    declarations::renew(project)?;
     println!("The generated files are up to date. Read their changes before you commit them.");
     Ok(())
 }
 
 /// Runs a program of the workspace's build, which counts as one test.
 fn run_program(project: &Project, name: &str, arguments: &[&str]) -> Result<Tally> {
-    one_test(&cmd(project.program(PROFILE, name), arguments).dir(&project.root), name)
-}
-
-fn one_test(command: &Expression, name: &str) -> Result<Tally> {
-    let passed = process::exit_code(command, name)? == ExitCode::SUCCESS;
-    Ok(Tally { passed: passed.into(), failed: (!passed).into(), completed: passed })
+    Tally::of_program(&cmd(project.program(PROFILE, name), arguments).dir(&project.root), name)
 }
 
 fn cargo_test(project: &Project, packages: &[&str], filter: &[&str]) -> Result<Tally> {

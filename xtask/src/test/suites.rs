@@ -3,7 +3,9 @@
 use anyhow::Result;
 
 use super::tally::Tally;
-use super::{Context, browser, installation, native, versions};
+use super::{
+    Context, browser, declarations, installation, native, old_programs, packaged, versions,
+};
 
 /// Tests that one runner runs.
 pub(super) struct Suite {
@@ -59,7 +61,7 @@ const fn suite(
 
 /// All suites, in the order in which they run.
 #[rustfmt::skip]
-pub(super) const SUITES: [Suite; 20] = {
+pub(super) const SUITES: [Suite; 24] = {
     use Level::{Ci, Nightly, Usual};
     use Part::{Native, Page, Wasm};
     [
@@ -67,6 +69,8 @@ pub(super) const SUITES: [Suite; 20] = {
         suite("the four phases in a browser", (Usual, Page), &[ENGINE], browser::four_phases),
         suite("long tests and planted bugs", (Ci, Native), &[NATIVE], native::long),
         suite("other applications", (Ci, Native), &[SIMULATOR], native::simulator),
+        suite("examples in rustdoc", (Ci, Native), &[NATIVE, SIMULATOR], native::doctests),
+        suite("TypeScript declarations", (Ci, Native), &[], declarations::test),
         suite("wasm tests in Chrome", (Ci, Wasm), &[WASM], browser::wasm_in_chrome),
         suite("page tests", (Ci, Page), &[NATIVE, SIMULATOR, ENGINE, PAGE], browser::page),
         suite("the longest tests", (Nightly, Native), &[NATIVE], native::longest),
@@ -77,6 +81,8 @@ pub(super) const SUITES: [Suite; 20] = {
         suite("the recorder on each version", (Nightly, Native), &[NATIVE], versions::recorder),
         suite("the simulator on each version", (Nightly, Native), &[], versions::simulator),
         suite("the simulator without tokio", (Nightly, Native), &[], native::portable_simulator),
+        suite("old programs", (Nightly, Native), &[], old_programs::test),
+        suite("the packaged libraries", (Nightly, Native), &[], packaged::test),
         suite("upgrades", (Nightly, Native), &[NATIVE, OLD_SERVER], native::upgrades),
         suite("the long swarm", (Nightly, Native), &[NATIVE], native::long_swarm),
         suite("the swarm finds planted bugs", (Nightly, Native), &[NATIVE], native::verify),

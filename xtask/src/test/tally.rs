@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::ops::Add;
+use std::process::ExitCode;
 
 use anyhow::Result;
 use duct::Expression;
@@ -35,6 +36,12 @@ impl Tally {
             tally.add_line(runner, line);
         })?;
         Ok(tally)
+    }
+
+    /// Runs a program, which counts as one test.
+    pub(crate) fn of_program(command: &Expression, name: &str) -> Result<Self> {
+        let passed = process::exit_code(command, name)? == ExitCode::SUCCESS;
+        Ok(Self { passed: passed.into(), failed: (!passed).into(), completed: passed })
     }
 
     /// Adds the counts of a summary line of `runner`. Ignores all other lines.

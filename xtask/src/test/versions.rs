@@ -1,6 +1,12 @@
 //! Tests the recorder and the simulator with each version of OpenRaft that they support.
 //!
 //! A lockfile can have only one alpha, so each version gets a workspace of its own.
+//!
+//! All of the simulator's tests run on 0.10.2, on 0.9.26 with both storage interfaces, and on alphas 25 and 37. On the other
+//! versions, they show only that correct stores pass and that a forgotten vote is found. Only the alphas test that a defect
+//! of OpenRaft is named as such, because 0.10.2 has fixed the two that the tests provoke.
+//!
+//! The recorder must change neither OpenRaft's version nor its features.
 
 use std::fs;
 use std::path::Path;
