@@ -4,6 +4,17 @@ import { button, expect, open, runPhases, test } from './scope.js';
 
 /** @import { Page } from '@playwright/test' */
 
+/** A phone, a laptop and a frame are tested with every change. */
+const USUAL_SIZES = ['375x553', '1280x600', '600x360'];
+
+/**
+ * @param {number} width
+ * @param {number} height
+ */
+function tagOf(width, height) {
+  return USUAL_SIZES.includes(`${width}x${height}`) ? [] : '@nightly';
+}
+
 /**
  * For each node, the vertical middles of its name, its switch and its replicas.
  * @param {Page} page
@@ -30,7 +41,8 @@ for (const [width, height] of /** @type {const} */ ([
   [375, 430],
   [320, 256],
 ])) {
-  test(`names, switches and replicas scroll as one at ${width} × ${height}`, async ({ page }) => {
+  const title = `names, switches and replicas scroll as one at ${width} × ${height}`;
+  test(title, { tag: tagOf(width, height) }, async ({ page }) => {
     await page.setViewportSize({ width, height });
     await open(page);
     await runPhases(page, 2);
@@ -57,7 +69,8 @@ for (const [width, height, address] of /** @type {const} */ ([
   [900, 360, 'embed&'],
 ])) {
   const what = address ? 'a frame' : 'a window';
-  test(`${what} of ${width} × ${height} shows both shards and all queues`, async ({ page }) => {
+  const title = `${what} of ${width} × ${height} shows both shards and all queues`;
+  test(title, { tag: tagOf(width, height) }, async ({ page }) => {
     await page.setViewportSize({ width, height });
     await open(page, `?${address}speed=100`);
     await runPhases(page, 2);

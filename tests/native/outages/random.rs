@@ -68,8 +68,9 @@ fn random_script(seed: u64) -> String {
     format!("option seed = {seed}\n{}\n{lines}wait 3 s", STARTS[rng.index(STARTS.len())])
 }
 
-/// The variable `SEEDS` sets another number of runs, and `FIRST_SEED` other scripts.
+/// Runs 24 random scripts. `SEEDS` sets the number of scripts, and `FIRST_SEED` the first seed.
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn random_faults_agree_with_the_oracle() {
     let number = |name, default| std::env::var(name).map_or(default, |n| n.parse().expect(name));
     let (runs, first) = (number("SEEDS", 24), number("FIRST_SEED", 1));

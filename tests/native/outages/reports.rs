@@ -1,4 +1,4 @@
-//! No limit changes the answer of a report, and it claims no more than its replays show.
+//! Internal limits do not change a report's conclusions, and a report claims no more than its replays show.
 
 use shardscope::replay_study::ReplayStudy;
 use shardscope_runtime::time_text::clock;
@@ -22,11 +22,13 @@ fn assert_has(text: &str, parts: &[&str]) {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn an_early_cause_is_found_among_many_commands() {
     assert_has(&text(&script("many-commands")), &["The cause is \"crash n1\" at 0.5"]);
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn many_faults_do_not_push_out_one_that_lasts() {
     let run = run(&script("thirteen-faults"));
     let report = Report::of(&run, &Default::default(), None);
@@ -35,6 +37,7 @@ fn many_faults_do_not_push_out_one_that_lasts() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn lost_disks_are_causes_and_stay_lost() {
     let text = text(&script("lost-disks"));
     let expected = [
@@ -52,6 +55,7 @@ fn lost_disks_are_causes_and_stay_lost() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_leader_hands_over_to_a_healthy_follower() {
     let plan = ReplayPlan::from_run(&run(&script("transfer-to-a-sick-follower")));
     let outcome = plan.with_change("drain").and_then(|plan| plan.replay(8)).expect("it runs");
@@ -59,6 +63,7 @@ fn a_leader_hands_over_to_a_healthy_follower() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn an_option_can_be_a_cause_and_a_repair_cannot() {
     let script = "option pre_vote = off\nwait 1 s\ncut n1 n3\nafter 5 s heal\nwait 4 s";
     // A report does not look for the causes of a brief election.
@@ -74,6 +79,7 @@ fn an_option_can_be_a_cause_and_a_repair_cannot() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn other_timing_is_no_cure_for_a_stale_read() {
     let run = super::try_run(&script("clock-jump")).expect("no command is refused");
     let study = ReplayStudy::of(&run.recording(), 10);
@@ -82,7 +88,9 @@ fn other_timing_is_no_cure_for_a_stale_read() {
 }
 
 /// Given an idle cluster that has no leader for seconds, when a later write waits briefly, then replays count the longer time.
+/// If an idle cluster has no leader for seconds, and a later write waits only briefly, replays count the longer time.
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_short_outage_does_not_hide_a_long_time_without_a_leader() {
     let script = "phase 2\nload off\nafter 1 s crash n1\nafter 500 ms crash n2\nafter 4 s restart n2\nafter 4 s write 17 4\nwait 2 s";
     let expected = [
@@ -100,6 +108,7 @@ fn a_short_outage_does_not_hide_a_long_time_without_a_leader() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn refused_work_and_new_leaders_are_among_the_events() {
     let script = "phase 1\nafter 1 s slow_link n1 n3 by_ns=400ms\nafter 1 s transfer_leader shard_a n3\nafter 3 s crash n1\nwait 5 s";
     let text = Report::of(&run(script), &Default::default(), None).to_markdown();
@@ -107,6 +116,7 @@ fn refused_work_and_new_leaders_are_among_the_events() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_change_that_no_seed_can_run_is_refused_with_the_reason() {
     let study = ReplayStudy::of(&run("load on\nafter 1 s crash n1\nwait 3 s").recording(), 2);
     let study = study.expect("it can be run");
@@ -122,6 +132,7 @@ fn a_change_that_no_seed_can_run_is_refused_with_the_reason() {
 
 /// Given a cluster that would replace a lost replica, if only placement were running.
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn an_option_that_protects_does_not_hide_a_cause() {
     let script = "option read_from = follower\noption replace_after_ms = 2000\nload on\nat 1 s crash_placement\nat 1500 ms lose_disk n3\nat 7 s crash n1\nwait 3 s";
     assert_has(
@@ -131,6 +142,7 @@ fn an_option_that_protects_does_not_hide_a_cause() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_fault_after_the_failure_is_not_its_cause() {
     let script = "load on\nat 1 s crash n1\nat 1200 ms crash n2\nat 3500 ms restart n2\nat 7 s restart n1\nat 8 s pause leader for 3 s\nwait 1 s";
     let text = text(script);
@@ -143,6 +155,7 @@ fn a_fault_after_the_failure_is_not_its_cause() {
 
 /// In a rolling restart, a node also leads the shards that it has taken over.
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn each_node_hands_over_what_it_leads_in_the_replay() {
     for (shards, gap) in [(3, "2 s"), (1, "300 ms")] {
         let stops = format!(
@@ -160,6 +173,7 @@ fn each_node_hands_over_what_it_leads_in_the_replay() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn an_earlier_outage_does_not_stand_in_for_the_longest_one() {
     let script = "load on\nat 1 s crash n1\nat 4 s restart n1\nat 5 s pause leader\nwait 4 s";
     let text = text(&format!("option write_percent = 100\n{script}"));
@@ -168,6 +182,7 @@ fn an_earlier_outage_does_not_stand_in_for_the_longest_one() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_leader_that_steps_down_after_it_was_replaced_is_no_new_failure() {
     let run = run("load on\nafter 1 s pause n1\nisolate n1\nafter 4 s resume n1\nwait 4 s");
     let text = Report::of(&run, &Default::default(), None).to_markdown();
@@ -175,6 +190,7 @@ fn a_leader_that_steps_down_after_it_was_replaced_is_no_new_failure() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_title_names_the_earlier_of_two_failures_first() {
     let run = run("load on\nafter 1 s crash n1\nafter 4 s crash leader\nwait 3 s");
     let title = Report::of(&run, &Default::default(), None).title;
@@ -183,6 +199,7 @@ fn a_title_names_the_earlier_of_two_failures_first() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_change_can_be_named_as_in_the_report() {
     let script = "load on\nafter 1 s crash n2\nafter 1 s crash n3\nwait 1 s";
     let study = ReplayStudy::of(&run(script).recording(), 2).expect("it can be run");
@@ -192,6 +209,7 @@ fn a_change_can_be_named_as_in_the_report() {
 
 /// A follower answers the retry of the write.
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_write_without_a_working_leader_proves_nothing_about_the_next_shard() {
     let run = run(
         "at 1 s split shard_a 101\nat 2 s hold_apply n1 shard_a\nhold_apply n1 shard_b\nafter 10 ms write 5 1\nwait 1100 ms",
@@ -202,6 +220,7 @@ fn a_write_without_a_working_leader_proves_nothing_about_the_next_shard() {
 
 /// Without the merge, the crash stops only shard_a.
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn an_outage_of_other_keys_does_not_stand_in_for_the_longest_one() {
     let script = "phase 2\ntransfer_leader shard_b n2\nafter 300 ms merge shard_a shard_b\nwhen shard_frozen crash n1\nwait 4 s";
     let script = &with_seed_where(script, |run| {
@@ -219,6 +238,7 @@ fn an_outage_of_other_keys_does_not_stand_in_for_the_longest_one() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn an_outage_that_lasts_is_not_judged_by_the_length_of_an_earlier_one() {
     let script = "option clients = 2\nload on\nat 1 s hold_disk n2\nhold_disk n3 for 6 s\nrelease_disk n2\n\
                   at 12 s pause leader\nwait 600 ms";
@@ -229,6 +249,7 @@ fn an_outage_that_lasts_is_not_judged_by_the_length_of_an_earlier_one() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn options_that_recordings_leave_out_by_default_can_be_causes() {
     let options =
         ["option auto_merge = on", "option pre_vote = off", "option sleep_after_ms = 2000"];
@@ -241,6 +262,7 @@ fn options_that_recordings_leave_out_by_default_can_be_causes() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_change_can_name_the_shard_of_a_recent_split() {
     let plan = ReplayPlan::from_run(&run("at 1 s split shard_a 101\nat 2 s crash n3\nwait 1 s"));
     let outcome = plan.with_change("move shard_b n1 n2 n4").and_then(|plan| plan.replay(7));
