@@ -17,7 +17,7 @@ export const SPEEDS = new Map([
 ]);
 
 /**
- * Time stands still while the user reads a new caption, because the next one can be only microseconds away. People read four to five words a
+ * Playback pauses while the user reads a new caption, because the next one can be only microseconds away. People read four to five words a
  * second.
  */
 const [START_S, WORD_S] = [0.4, 0.19];

@@ -19,6 +19,7 @@ use crate::session::{SeekPlan, Session};
 use crate::wire::SimulatedWire;
 use shardscope_runtime::deprecated::CarriesOut;
 
+#[doc(hidden)]
 impl SeekTarget {
     #[deprecated(note = "renamed to `is_ahead_of`")]
     #[must_use]
@@ -27,6 +28,7 @@ impl SeekTarget {
     }
 }
 
+#[doc(hidden)]
 impl<O: RunOptions> Recording<O> {
     #[deprecated(note = "renamed to `end_target`")]
     #[must_use]
@@ -50,6 +52,7 @@ impl<O: RunOptions> Recording<O> {
     }
 }
 
+#[doc(hidden)]
 impl<C: SimulatedCluster> Run<C> {
     #[deprecated(note = "renamed to `from_recording`")]
     pub fn of(recording: &Recording<C::Options>) -> Result<Self, Error> {
@@ -199,6 +202,7 @@ impl RecordedCommand {
     }
 }
 
+#[doc(hidden)]
 impl Script {
     #[deprecated(note = "renamed to `command_names`")]
     #[must_use]
@@ -271,6 +275,7 @@ impl Question {
     }
 }
 
+#[doc(hidden)]
 impl StopReason {
     #[deprecated(note = "renamed to `TargetReached`")]
     #[allow(non_upper_case_globals, reason = "it was a variant")]

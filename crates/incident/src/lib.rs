@@ -5,6 +5,8 @@
 //! completed. Only then does `explain` look for the likely cause of each outage. `report` and `page` present the
 //! result, with the sentences of `wording`.
 //!
+//! This crate does not use the engine's outages and sentences, because recorded faults are inferred and not known.
+//!
 //! The tests in `tests/ground_truth` compare the analysis with the faults that were injected into simulated clusters.
 
 #![forbid(unsafe_code)]

@@ -1,5 +1,5 @@
 //! T10, clients read from near replicas: if clients may read from any replica, and the leader of a shard and most
-//! voters are in the site of a client, the client soon stops to read from the other site (tidb#45297).
+//! voters are in the site of a client, the client soon stops reading from the other site (tidb#45297).
 //!
 //! If most voters are in the remote site, the leader must contact that site before it answers, so a read takes about
 //! the same time wherever the client sends it.

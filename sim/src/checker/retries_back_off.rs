@@ -1,4 +1,4 @@
-//! T3, futile steps are repeated ever more rarely: while nothing changes, placement orders the same
+//! T3, futile steps back off: while nothing changes, placement orders the same
 //! step of a shard again only after a pause that grows (Redpanda retried leadership transfers
 //! without a pause, redpanda#2092).
 //!
@@ -46,11 +46,7 @@ struct Repeated {
 
 impl Property for RetriesBackOff {
     fn info(&self) -> PropertyInfo {
-        PropertyInfo {
-            id: "T3",
-            name: "futile steps are repeated ever more rarely",
-            topics: &[Topic::OtherEvent],
-        }
+        PropertyInfo { id: "T3", name: "futile steps back off", topics: &[Topic::OtherEvent] }
     }
 
     fn check_event(&mut self, event: &Event, compared: &mut u64) -> Result<(), String> {

@@ -14,7 +14,7 @@ use crate::view::{EventView, MessageDiagram, MessageHistoryView, SentMessageView
 /// Maximum number of messages and events in one diagram. The latest ones are kept.
 const MESSAGES_MAX: usize = 600;
 const EVENTS_MAX: usize = 300;
-/// More messages than this cannot be told apart in a diagram.
+/// More messages than this cannot be told apart in a diagram, so heartbeats, appends and read index requests are hidden.
 const UNFOLDED_MAX: usize = 300;
 
 /// The messages between nodes, in the order in which they were sent.

@@ -135,6 +135,7 @@ impl<C: SimulatedCluster> Run<C> {
     ///
     /// # Errors
     /// None in practice: the options are valid.
+    #[doc(hidden)]
     pub fn restarted(&self, branch: &Branch) -> Result<Self, Error> {
         Self::new_on(self.simulation.options(), branch)
     }
@@ -173,6 +174,7 @@ impl<C: SimulatedCluster> Run<C> {
 
     /// The commands so far, from index `from` on.
     #[must_use]
+    #[doc(hidden)]
     pub fn commands_since(&self, from: usize) -> Vec<RecordedCommand> {
         let commands = self.simulation.log().commands().iter().enumerate().skip(from);
         let by_script = |index: usize| self.by_script.contains(&index);
@@ -189,6 +191,7 @@ impl<C: SimulatedCluster> Run<C> {
     }
 
     /// Schedules the later commands and scripts of a branch that this run is on.
+    #[doc(hidden)]
     pub fn schedule_branch(&mut self, branch: &Branch) {
         let done = self.simulation.log().commands().len();
         let later = branch.given.iter().cloned().enumerate().skip(done);
@@ -211,6 +214,7 @@ impl<C: SimulatedCluster> Run<C> {
     ///
     /// # Errors
     /// See [`ReplayPlan::replay_from`].
+    #[doc(hidden)]
     pub fn replay_from_here(
         &mut self,
         plan: &ReplayPlan<C::Options>,
@@ -228,6 +232,7 @@ impl<C: SimulatedCluster> Run<C> {
     }
 
     /// Drops the scheduled commands and scripts.
+    #[doc(hidden)]
     pub fn clear_schedule(&mut self) {
         self.scheduled.clear();
         self.scheduled_scripts.clear();

@@ -1,4 +1,7 @@
 //! Compares the page's headlines with the injected faults, and with the writes that clients saw acknowledged.
+//!
+//! A headline must not name a crashed or paused node as the leader, or deny an acknowledged write, and it must show an outage
+//! in each long gap between writes. The sentence checker cannot do this: it needs known faults and client operations.
 
 use shardscope_incident::{Analysis, Incident};
 

@@ -1,6 +1,10 @@
 //! Records simulated clusters under random faults, and compares the analysis with what really happened. A cause may be
 //! unknown, but never wrong.
 //!
+//! Every observation must fit an injected fault, and while all nodes are recorded, no long gap between acknowledged writes may
+//! be missed (see `judge.rs`). A run is skipped if the analysis warns that a clock was set by an unknown amount. CI runs 100
+//! seeds and the nightly tests 2,000; other seeds show rare errors.
+//!
 //! `SEEDS` sets the number of runs, and `FIRST_SEED` the first one. A single run prints its plan and its analysis.
 
 #![allow(clippy::print_stdout)]

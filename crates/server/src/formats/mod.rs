@@ -3,6 +3,7 @@
 //! Postcard stores neither names nor types, so a process would misread what another version has sent or stored. Beside
 //! this file is a list of samples for each number of each format: one of every variant of everything that is sent, or
 //! stored in a file. Samples of an older number never change. Data of an older format must stay readable.
+//! In the samples, each voter has a node, because OpenRaft rejects other memberships.
 
 mod samples;
 
