@@ -1,7 +1,8 @@
 // Copies text to the clipboard.
 
 /**
- * Copies text that may still have to be made. Safari allows this only while a click is handled, so callers wait for nothing before it.
+ * Copies text, which may still be a pending promise. Safari allows copying only while it handles a click, so callers
+ * must not await anything first.
  * @param {string | Promise<string>} text
  * @returns {Promise<boolean>} whether it was copied; false also if the text could not be made
  */

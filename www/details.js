@@ -1,4 +1,5 @@
-// What the first view does not need: the evidence for each sentence, the inspector, the panels of the dock, the dialogs, and files. controls/dialogs.js loads it.
+// Everything that the first view does not need: the evidence for each caption, the inspector, the dock's panels, the
+// dialogs, and files. controls/dialogs.js loads it.
 
 import { wireAssertions } from './controls/assertions.js';
 import { wireEmbedding } from './controls/embedding.js';

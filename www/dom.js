@@ -58,7 +58,8 @@ export function setAttribute(element, name, value) {
 }
 
 /**
- * Names an element for assistive technology. The name has all visible words, in their order, so that people can select it by speech.
+ * Sets an element's accessible name. The name contains all visible words in order, so that voice control can select the
+ * element.
  * @param {Element} element
  * @param {string} before where or what it is, if its text does not tell
  * @param {string[]} after left out if its text has them already
@@ -92,7 +93,8 @@ export function moveTo(element, x, y) {
 }
 
 /**
- * Elements that follow a list of items: each item has one, which is created once, updated, and removed with it.
+ * Keeps elements in sync with a list: each item has one element, which is created once, updated, and removed with the
+ * item.
  * @template T
  * @template {{ element: Element }} D
  */
@@ -175,7 +177,7 @@ export function setPosition(text, x, y) {
 }
 
 /**
- * Draws lit-html templates into an SVG element: `render` accepts only HTML elements by type.
+ * Renders lit-html templates into an SVG element. The type of `render` accepts only HTML elements.
  * @param {unknown} content
  * @param {SVGElement} root
  */

@@ -5,7 +5,7 @@
 const THIN = '\u2009';
 
 /**
- * How the page of a recording names its nodes and its times; `null` for any other page, and in a worker.
+ * The node names and the time origin of a recorded cluster; `null` for any other page, and in a worker.
  * @type {{ nodes: Record<number, string>, startOfDayNs: number } | null}
  */
 const RECORDED = JSON.parse(
@@ -29,7 +29,7 @@ export function timeOfDay(ns) {
 }
 
 /**
- * The sentence that describes an error.
+ * An error's message.
  * @param {unknown} error
  */
 export function sentenceOf(error) {
@@ -37,7 +37,7 @@ export function sentenceOf(error) {
 }
 
 /**
- * 18233 as `18 233`.
+ * Formats 18233 as `18 233`.
  * @param {number} n
  */
 export function count(n) {
@@ -101,7 +101,7 @@ export function range(range) {
 }
 
 /**
- * Virtual time against real time: `200 times slower`.
+ * Describes virtual time relative to real time: `200 times slower`.
  * @param {number} speed virtual seconds a second
  */
 export function describeSpeed(speed) {

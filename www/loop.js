@@ -11,11 +11,11 @@ import { Pacing } from './engine/pacing.js';
 /** The largest distance between the drawn time and the view, in wall time. */
 const TRAIL_MS = 60;
 /**
- * The number of panels that a frame draws while the run plays. They take turns, because nobody can read text that changes faster. After an
- * action of the user, the next frame draws all.
+ * The number of panels that a frame draws while the run plays. They are drawn round-robin, because nobody can read text
+ * that changes faster. After a user action, the next frame draws all of them.
  */
 const PANELS_A_FRAME = 2;
-/** With more shards than this, views and panels take long, so only every second frame updates them. */
+/** With more shards than this, views and panels are expensive, so only every second frame updates them. */
 const FEW_SHARDS = 16;
 /** Frames kept for the statistics. */
 const FRAMES_MAX = 2400;
@@ -99,7 +99,7 @@ export class Loop {
 }
 
 /**
- * The time to draw. It advances evenly, and stays between the view's time and a little before it.
+ * The time to draw. It advances smoothly, never passes the view's time, and trails it only slightly.
  * @param {number} drawnNs
  * @param {number} viewNs
  * @param {number} stepNs negative while the run is paused: the time is then the view's

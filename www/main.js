@@ -36,7 +36,7 @@ import { ViolationAlert } from './view/violation.js';
 
 const address = new URLSearchParams(location.search);
 
-/** The speed in the address, in virtual seconds in a second; 0 if the page chooses it. */
+/** The speed in the URL, in virtual seconds per real second; 0 if the page chooses it. */
 function askedSpeed() {
   const label = address.get('speed') ?? 'auto';
   if (label === 'auto') return 0;
@@ -48,7 +48,7 @@ function askedSpeed() {
   return speed;
 }
 
-/** The number of shards in the address; 0 if the page chooses it. */
+/** The number of shards in the URL; 0 if the page chooses it. */
 function askedShards() {
   const text = address.get('shards') ?? '0';
   const shards = Number(text);
@@ -59,7 +59,7 @@ function askedShards() {
   return shards;
 }
 
-/** The known parameters of the address. A recording or a scenario can follow after the #. */
+/** The known URL parameters. A recording or a scenario can follow in the fragment. */
 const PARAMETERS = [
   'seed',
   'speed',
@@ -72,7 +72,7 @@ const PARAMETERS = [
   'script',
 ];
 
-/** A sentence about the unknown parameters of the address; '' if there are none. */
+/** A notice that lists unknown URL parameters; '' if there are none. */
 function describeUnknownParameters() {
   const names = [...address.keys()].filter((name) => !PARAMETERS.includes(name));
   if (names.length === 0) return '';
@@ -83,10 +83,10 @@ function describeUnknownParameters() {
 /** A WebAssembly module with a `v128` type. Only browsers with SIMD accept it. */
 const SIMD = Uint8Array.of(0, 0x61, 0x73, 0x6d, 1, 0, 0, 0, 1, 5, 1, 0x60, 0, 1, 0x7b);
 
-/** The first versions with everything that the page uses. The readme names them, too. */
+/** The oldest versions that support everything the page uses. The README lists them too. */
 const BROWSERS = 'Chrome 123, Firefox 125, Safari 17.5, or newer';
 
-/** A sentence about missing features of this browser; '' if it has all. */
+/** A message that lists the features this browser lacks; '' if there are none. */
 function describeMissingFeatures() {
   /** @type {[string, boolean][]} */
   const features = [
@@ -117,13 +117,13 @@ async function orShowProblem(store, work) {
   }
 }
 
-/** The seed of a page whose address has none. */
+/** The seed to use if the URL has none. */
 function firstSeed() {
   return ownSeed() || SEED;
 }
 
 /**
- * Starts the run that the address asks for, or else the default one.
+ * Starts the run that the URL asks for, or else the default one.
  * @param {Store} store
  * @param {Session} session
  * @param {Address} addressBar
@@ -152,7 +152,7 @@ async function load(store, session, client, addressBar, dialogs, reload) {
   const versions = await orShowProblem(store, () => client.call('load', engineSource()));
   if (!versions) return;
   store.set({ versions, commands: await client.call('commands') });
-  // Meanwhile, the worker prepares the run.
+  // Load the dialogs while the worker prepares the run.
   dialogs.load();
   await orShowProblem(store, () => startRun(store, session, addressBar, reload));
   const notice = describeUnknownParameters();
@@ -160,7 +160,7 @@ async function load(store, session, client, addressBar, dialogs, reload) {
 }
 
 /**
- * What answers the page: the engine in a worker, a film, or real processes.
+ * Creates the page's back end: the engine in a worker, a film, or real processes.
  * @param {Store} store
  * @param {boolean} isLive
  */
@@ -198,7 +198,7 @@ async function main() {
   if (isOwnApplication()) attachToApplication();
   const session = new Session(store, client);
   const addressBar = new Address(store, session);
-  // An embedded page begins where the page around it wants.
+  // An embedded page always starts where its parent page says, so it restores nothing.
   const reload = live || embedded || still || hasFilm() ? null : new Reload(store, session);
   const captions = new CaptionSteps(store, session);
   // People who test their application want to see its log.
@@ -213,7 +213,7 @@ async function main() {
   /** @type {Part[]} */
   const read = [new Placement(store), dock, new Transport(), new Timeline(store, session)];
   if (!live && !hasFilm()) read.push(wireScript(session));
-  // An application has no address that others could open.
+  // A user's application has no URL that others could open.
   if (!live && !isOwnApplication()) read.push(addressBar);
   if (reload) read.push(reload);
   const lecture = embedded ? null : wireLecture(store);
@@ -227,7 +227,7 @@ async function main() {
     return undefined;
   };
   wireKeyboard(session, { captions, tools, dock, dialogs, lecture, leave });
-  // Each embedded page has the theme of the page around it, not the one that is remembered here.
+  // An embedded page follows its parent page's theme, not the stored one.
   wireTheme(address.get('theme') ?? (embedded ? 'auto' : null));
   if (embedded) {
     const { createFrameParts } = await import('./controls/frame.js');
@@ -241,7 +241,8 @@ async function main() {
   else await load(store, session, client, addressBar, dialogs, reload);
   performance.mark('ready');
   await dialogs.load();
-  // A hidden tab draws no frames, but what is ready must be readable.
+  // A hidden tab gets no animation frames, but the page must be drawn before it reports that it
+  // is ready.
   loop.frame(performance.now());
   document.body.dataset.ready = String(store.state.view !== null);
   return undefined;

@@ -35,7 +35,7 @@ export function selectionFor(view, pick) {
 }
 
 /**
- * The same selection in a newer view: meanwhile, a replica may have been created at the selected place, or deleted.
+ * Carries a selection over to a newer view, in which a replica may have been created at the selected place, or deleted.
  * @param {View} before
  * @param {View} now
  * @param {Selection} selection
@@ -65,7 +65,7 @@ export function shardOf(view, { kind, id }) {
  * @param {number | null} id
  */
 export function shardName(view, id) {
-  // A shard that was merged away, or that sleeps among many, is not in the view.
+  // The view omits shards that were merged away, and sleeping shards in a large cluster.
   const name = `shard_${id && id <= 26 ? (id + 9).toString(36) : id}`;
   return view.shards.find((shard) => shard.id === id)?.name ?? name;
 }

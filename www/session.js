@@ -1,5 +1,6 @@
-// The user's actions on the run: each calls the engine and passes the answer to the store. Also decides when the run stops playing. One action
-// follows the other, so that each one sees the effect of those before it, however quickly they were asked for.
+// The user's actions on the run: each calls the engine and passes the answer to the store. Also decides when playback
+// stops. Actions run one at a time, so that each sees the effect of the earlier ones, however quickly the user triggers
+// them.
 
 import { clock, sentenceOf } from './format.js';
 import { NEWEST_CAPTION } from './state.js';
@@ -14,7 +15,7 @@ const [EFFECT_SHOWN_NS, RECOVERY_MAX_NS] = [1e9, 12e9];
 const ENDLESS = Number.POSITIVE_INFINITY;
 
 /**
- * Whether the run has played long enough after all commands since `fromNs`.
+ * Whether the run has played long enough to show the effect of all commands since `fromNs`.
  * @param {View} view
  * @param {number} fromNs
  */
@@ -52,11 +53,11 @@ export class Session {
      */
     this.effectFromNs = -1;
     this.isPolling = false;
-    /** The number of the last request to seek a time: only the last one takes effect. */
+    /** The serial number of the latest seek request. Only that one takes effect. */
     this.lastSeek = 0;
     /** Whether the user has cancelled a seek since the last problem. */
     this.isCancelled = false;
-    /** How many other runs were requested that are not there yet. */
+    /** How many requests to open another run are pending. */
     this.openings = 0;
   }
 
@@ -231,7 +232,7 @@ export class Session {
   }
 
   /**
-   * Pauses, and seeks another time of this run. Of several calls during a seek, only the last one takes effect.
+   * Pauses, and seeks to another time in this run. Of several calls during a seek, only the last one takes effect.
    * @param {number} timeNs
    * @param {boolean} [goesOn] whether the run goes on to a time that it has not reached yet
    */
@@ -340,7 +341,9 @@ export class Session {
     } else if (end !== undefined && end < view.timeNs) await this.#seek(end);
   }
 
-  /** Pauses once the effect of commands has been shown, and starts the next phase on the way to a later one. */
+  /**
+   * Pauses once the effect of the commands has been shown, and starts the next phase until the target phase is reached.
+   */
   async #followTarget() {
     const { view } = this.store.state;
     if (!view) return;
@@ -350,7 +353,10 @@ export class Session {
     else if (running === 0) await this.#playToTarget();
   }
 
-  /** Plays to the end of the running phase, or of the next one. If the user has pressed Play before, the run plays on after it. */
+  /**
+   * Plays to the end of the running phase, or of the next one. If the user has pressed Play, playback continues after
+   * it.
+   */
   async #playToTarget() {
     const { view, playing } = this.store.state;
     const isRunning = view?.phase.running !== 0;
@@ -359,7 +365,7 @@ export class Session {
   }
 
   /**
-   * Does something after the user's earlier actions.
+   * Queues an action behind the user's earlier ones.
    * @template T
    * @param {() => Promise<T>} action must not wait for another one
    * @returns {Promise<T>}
@@ -371,7 +377,7 @@ export class Session {
   }
 
   /**
-   * As `#inTurn`, but does nothing if another run is shown by then: what the user asked about does not exist there.
+   * Like `#inTurn`, but skips the action if another run is on screen by then, because its subject no longer exists.
    * @param {() => Promise<unknown>} action
    */
   #inThisRun(action) {
@@ -393,7 +399,7 @@ export class Session {
   }
 
   /**
-   * Requests another run. Until it is there, the page still shows the old one.
+   * Requests another run. The page shows the old one until the new one is ready.
    * @template {'start' | 'startScript' | 'restart' | 'reopen' | 'runScript' | 'openReplay' | 'openRecording'} Name
    * @param {{ startOptions?: State['startOptions'], plays?: boolean }} how
    * @param {Name} name
@@ -406,7 +412,7 @@ export class Session {
     const replace = async () => {
       [this.targetPhase, this.effectFromNs] = [0, -1];
       const { startOptions: last } = this.store.state;
-      // The same run again has no script: it begins with the hot shard.
+      // A restart drops the script: the run begins with the hot shard.
       const options = name === 'restart' ? last && { ...last, script: '' } : startOptions;
       try {
         const answer = /** @type {Answer<Name>} */ (await this.client.call(name, ...args));
@@ -449,7 +455,7 @@ export class Session {
    * @returns {Promise<boolean>} whether it was accepted
    */
   #submit(command) {
-    // A problem on the page was about an earlier command.
+    // Clear any error from an earlier command.
     this.store.set({ problem: '' });
     return this.#show(this.client.call('submit', command));
   }
@@ -460,7 +466,7 @@ export class Session {
   }
 
   /**
-   * Waits for some work, and shows why it failed if it does.
+   * Awaits `work`, and shows the error if it fails.
    * @param {Promise<unknown>} work
    * @returns {Promise<boolean>} whether it succeeded
    */
@@ -470,7 +476,7 @@ export class Session {
       return true;
     } catch (error) {
       this.#showProblem(error);
-      // The run is at another moment now.
+      // A cancelled seek leaves the run at another moment.
       if (this.isCancelled) this.store.receive(await this.client.call('report'));
       this.isCancelled = false;
       return false;

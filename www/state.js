@@ -55,7 +55,7 @@ export function violationEvent({ id, name, text: problem, event }) {
 }
 
 /**
- * Adds an item to a list in the order of sequence numbers. It replaces an item with the same number.
+ * Inserts an item into a list that is sorted by sequence number. It replaces an item with the same number.
  * @template {{ seq: number }} T
  * @param {T[]} list
  * @param {T} item
@@ -66,8 +66,9 @@ function insert(list, item) {
 }
 
 /**
- * Adds captions to those seen so far, by time. A caption can change, and then its newest text counts. But what the engine says after
- * a fault changes with every moment, and only its first text describes the moment that the caption leads to.
+ * Merges captions into those seen so far, sorted by time. If a caption changes, its newest text wins. The exception is
+ * the engine's statement after a fault: it changes constantly, and only its first text describes the moment that the
+ * caption links to.
  * @param {Caption[]} seen
  * @param {Caption[]} captions
  */
@@ -186,7 +187,7 @@ export class Store {
   /** @param {number} runId */
   #resetRun(runId) {
     const { state } = this;
-    // A problem from before the first run is about the address or the engine, so it stays.
+    // An error from before the first run concerns the URL or the engine, so keep it.
     if (state.runId !== 0) state.problem = '';
     Object.assign(state, emptyRun(), { runId });
   }

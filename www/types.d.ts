@@ -30,7 +30,7 @@ export interface EngineModule {
   /** The address of a list with a 64-bit hash of each 4096 bytes of memory. */
   pageHashes(): number;
   Engine: new () => Engine & {
-    /** Gives its memory back. */
+    /** Frees the engine's memory. */
     free(): void;
   };
 }
@@ -75,7 +75,7 @@ export interface ScenarioOutcome {
   phases: number[];
   /** The moments that matter, each with a label. */
   marks: [ms: number, label: string][];
-  /** Start, end, first key, last key, shard, and the node that led these keys; 0 while they could not be written. */
+  /** Start, end, first key, last key, shard, and the leader's node for these keys (0 during a write outage). */
   pieces: number[][];
   figures: { before: number; after: number; unit: string; curve: number[] } | null;
   /** The shards that sleep at its end. */
@@ -97,7 +97,7 @@ export interface Report {
   /** `null` if it has not changed. */
   view: View | null;
   events: EventView[];
-  /** Those of the whole branch; `null` if the view has not changed. */
+  /** The interruptions of the whole branch; `null` if the view has not changed. */
   interruptions: Interruption[] | null;
   /** All marks of a branch that the page has not seen yet. */
   marks: EventView[] | null;
@@ -106,7 +106,7 @@ export interface Report {
   playing: boolean;
   /** Whether a script is running. */
   isRunningScript: boolean;
-  /** How many commands the run has had, with those of scripts. */
+  /** The number of commands so far, including those from scripts. */
   commandCount: number;
   /** Why the script stopped; '' if it did not. */
   scriptError: string;
@@ -122,8 +122,9 @@ export interface Panic {
   recording: string;
 }
 /**
- * What the user selected. `node` is the node that it is or was on, which faults act on; 0 for none. A `place` is a cell of the placement
- * table without a replica, and `id` its shard. A `link` goes from `node` to the node `id`. A shard comes with one of its keys.
+ * What the user selected. `node` is the node that the selection is or was on, and the target of faults; 0 for none. A
+ * `place` is an empty cell of the placement table, and `id` is its shard. A `link` goes from `node` to the node `id`. A
+ * shard comes with one of its keys.
  */
 export type Selection = {
   kind:
@@ -174,7 +175,7 @@ export interface RunState {
   isLagging: boolean;
   /** Whether a script is running. */
   isRunningScript: boolean;
-  /** How many commands the run has had, with those of scripts. */
+  /** The number of commands so far, including those from scripts. */
   commandCount: number;
   /** The end of the current branch: later than the view after a step back. */
   headNs: number;
@@ -185,14 +186,14 @@ export interface RunState {
   logShard: number;
   /** The caption that the user went back to, and the newest one at that time. '' for none: the headline is then the newest. */
   caption: { id: string; newestId: string };
-  /** All captions that the user has seen on this branch, by time, also those after this moment. */
+  /** All captions that the user has seen on this branch, by time, including those after this moment. */
   seenCaptions: Caption[];
   /** Events on the timeline, by time. */
   marks: Mark[];
   /** The outages and the inferred interruptions of the whole branch. */
   interruptions: Interruption[];
   branches: Branch[];
-  /** Between the current branch and the run that it is compared with. */
+  /** The differences between the current branch and the run that it is compared with. */
   difference: Comparison | null;
   /** The event that the user asked about, and what led to it. */
   explained: { seq: number; causes: Cause[] };
@@ -206,11 +207,11 @@ export interface RunState {
 }
 
 export interface State extends RunState {
-  /** Of the engine; `null` until it is loaded. */
+  /** The engine's versions; `null` until it is loaded. */
   versions: Versions | null;
-  /** The run that is shown; 0 before the first. Whatever keeps state of a run resets it when this changes. */
+  /** The run on screen; 0 before the first. Anything that holds state of a run resets it when this changes. */
   runId: number;
-  /** Virtual seconds in a second, now. */
+  /** The current speed, in virtual seconds per real second. */
   speed: number;
   /** The speed that the user chose; 0 lets the page choose. */
   chosenSpeed: number;
@@ -222,11 +223,11 @@ export interface State extends RunState {
   tab: Tab | '';
   /** Whether "Show everything" is on. */
   isDetailed: boolean;
-  /** Whether only the sentence and the cluster are shown, in large type: in lecture view and in frames. */
+  /** Whether only the headline and the cluster are shown, in large type: in lecture view and in frames. */
   isLecture: boolean;
   /** A sentence for the alert region; '' for none. */
   problem: string;
-  /** Where the version is that does not have this problem. */
+  /** A link to the earlier version of the page, offered along with this problem. */
   earlierVersion: { problem: string; address: string };
   /** A short confirmation; '' for none. */
   notice: string;
@@ -237,11 +238,11 @@ export interface State extends RunState {
   isOpening: boolean;
   /** Whether the user prefers reduced motion. */
   reducedMotion: boolean;
-  /** Whether the page is for a picture (`?still`): the cluster is drawn only while the run is paused. */
+  /** Whether the page is set up for screenshots (`?still`): the cluster is drawn only while the run is paused. */
   still: boolean;
 }
 
-/** A part of the page. It draws the state; what it keeps itself can be drawn again from it. */
+/** A part of the page. It draws the state, and holds nothing that it cannot redraw from the state. */
 export interface Part {
   update(state: State): void;
 }

@@ -1,7 +1,8 @@
-//! A small application that uses the recorder, for each supported version of OpenRaft. `xtask/src/test/versions.rs` writes its manifests.
+//! A small application that uses the recorder, for each supported version of OpenRaft. `xtask/src/test/versions.rs`
+//! writes its manifests.
 //!
-//! Three nodes run in one process. The leader's state machine hangs, then a follower's flushes do, and at last the leader's disk is full.
-//! `shardscope incident` must tell exactly that.
+//! Three nodes run in one process. The leader's state machine hangs, then a follower's flushes hang, and finally the
+//! leader's disk fills up. `shardscope incident` must report exactly that.
 
 #![cfg(test)]
 
@@ -41,7 +42,7 @@ impl Link {
     }
 }
 
-/// Writes for a while, at whichever node leads.
+/// Writes to whichever node is the leader, for `ms` milliseconds.
 async fn write(nodes: &[(Raft, Recorder)], ms: u64) {
     let writes = async {
         loop {
@@ -88,7 +89,7 @@ async fn the_recordings_tell_what_happened() {
         .await
         .unwrap();
     write(&nodes, 2_500).await;
-    // By now, it needs a snapshot.
+    // By now, n2 needs a snapshot to catch up.
     connect(2);
     write(&nodes, 1_500).await;
     for (node, trouble) in [(0, Trouble::StuckApply), (1, Trouble::StuckFlush)] {

@@ -1,4 +1,4 @@
-//! What the stores of all versions share: their data in memory, and their troubles.
+//! What the stores of all versions share: their in-memory data, and the injected faults.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -45,7 +45,7 @@ impl Store {
         self.data().has_installed
     }
 
-    /// Waits while it has this trouble.
+    /// Waits for as long as this fault is active.
     pub async fn pass(&self, trouble: Trouble) {
         while self.data().trouble == Some(trouble) {
             tokio::time::sleep(Duration::from_millis(5)).await;
@@ -56,7 +56,7 @@ impl Store {
         self.data().log.range(range).map(|(_, entry)| entry.clone()).collect()
     }
 
-    /// The last entry that was purged, and the last one of all.
+    /// The ids of the last purged entry and of the last entry.
     pub fn bounds(&self) -> (Option<LogId>, Option<LogId>) {
         let data = self.data();
         (data.purged, data.log.last_key_value().map(|(_, entry)| entry.log_id).or(data.purged))

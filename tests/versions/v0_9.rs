@@ -1,4 +1,4 @@
-//! The application on OpenRaft 0.9, with either trait for stores.
+//! The application on OpenRaft 0.9, with either storage API.
 
 use std::io::Cursor;
 use std::ops::RangeBounds;

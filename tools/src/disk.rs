@@ -5,7 +5,8 @@ use std::path::Path;
 /// The file systems that keep their files in memory.
 const IN_MEMORY: [&str; 2] = ["tmpfs", "ramfs"];
 
-/// Checks that `folder` is on a disk. `mounts` is the content of `/proc/mounts`; it is empty on other systems than Linux.
+/// Checks that `folder` is on a disk. `mounts` is the content of `/proc/mounts`; it is empty on systems other than
+/// Linux.
 ///
 /// # Errors
 /// If the folder is in memory.

@@ -1,4 +1,4 @@
-//! The program `replay`, as people and other programs call it.
+//! Tests the command line of the program `replay`.
 
 use std::io;
 use std::process::{Command, Stdio};
@@ -23,7 +23,7 @@ fn run(file: &[u8], options: &[&str]) -> (Option<i32>, String, String) {
     (output.status.code(), text(output.stdout), text(output.stderr))
 }
 
-/// Given a script as PowerShell saves it, then the program runs it and says what happened.
+/// Given a script as PowerShell saves it, the program runs it and reports what happened.
 #[test]
 fn a_script_runs_from_a_file() {
     let script = "\u{feff}Phase 1\r\nCrash the leader\r\nWait 3s\r\nrestart n1\r\n";
@@ -56,7 +56,7 @@ fn a_mistake_in_a_script_is_named_with_its_line() {
     }
 }
 
-/// Given a pipe whose reader has left, as after `… | head`, then the program ends without a message.
+/// Given a pipe whose reader has exited, as after `… | head`, the program exits without a message.
 #[test]
 fn a_closed_pipe_ends_the_program_quietly() {
     let (_folder, mut command) = replay(b"phase 1");
@@ -68,7 +68,7 @@ fn a_closed_pipe_ends_the_program_quietly() {
     assert_eq!(String::from_utf8_lossy(&output.stderr), "");
 }
 
-/// Under any of its names.
+/// An input is protected under any of its names, such as another relative path or a hard link.
 #[test]
 fn no_output_replaces_an_input() {
     let (folder, _) = replay(b"phase 1");

@@ -1,14 +1,14 @@
-// The actions for each kind of selection; tools.js shows them as buttons. Only the most common reasons against an action are checked here:
-// the engine refuses everything that is impossible.
+// The actions for each kind of selection; tools.js shows them as buttons. Only the most common reasons to disable an
+// action are checked here: the engine refuses any impossible command.
 
 import { isOwnApplication } from '../engine/embedded.js';
 import { shardOf } from '../selection.js';
 
 /** @import { Command, Link, Node, Replica, Selection, Shard, View } from '../types.d.ts' */
 
-/** The numbers of what is selected: 0 for what is not. A link goes from `node` to the node `id`. */
+/** The ids of the selection; 0 for those that do not apply. A link goes from `node` to the node `id`. */
 /** @typedef {{ id: number, node: number, shard: number, key: number }} Target */
-/** What the view knows about it. */
+/** What the view knows about the selection. */
 /** @typedef {{ view: View, node?: Node, replica?: Replica, shard?: Shard, link?: Link }} Facts */
 /**
  * A button. It is disabled if there is an obstacle.
@@ -19,7 +19,7 @@ import { shardOf } from '../selection.js';
  *   obstacle?: (facts: Facts, target: Target) => string | false | undefined,
  * ]} Button
  */
-/** A button, or two of which the second ends what the first began. */
+/** A button, or a toggle: a pair of buttons of which the second undoes the first. */
 /** @typedef {Button | { isOn: (facts: Facts) => boolean | undefined, begin: Button, end: Button }} Action */
 
 const VOTING = ['leader', 'follower', 'candidate'];
@@ -27,9 +27,9 @@ const VOTING = ['leader', 'follower', 'candidate'];
 const DELAY_NS = 20e6;
 /** How long a flush takes on a slow disk, and on a normal one. */
 const [SLOW_FLUSH_NS, FLUSH_NS] = [20e6, 200e3];
-/** How far a clock is set ahead: a good part of an election timeout. */
+/** How far a clock is set ahead: a sizeable fraction of an election timeout. */
 const CLOCK_AHEAD_NS = 300e6;
-/** All messages of a link: of every shard and every kind. */
+/** Matches all messages on a link, whatever their shard or kind. */
 const ALL = { shard: null, kind: null };
 
 /**
@@ -161,7 +161,7 @@ const ACTIONS = {
         ({ node }) => ({ type: 'reconnect', node, to: 'clients' }),
       ],
     ),
-    // An application of one's own has no placement.
+    // A user's application has no placement.
     ...(isOwnApplication()
       ? []
       : [
@@ -345,7 +345,7 @@ const ACTIONS = {
 };
 
 /**
- * The buttons for a selection, as they are now; none if it no longer exists. Their ids stay the same when labels change.
+ * The current buttons for a selection; none if it no longer exists. A button keeps its id when its label changes.
  * @param {View} view
  * @param {Selection} selection
  */

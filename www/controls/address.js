@@ -1,5 +1,5 @@
-// The address of the page: which run it asks for, and which one it shows. It has the seed, and a scenario or a link to a moment, as long as the
-// page shows that. Everything else in it stays as it is.
+// Opens the run that the page's URL asks for, and keeps the URL in sync with the run on screen. The URL holds the seed,
+// and a scenario or a link to a moment for as long as the page shows it. Other parameters are left alone.
 
 import { SPEEDS } from '../engine/pacing.js';
 import { sentenceOf } from '../format.js';
@@ -11,7 +11,7 @@ import { engineOf, offerVersion } from './versions.js';
 /** @import { Store } from '../state.js' */
 /** @import { Selection, State } from '../types.d.ts' */
 
-/** The parameters that choose how this page looks in another one. */
+/** The parameters that control how this page looks when it is embedded. */
 const ONLY_EMBEDDED = ['embed', 'theme', 'still'];
 
 /** The default seed. */
@@ -30,13 +30,13 @@ export class Address {
     /** Settles when the last link is open. */
     let last = Promise.resolve();
     addEventListener('hashchange', ({ newURL }) => {
-      // The address itself may have been corrected since the event.
+      // Uses the event's URL, because the address bar may have been rewritten since.
       last = last.then(() => this.#follow(new URL(newURL)));
     });
   }
 
   /**
-   * Opens the run and the moment that the fragment of an address names, if it names any.
+   * Opens the run and the moment named in a URL's fragment, if any.
    * @param {{ hash: string, search: string }} address
    * @throws {Error} with a sentence, if it cannot be opened; nothing has changed then
    */
@@ -65,7 +65,7 @@ export class Address {
   }
 
   /**
-   * Shows a link to this moment, until the page shows another one.
+   * Puts a link to this moment in the address bar, until the page moves to another moment.
    * @returns {Promise<string>} the link
    */
   async showNow() {
@@ -75,14 +75,14 @@ export class Address {
   }
 
   /**
-   * A link to this moment. It has a recording only if somebody has changed the run since its start.
+   * A link to this moment. It includes a recording only if the user has changed the run since it started.
    * @param {string[]} [without] the parameters of this page that it does not have
    */
   async linkToNow(without = ONLY_EMBEDDED) {
     const { state } = this.store;
     const query = state.startOptions ? 'recordingOfChanges' : 'recording';
     const recording = await this.session.query(query);
-    // The answer comes after those to earlier actions, such as a step.
+    // The engine answers in order, so the state already reflects earlier actions, such as a step.
     const { view, selection, versions } = state;
     const search = new URLSearchParams(location.search);
     for (const name of without) search.delete(name);
@@ -115,7 +115,7 @@ export class Address {
     try {
       history.replaceState(null, '', location.pathname + shown);
     } catch {
-      // Some browsers refuse this for a page from the disk, or in a frame.
+      // Some browsers refuse this for a local file, or in a frame.
     }
   }
 
@@ -136,7 +136,7 @@ function nameOf({ kind, id, node }) {
 }
 
 /**
- * Query and fragment that start this run again. A run from a file, a script or a replay has only its seed there.
+ * The query and fragment that reproduce this run. For a run from a file, a script or a replay, they hold only the seed.
  * @param {State} state
  * @param {string} search the query so far
  */
@@ -156,7 +156,7 @@ function addressOf({ view, startOptions, chosenSpeed }, search) {
   if (!isInQuery) query.delete('scenario');
   const isFile = script.startsWith('?');
   correct('script', isFile ? script.slice(1) : '');
-  // What is right stays as it was written.
+  // If no parameter changed, keep the query as the user wrote it.
   const isRight = String(query) === String(new URLSearchParams(search));
   const corrected = isRight ? search : query.size > 0 ? `?${query}` : '';
   if (script && !isFile) return `${corrected}#script=${script}`;

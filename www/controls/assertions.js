@@ -6,11 +6,13 @@ import { html, render } from '../vendor/lit-html.js';
 /** @import { Session } from '../session.js' */
 /** @import { Operation, TestAssertions } from '../types.d.ts' */
 
-/** The operations of this last part of the run can be chosen. */
+/** The user can choose among the operations of this final part of the run. */
 const SPAN_NS = 1e9;
-/** Operations are listed in this order: a bug is found in those that failed. */
+/**
+ * Operations are listed in this order, because the failed ones are the most likely to show a bug.
+ */
 const STATUSES = ['failed', 'unknown', 'done', 'waiting'];
-/** The first choice of the longest outage. */
+/** The default limit for the longest outage. */
 const OUTAGE_MS = 1000;
 
 /**
@@ -18,7 +20,10 @@ const OUTAGE_MS = 1000;
  * @returns {() => Promise<TestAssertions>} the assertions as chosen now
  */
 export function wireAssertions(session) {
-  /** What the user has changed since the Share sheet was opened. All else follows the run. */
+  /**
+   * The user's changes since the Share sheet was opened. All other assertions are derived from
+   * the run.
+   */
   /** @type {Partial<TestAssertions>} */
   let changes = {};
   const choose = async () => ({ ...(await session.query('testAssertions')), ...changes });

@@ -1,4 +1,5 @@
-// Goes from one caption of the run to the next one and back, with the scene. After the newest one, the run plays on until there is another.
+// Steps forward and back through the run's captions, and moves the scene along. Stepping past the newest caption plays
+// the run until the next one appears.
 
 import { byId } from '../dom.js';
 import { captionsOf, ENDING, isStop, momentOf } from '../view/headline.js';
@@ -16,13 +17,13 @@ export class CaptionSteps {
   constructor(store, session) {
     this.store = store;
     this.session = session;
-    /** While the run plays to the next caption: the newest one before, whether it has begun to play, and what to call at the end. */
+    /** Set while playing to the next caption: the caption it started from, whether playback began, and a callback. */
     /** @type {{ from: string, hasBegun: boolean, end(next?: Caption): void } | null} */
     this.playing = null;
     /** Settles when the last move is complete. */
     /** @type {Promise<unknown>} */
     this.lastMove = Promise.resolve();
-    /** Counts cancellations. Each one drops the moves that still wait. */
+    /** Counts cancellations. Each one drops the queued moves. */
     this.cancellations = 0;
   }
 
@@ -39,7 +40,7 @@ export class CaptionSteps {
     };
     const lastMove = this.lastMove.then(move, move);
     this.lastMove = lastMove;
-    // The run can pass the caption and go back to it, so the headline is final only in the frame after the move.
+    // The run can overshoot the caption and seek back, so the headline is final only in the frame after the move.
     const headline = byId('headline');
     headline.setAttribute('aria-busy', 'true');
     const settle = () => this.lastMove === lastMove && headline.removeAttribute('aria-busy');
@@ -52,7 +53,7 @@ export class CaptionSteps {
   #move(by) {
     const { captions, index } = seenCaptions(this.store.state);
     const nowNs = this.store.state.view?.timeNs ?? 0;
-    // What is said about a fault can return after other captions, which then lie in the past.
+    // A caption about a fault can reappear after later captions. Skip those that lie in the past.
     const isAhead = (/** @type {Caption} */ other) => momentOf(other, captions) >= nowNs;
     const next = by < 0 ? captions[index - 1] : captions.slice(index + 1).find(isAhead);
     if (next) return this.show(next.id);
@@ -70,12 +71,13 @@ export class CaptionSteps {
     const caption = captions.find((other) => other.id === id);
     if (!caption) return;
     const { runId, headNs, phaseEndNs } = store.state;
-    // What the last caption says may be visible only some time after its event, unless it is a step in the middle of a phase.
+    // The effect that the last caption describes may appear only some time after its event, so go to the end of the
+    // run, unless the caption is a step in the middle of a phase.
     const isStep = caption.phase > 0 ? phaseEndNs[caption.phase] === undefined : isStop(caption);
     const goesToHead = caption === captions.at(-1) && !isStep;
     await session.seek(Math.max(momentOf(caption, captions), goesToHead ? headNs : 0), true);
     if (store.state.runId !== runId) return;
-    // Others may have the same time.
+    // Other captions may have the same timestamp, so select this one explicitly.
     const newestId = captionsOf(store.state).at(-1)?.id ?? '';
     if (id !== newestId) store.set({ caption: { id, newestId } });
   }
@@ -92,11 +94,11 @@ export class CaptionSteps {
       this.playing = { from: seen.at(-1)?.id ?? '', hasBegun: false, end };
     });
     await (isStory ? session.nextPhase() : session.play());
-    // If the run does not play by now, it never will.
+    // If playback has not started by now, it never will.
     if (this.playing) this.playing.hasBegun = true;
     store.changed();
     const next = await reached;
-    // The run may have played on a little, and several captions may be new.
+    // The run may have overshot, and added several captions.
     if (next) await session.seek(momentOf(next, store.state.seenCaptions), true);
   }
 

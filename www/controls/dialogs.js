@@ -69,7 +69,7 @@ export class Dialogs {
     else this.store.set({ problem: dialogs === null ? ONLY_SIMULATED : NOT_LOADED });
   }
 
-  /** Loads the details once. Returns `undefined` if that fails; the next call then tries again. */
+  /** Loads details.js once. Returns `undefined` if that fails; the next call then tries again. */
   load() {
     this.loaded ??= this.#createDetails().catch(() => {
       this.loaded = null;
@@ -84,7 +84,7 @@ export class Dialogs {
     const { story, parts, dialogs } = createDetails(store, session, address, captions);
     this.loop.scene.push(...story);
     this.loop.panels.push(...parts);
-    // Draws what the user has opened meanwhile.
+    // Draws whatever the user opened during loading.
     this.store.set({});
     return dialogs;
   }

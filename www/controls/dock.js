@@ -19,7 +19,7 @@ const TABS = [
   'report',
   'script',
 ];
-/** Tabs that show time, and need more room for it. */
+/** Tabs with a time axis, which need more room. */
 const ROOMY = new Set(['messages', 'clients', 'futures', 'compare', 'report']);
 const KEY = 'shardscope-everything';
 /** Whether the user has seen the end of the story. */
@@ -95,7 +95,8 @@ export function wireDock(store, embedded, startsOpen) {
         // "Show everything" puts the events beside the log.
         panel.hidden = name !== tab && !(isDetailed && tab === 'log' && name === 'events');
       });
-      // After the panels have been drawn, but in the same frame: a later scroll would undo one by the user.
+      // Scroll after the panels are drawn, but in the same frame: a later scroll would undo the user's own
+      // scrolling.
       if (isJustOpened) queueMicrotask(() => dock.scrollIntoView({ block: 'nearest' }));
       isJustOpened = false;
     },

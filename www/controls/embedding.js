@@ -1,4 +1,4 @@
-// Embed, in the Share sheet: a frame with this moment as a snippet to copy, and the same frame as it will look.
+// The Embed section of the Share sheet: an iframe snippet for this moment, and a preview of that iframe.
 
 import { copy } from '../clipboard.js';
 import { byId, fieldOf } from '../dom.js';
@@ -18,7 +18,7 @@ export function wireEmbedding(store, address) {
   const section = /** @type {HTMLDetailsElement} */ (byId('embed'));
   const content = /** @type {HTMLElement} */ (section.lastElementChild);
   section.addEventListener('toggle', async () => {
-    // A closed section has no frame, which would run on.
+    // Closing the section removes the iframe, which would otherwise keep running.
     render(section.open ? drawSnippet(store, await frameOf(address)) : nothing, content);
   });
   byId('share-dialog').addEventListener('toggle', () => {
@@ -34,7 +34,7 @@ async function frameOf(address) {
   frame.src = link.href;
   frame.width = '100%';
   frame.height = HEIGHT;
-  // There is no other attribute for this, and the content policy of many pages forbids a style.
+  // No other attribute removes the border, and the Content Security Policy of many pages forbids inline styles.
   frame.setAttribute('frameborder', '0');
   frame.allow = 'fullscreen';
   frame.title = 'ShardScope';

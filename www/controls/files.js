@@ -23,7 +23,7 @@ const EXTENSIONS = {
   mermaid: 'mmd',
 };
 
-/** Safari reads a file only after the click, and asks the user before. */
+/** Safari asks the user first and reads the file only then, so the URL must outlive the click. */
 const REVOKE_MS = 60_000;
 
 /**

@@ -36,13 +36,13 @@ class Frame {
     this.session = session;
     this.address = address;
     this.link = '';
-    /** The moment that the link leads to. */
+    /** The moment that the link points to. */
     this.linked = '';
     this.root = document.createElement('nav');
     this.root.className = 'whole';
     this.root.setAttribute('aria-label', 'Whole page');
     document.body.append(this.root);
-    // The heading of the whole page is hidden here.
+    // The page's own heading is hidden in a frame, so the headline takes its role.
     const headline = byId('headline');
     headline.role = 'heading';
     headline.ariaLevel = '1';

@@ -1,8 +1,11 @@
-// The button for full screen, in lecture view and in frames.
+// The full-screen button, in lecture view and in frames.
 
 import { html, nothing } from '../vendor/lit-html.js';
 
-/** Draws the button as it is now; draw it again after the event `fullscreenchange`. A page can forbid it to its frames. */
+/**
+ * Draws the button in its current state; call it again on `fullscreenchange`. A parent page can deny its frames full
+ * screen.
+ */
 export function drawFullScreenButton() {
   if (!document.fullscreenEnabled) return nothing;
   const isFull = document.fullscreenElement !== null;

@@ -11,10 +11,10 @@ import { OwnGallery } from './own-gallery.js';
 /** @import { Store } from '../state.js' */
 /** @import { Scenario } from '../types.d.ts' */
 
-/** How the fragment of an address with a scenario begins. */
+/** The prefix of a URL fragment that names a scenario. */
 const PREFIX = '#scenario=';
 
-/** The way back from a scenario. */
+/** The card that leads from a scenario back to the default run. */
 /** @type {Scenario} */
 const FOUR_PHASES = {
   name: '',

@@ -4,11 +4,14 @@ import { buttonById, byId } from '../dom.js';
 
 /** @import { Session } from '../session.js' */
 
-/** Weight of the distance across the direction of an arrow key: an element straight ahead comes before one that is nearer. */
+/**
+ * The weight of the distance perpendicular to an arrow key's direction: an element straight ahead wins over a nearer
+ * one to the side.
+ */
 const ACROSS_WEIGHT = 6;
 /** Elements that handle keys themselves. */
 const OWN_KEYS = 'input, textarea, select, [contenteditable]';
-/** While one of these is open, keys do nothing behind it. */
+/** Shortcuts are disabled while one of these is open. */
 const DIALOGS = 'dialog[open], :popover-open';
 
 function scrolls() {
@@ -51,7 +54,7 @@ export function wireKeyboard(session, { captions, tools, dock, dialogs, lecture,
     Escape: leave,
   };
   for (const phase of [1, 2, 3, 4]) actions[phase] = () => session.runToPhase(phase);
-  /** Whether the action of the last key is still under way. */
+  /** Whether the last key's action is still in progress. */
   let isActing = false;
   document.addEventListener('keydown', async (event) => {
     const { target, key } = event;
@@ -67,17 +70,17 @@ export function wireKeyboard(session, { captions, tools, dock, dialogs, lecture,
     if (key.startsWith('Arrow') && target.closest('.scroll, [role="toolbar"], [role="tablist"]'))
       return;
     if (key.startsWith('Page') && target.closest('#dock .scroll')) return;
-    // A page that is higher than the window scrolls with these keys.
+    // If the page is taller than the window, these keys scroll it.
     const { isLecture } = session.store.state;
     if (/^(Arrow|Page)(Up|Down)$/.test(key) && !isLecture && scrolls()) return;
     if (key === ' ' && target.closest('button, summary, [role="button"]')) return;
     if (key.length === 1 && key !== ' ' && !lettersOn.checked) return;
-    // The browser closes a sheet with Escape, unless the page takes the key.
+    // The browser closes a sheet on Escape, unless the page handles the key.
     if (key === 'Escape' && document.querySelector(':popover-open')) return;
     const action = actions[key.length === 1 ? key.toLowerCase() : key];
     if (!action) return;
     event.preventDefault();
-    // A held arrow does not run ahead of the page. Other keys act once.
+    // A held arrow key repeats only as fast as the page can follow. Other keys do not repeat.
     if (event.repeat && (isActing || !key.startsWith('Arrow'))) return;
     isActing = true;
     await action();
@@ -94,7 +97,7 @@ export function wireRoving(scene) {
     /** @type {SVGGElement[]} */ ([...scene.querySelectorAll('svg [role="button"]')]).filter(
       (element) => element.checkVisibility(),
     );
-  /** The element that Tab leads to. */
+  /** The element that Tab focuses. */
   /** @type {Element | null} */
   let tabStop = null;
   const setTabStop = (/** @type {Element} */ element) => {
@@ -142,7 +145,7 @@ function nearest(from, all, key, isPlaying) {
   const here = middle(from);
   const dx = key === 'ArrowLeft' ? -1 : key === 'ArrowRight' ? 1 : 0;
   const dy = key === 'ArrowUp' ? -1 : key === 'ArrowDown' ? 1 : 0;
-  // Messages lie between the nodes, and some cross a column: up and down stay among the replicas.
+  // Messages lie between the nodes, and some cross a column. Up and down skip them, to stay among the replicas.
   const isMessage = (/** @type {Element} */ element) => element.classList.contains('dot');
   const takesMessages = !isPlaying && (dx !== 0 || isMessage(from));
   let best;

@@ -1,4 +1,4 @@
-// Lecture view: only the sentence, the one button, the cluster and playback, in large type. Frames always look like this.
+// Lecture view: only the headline, the main button, the cluster and playback, in large type. Frames always use it.
 
 import { buttonById, byId, setAttribute } from '../dom.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
@@ -35,7 +35,7 @@ export function wireLecture(store) {
     /** @param {State} state */
     update({ isLecture }) {
       document.body.classList.toggle('lecture', isLecture);
-      // The heading of the page is hidden then.
+      // The page's own heading is hidden in lecture view, so the headline takes its role.
       setAttribute(headline, 'role', isLecture ? 'heading' : null);
       setAttribute(headline, 'aria-level', isLecture ? 1 : null);
     },

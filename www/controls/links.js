@@ -4,18 +4,18 @@
 
 /** @import { SeekTarget } from '../types.d.ts' */
 
-/** The longest link that is read. A recording of commands stays far below. */
+/** The maximum length of a link. A recording of commands is far shorter. */
 const HASH_MAX = 200_000;
 /** The longest recording that the engine reads. A short link may inflate to more. */
 const RECORDING_MAX = 16 << 20;
-/** A fragment that begins otherwise begins with a recording. */
+/** Any fragment that does not match this begins with a recording. */
 const WITHOUT_RECORDING = /^#(phases&|(scenario|script|steps|at)=.)/;
-/** The units of a moment, in nanoseconds. Without one, it is in seconds. */
+/** The time units of a link, in nanoseconds. The default is seconds. */
 const UNITS = { '': 1e9, s: 1e9, ms: 1e6 };
 
 /**
- * What an address asks for. `scenario` is '' for the four phases. `script` is a packed script, and `file` the address of one. `on` names the
- * selection.
+ * Parses a URL. `scenario` is '' for the four phases. `script` is a packed script, and `file` the URL of a script. `on`
+ * names the selection.
  * @param {{ hash: string, search: string }} address
  */
 export function readAddress({ hash, search }) {

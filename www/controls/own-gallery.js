@@ -21,7 +21,10 @@ export class OwnGallery {
     this.session = session;
     this.dialog = dialog;
     this.redraw = redraw;
-    /** What was deleted last while the gallery is open, and where it was. */
+    /**
+     * The scenario that was last deleted since the gallery was opened, and its
+     * position, for Undo.
+     */
     /** @type {{ scenario: OwnScenario, at: number } | null} */
     this.deleted = null;
     dialog.addEventListener('close', () => {
@@ -29,7 +32,7 @@ export class OwnGallery {
     });
   }
 
-  /** The group of these scenarios; nothing if there are none. */
+  /** Draws the gallery's group of user scenarios, if there are any. */
   async draw() {
     const scenarios = ownScenarios();
     const hashes = await Promise.all(scenarios.map(({ script }) => scriptHash(script)));
@@ -92,7 +95,7 @@ export class OwnGallery {
 }
 
 /**
- * What the script says first; '' if it says nothing.
+ * The script's first caption; '' if it has none.
  * @param {string} script
  */
 function firstCaption(script) {

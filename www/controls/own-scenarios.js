@@ -1,7 +1,7 @@
 // The user's own scenarios: scripts with a title, in this browser's local storage. All tabs share them.
 
 const KEY = 'shardscope-scenarios';
-/** Nobody finds one among more. */
+/** A longer list would be too hard to browse. */
 const SCENARIOS_MAX = 100;
 
 /** @typedef {{ title: string, script: string }} OwnScenario */

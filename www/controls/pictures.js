@@ -3,8 +3,8 @@
 import { createSvg } from '../dom.js';
 
 /**
- * What SVG draws with, apart from colours: its presentation attributes, without those for interaction and for elements that the page does not
- * use.
+ * The SVG presentation attributes to copy. Colours are handled separately; attributes for interaction, or for elements
+ * that the page does not use, are left out.
  */
 const ATTRIBUTES = [
   'clip-path',
@@ -35,13 +35,13 @@ const ATTRIBUTES = [
   'visibility',
   'word-spacing',
 ];
-/** The colours that SVG draws with, each with the attribute of its opacity. */
+/** The SVG colour attributes, each with its opacity attribute. */
 const COLOURS = { fill: 'fill-opacity', stroke: 'stroke-opacity', 'stop-color': 'stop-opacity' };
 /** Attributes that mean something only on the page. */
 const ONLY_ON_PAGE = /^(aria-.*|data-.*|class|role|style|tabindex)$/;
 /** Free space around a picture, in pixels of the page. */
 const MARGIN = 16;
-/** Pixels of a PNG for each pixel of the page: sharp on paper and on a projector. */
+/** PNG pixels per page pixel: enough to look sharp on paper and on a projector. */
 const SCALE = 2;
 
 /**
@@ -58,7 +58,7 @@ export async function pictureOf(what, format) {
 }
 
 /**
- * The visible part of a drawing as text, with its styles.
+ * Serializes the visible part of a drawing, with its styles.
  * @param {SVGSVGElement} drawing
  */
 function standalone(drawing) {
@@ -77,9 +77,9 @@ function standalone(drawing) {
   picture.append(paper, copy);
   const text = new XMLSerializer()
     .serializeToString(picture)
-    // lit-html marks its places with comments.
+    // lit-html uses comments as markers.
     .replaceAll(/<!--.*?-->/gs, '')
-    // Some programs do not read references in quotes.
+    // Some programs cannot parse quoted `url()` references.
     .replaceAll(/url\(&quot;(.*?)&quot;\)/g, 'url($1)');
   return { text, width, height };
 }
@@ -87,7 +87,7 @@ function standalone(drawing) {
 /** @typedef {Record<string, string>} Attributes */
 
 /**
- * Gives the copy of an element, and all copies in it, the look of the originals.
+ * Copies the computed styles of an element and its descendants to their clones.
  * @param {Element} original
  * @param {Element} copy
  * @param {Attributes} initial those of the whole drawing
@@ -99,20 +99,20 @@ function copyLook(original, copy, initial, inherited) {
     if (ONLY_ON_PAGE.test(name)) copy.removeAttribute(name);
   }
   for (const [name, value] of Object.entries(attributes)) {
-    // Some attributes are inherited and others are not: what equals both need not be repeated.
+    // Only some attributes are inherited, so omit a value only if it equals both the initial and the inherited one.
     if (value !== initial[name] || value !== inherited[name]) copy.setAttribute(name, value);
   }
   const copies = [...copy.children];
   [...original.children].forEach((child, i) => {
     const its = copies[i];
-    // An invitation to press something is for the page.
+    // Prompts to click something make no sense in a picture.
     if (getComputedStyle(child).display === 'none' || child.matches('.invitation')) its?.remove();
     else if (its && child.tagName !== 'title') copyLook(child, its, initial, attributes);
   });
 }
 
 /**
- * The look of an element as attributes that any program for SVG reads.
+ * An element's computed style, as attributes that any SVG program understands.
  * @param {Element} element
  */
 function attributesOf(element) {
@@ -121,13 +121,13 @@ function attributesOf(element) {
   const attributes = {};
   for (const name of ATTRIBUTES) {
     const value = style.getPropertyValue(name);
-    // An attribute `transform` of the original stays, where a browser does not compute it.
+    // Keep the original `transform` attribute if the browser does not include it in the computed style.
     if (value && !(name === 'transform' && value === 'none')) attributes[name] = value;
   }
   // Other programs only know the weights 100, 200 and so on.
   attributes['font-weight'] = String(100 * Math.round(Number(style.fontWeight) / 100));
   if (style.vectorEffect === 'non-scaling-stroke') {
-    // Its stroke would not grow with the picture.
+    // A non-scaling stroke would not grow with the picture, so convert it to an ordinary one.
     const { a = 1, b = 0 } = /** @type {SVGGraphicsElement} */ (element).getCTM() ?? {};
     for (const name of ['stroke-width', 'stroke-dasharray'])
       attributes[name] = (attributes[name] ?? '').replaceAll(/[\d.]+(px)?/g, (length) =>
@@ -146,7 +146,8 @@ function attributesOf(element) {
 const plainColours = new Map();
 
 /**
- * A colour as every program for SVG reads it: few know the `oklab()` that browsers compute for mixed colours.
+ * Converts a colour to a form that every SVG program understands: few support the `oklab()` that browsers compute for
+ * mixed colours.
  * @param {string} value a computed colour, `none`, or a reference to a gradient or pattern
  */
 function plain(value) {

@@ -1,4 +1,4 @@
-// The buttons of the story and of playback, the timeline's slider, and the choice of speed.
+// The story and playback buttons, the timeline's slider, and the speed selector.
 
 import { buttonById, byId } from '../dom.js';
 import { SPEEDS } from '../engine/pacing.js';
@@ -8,7 +8,7 @@ import { nextAction } from '../view/story.js';
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
 
-/** By how many steps a key moves the slider. */
+/** How many steps each key moves the slider. */
 const KEY_STEPS = {
   ArrowLeft: -1,
   ArrowDown: -1,
@@ -36,7 +36,7 @@ export function wirePlayback(store, session, dialogs) {
     if (scenario !== undefined) return dialogs.openGallery();
     const { view, isRunningScript } = store.state;
     if (!view?.phase.running) return command ? session.submitAndShow(command) : session.nextPhase();
-    // The running phase goes on. The command may complete it at once, and then no other phase must start.
+    // Continue the running phase. The command may complete it at once, and the next phase must not start then.
     if (command) await session.submit(command);
     return isRunningScript ? session.play() : session.runToPhase(view.phase.running);
   });
@@ -49,8 +49,8 @@ export function wirePlayback(store, session, dialogs) {
   buttonById('reset').addEventListener('click', () => session.restart());
   const cursor = /** @type {HTMLInputElement} */ (byId('cursor'));
   cursor.addEventListener('input', () => session.seek(Number(cursor.value)));
-  // The browser's own steps are too small, and end with the visible part of the timeline. Here, an arrow key moves by a hundredth of that
-  // part, and Home and End go to the ends of the run.
+  // The browser's own steps are too small, and stop at the edges of the visible timeline. Here, an arrow key moves by 1
+  // % of the visible span, and Home and End go to the ends of the run.
   cursor.addEventListener('keydown', (event) => {
     const { state } = store;
     const now = state.view?.timeNs ?? 0;

@@ -1,15 +1,15 @@
-// The page's policy for requests. The one in index.html must allow every host that an address can name. This one is added to it at the start, and
-// allows only what this address names.
+// Restricts the page's requests. The Content Security Policy in index.html must allow any host that a link can name. A
+// second policy is added at start-up, and allows only what the current link names.
 
 /**
- * From now on, the page can only make requests to its own host, and to this address.
+ * Restricts all later requests to the page's own origin and this URL.
  * @param {string} address '' for none
  */
 export function limitRequests(address) {
   let asked = '';
   if (address && URL.canParse(address, document.baseURI)) {
     const { origin, pathname } = new URL(address, document.baseURI);
-    // These two would end the address in a policy.
+    // These two characters would end the URL within a policy.
     asked = (origin + pathname).replaceAll(';', '%3B').replaceAll(',', '%2C');
   }
   const policy = document.createElement('meta');

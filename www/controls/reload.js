@@ -1,4 +1,5 @@
-// Keeps the run and the text of the tab Script while the page is loaded again. Both are in the session storage, which each tab has for itself.
+// Preserves the run and the text of the Script tab across a reload. Both go to session storage, which is separate for
+// each browser tab.
 
 import { byId } from '../dom.js';
 
@@ -10,7 +11,7 @@ const RUN = 'shardscope-run';
 const SCRIPT = 'shardscope-script';
 
 /**
- * What is kept of a run.
+ * The stored state of a run.
  * @typedef {{
  *   address: string,
  *   saved: string,
@@ -53,7 +54,7 @@ export class Reload {
     if (kept.address !== location.href) return false;
     await this.session.reopen(kept.saved, kept.steps, kept.startOptions);
     const { runId, view } = this.store.state;
-    // It is kept again, although nobody has done anything yet.
+    // Keep the restored run on the next reload too, even if the user does nothing.
     this.first = { runId, moment: '' };
     if (view?.steps === kept.steps && view.digest !== kept.digest)
       this.store.set({
@@ -65,7 +66,7 @@ export class Reload {
   /** @param {State} state */
   update({ runId, view, playing, commandCount, branches, isOpening, panic }) {
     if (!view || isOpening || panic) return;
-    // While the run plays, only commands matter: the engine can repeat everything else.
+    // While the run plays, save only after commands: the engine can replay everything else.
     const place = playing ? '' : ` ${view.steps} ${branches.map(({ id, name }) => id + name)}`;
     const moment = `${runId} ${commandCount}${place}`;
     if (runId !== this.first.runId) this.first = { runId, moment };
@@ -80,7 +81,7 @@ export class Reload {
     this.saved = { runId, text: await this.session.query('save').catch(() => '') };
   }
 
-  /** Browsers do not wait for the engine when they leave a page, so it has saved the run before. */
+  /** Stores the run as last saved: a browser that is leaving the page does not wait for the engine. */
   #keep() {
     const { runId, view, panic, startOptions } = this.store.state;
     const isNew = this.first.runId === runId && this.first.moment === this.moment;
@@ -100,7 +101,7 @@ export class Reload {
 }
 
 /**
- * Removes an item from the storage, so that a run that stops the engine is opened only once.
+ * Reads an item and removes it from storage, so that a run that crashes the engine is reopened only once.
  * @param {string} key
  */
 function take(key) {

@@ -1,4 +1,4 @@
-// What one can do with a script besides running it: save it as a scenario, and share it as a link or a file.
+// Saves a script as a scenario, or shares it as a link or a file.
 
 import { copy } from '../clipboard.js';
 import { buttonById, byId } from '../dom.js';
@@ -16,7 +16,9 @@ import { scriptHash } from './script-links.js';
  */
 export function wireScriptActions(store, session) {
   const text = /** @type {HTMLTextAreaElement} */ (byId('script-text'));
-  /** The script with the options of this run that it depends on: it gives the same run everywhere. */
+  /**
+   * The script, plus the options of this run that it depends on, so that it gives the same run everywhere.
+   */
   const complete = () => session.query('completeScript', text.value);
   /** The title of the saved scenario that the next click replaces. */
   let replaced = '';

@@ -1,5 +1,5 @@
-// Scripts in addresses: `#script=…` has the text itself, deflated, and `?script=URL` names a file with it. A script is text for the engine's own
-// parser: nothing of it is run as code.
+// Scripts in URLs: `#script=…` holds the deflated text, and `?script=URL` names a file. Only the engine's own parser
+// reads a script; it is never evaluated as code.
 
 import { byId } from '../dom.js';
 import { pack, unpack } from './links.js';
@@ -7,9 +7,9 @@ import { pack, unpack } from './links.js';
 /** @import { Session } from '../session.js' */
 /** @import { SeekTarget } from '../types.d.ts' */
 
-/** The longest script that is opened, in characters. A thousand lines have room in it. */
+/** The maximum length of a script, in characters. It is enough for a thousand lines. */
 const SCRIPT_MAX = 100_000;
-/** How long another host may take to answer. */
+/** The timeout for fetching a script. */
 const FETCH_MS = 15_000;
 
 /**
@@ -21,7 +21,7 @@ export async function scriptHash(script) {
 }
 
 /**
- * Shows a script in the tab Script.
+ * Shows a script in the Script tab.
  * @param {string} script
  */
 export function showScript(script) {
@@ -30,7 +30,7 @@ export function showScript(script) {
 }
 
 /**
- * Runs a script from the start of a run, and shows it in the tab Script.
+ * Runs a script from the start of a run, and shows it in the Script tab.
  * @param {Session} session
  * @param {string} script
  * @param {string} [file] the address of its file
@@ -44,7 +44,7 @@ export async function openScript(session, script, file = '', at = null) {
 }
 
 /**
- * Opens the script of an address.
+ * Opens the script that a link contains or names.
  * @param {Session} session
  * @param {string} packed the script itself, or ''
  * @param {string} file the address of its file
@@ -60,7 +60,7 @@ export async function openLinkedScript(session, packed, file, at) {
 }
 
 /**
- * Reads a text file of this host, or of another one that allows it.
+ * Fetches a text file from this host, or from another one that allows cross-origin requests.
  * @param {string} address
  * @throws {Error} with a sentence, if that fails
  */

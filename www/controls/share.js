@@ -1,4 +1,5 @@
-// The Share sheet, which copies a link to this moment. files.js has the rest of the sheet.
+// The Share sheet, which copies a link to this moment. files.js handles the rest of the
+// sheet.
 
 import { copy } from '../clipboard.js';
 import { byId, fieldOf } from '../dom.js';
@@ -8,7 +9,7 @@ import { html, nothing, render } from '../vendor/lit-html.js';
 /** @import { Address } from './address.js' */
 /** @import { Store } from '../state.js' */
 
-/** Most browsers refuse in a frame. */
+/** Most browsers deny clipboard access in a frame. */
 const NOT_COPIED = 'The browser does not allow this page to copy';
 
 /**

@@ -1,5 +1,5 @@
-// The tools: the actions for the selection, as a toolbar beside it. A disabled button says why. A selected shard also has a slider for its
-// keys.
+// The toolbar beside the selection, with its actions. A disabled button gives the reason in its tooltip. A selected
+// shard also has a slider for its keys.
 
 import { buttonById, byId, fieldOf, setAttribute, setText } from '../dom.js';
 import { nameOf } from '../selection.js';
@@ -101,7 +101,7 @@ export class Tools {
     const { geometry } = this.scene;
     if (!geometry || root.hidden) return;
     const { x, y, below } = this.scene.toolsPosition(view, selection);
-    // Reading the size costs a layout: only when something has changed.
+    // Reading the size forces a layout, so do it only when something has changed.
     const placed = [x, y, below, root.textContent, geometry.size.width].join();
     if (placed === this.placed) return;
     this.placed = placed;

@@ -24,7 +24,7 @@ export class EngineClient {
     const { url, type } = workerAddress();
     this.worker = new Worker(url, { type: /** @type {WorkerType} */ (type) });
     this.lastId = 0;
-    /** The calls without an answer, by their numbers. */
+    /** Pending calls, by id. */
     /** @type {Map<number, { resolve: (value: any) => void, reject: (error: Error) => void }>} */
     this.pending = new Map();
     /** Script time spent on answers since loop.js last reset it, in milliseconds. */

@@ -15,10 +15,10 @@ export function workerAddress() {
   return { url: URL.createObjectURL(new Blob([script])), type: 'classic' };
 }
 
-/** The engine of an application of the user's own, which runs in the process that serves this page. */
+/** The engine source for a user's application, which runs in the process that serves this page. */
 export const OWN_APPLICATION = 'own application';
 
-/** Whether this page shows an application of the user's own. Its server and its file mark the page. */
+/** Whether this page shows a user's application. The server or the file that provides the page sets the attribute. */
 export function isOwnApplication() {
   return document.documentElement.hasAttribute('data-application') || isRecorded();
 }
@@ -28,7 +28,7 @@ export function ownSeed() {
   return document.documentElement.getAttribute('data-application') ?? '';
 }
 
-/** Whether real processes of the user have recorded what this page shows. */
+/** Whether this page shows a recording of the user's real processes. */
 export function isRecorded() {
   return document.documentElement.hasAttribute('data-recorded');
 }

@@ -1,4 +1,5 @@
-// Shows a film that is a part of the page itself, as in the file of a failed test. It replaces client.js, and needs no worker.
+// Shows a film that is embedded in the page, as in the file that a failed test writes. It replaces client.js, and needs
+// no worker.
 
 import { Film } from './film.js';
 import { answerCall, EngineHost } from './host.js';

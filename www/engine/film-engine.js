@@ -1,30 +1,30 @@
-// Stands in for the engine where a run has a film. It answers the same calls, as far as a film can. remote.js adds what a running process can
-// do. Used by module.js.
+// Stands in for the engine when a run has a film, and answers those calls that a film can answer. remote.js adds the
+// calls that need a running process. Used by module.js.
 
 /** @import { Engine, EventView, Experiment, Position, SeekTarget, StopConditions } from '../types.d.ts' */
 /** @import { Film, Frame } from './film.js' */
 
-/** Why a film cannot do more. */
+/** The error message for calls that a film cannot answer. */
 const ONLY_FILM =
   'This file only shows what happened. To change the run, start the test with SHOW and its seed.';
 
 /**
- * Where the film is shown.
+ * A position in a film.
  * @typedef {{ film: Film, at: number, timeNs: number }} Place
  */
 
 export class FilmEngine {
-  /** Why a call is refused that this engine does not have. */
+  /** The error message for calls that this engine does not support. */
   why = ONLY_FILM;
 
   /** @param {Film} film of one frame or more, except in `RemoteEngine` */
   constructor(film) {
-    /** What the page shows: a frame, and the time since then at which nothing has changed yet. */
+    /** The position on screen: a frame, and a time between it and the next frame. */
     /** @type {Place} */
     this.place = { film, at: 0, timeNs: 0 };
-    /** Whether the next target can lie before this moment. */
+    /** Whether the next target may lie in the past. */
     this.isSeeking = false;
-    /** The time that a run has reached which repeats what was shown. */
+    /** The time that a rerun has reached while it catches up with the moment on screen. */
     this.reachedNs = 0;
   }
 
@@ -148,7 +148,7 @@ export class FilmEngine {
   }
 
   /**
-   * Shows the frame of a target. Returns why it stopped there; `null` if the film ends before the target.
+   * Moves to the frame of a target. Returns why it stopped; `null` if the film ends before the target.
    * @param {SeekTarget} target
    * @param {StopConditions} stops
    * @returns {Position['stop'] | null}
@@ -175,7 +175,7 @@ export class FilmEngine {
   }
 
   /**
-   * The first moment after a frame at which a run has to stop, up to another frame.
+   * The first frame after `from`, up to `to`, that meets a stop condition.
    * @param {number} from
    * @param {number} to
    * @param {StopConditions} stops
@@ -221,7 +221,7 @@ export class FilmEngine {
     const { marks, frames } = film;
     const violation = film.view(frames.length - 1)?.safety?.violation;
     if (!violation) return { marks };
-    // The run is known up to its failure, so the timeline shows where that is.
+    // The film extends to the failure, so the timeline can mark it in advance.
     const { event } = violation;
     const [name, text] = ['violation', '✗ the test fails here'];
     const failure = { ...event, name, text, major: true, problem: violation.text };
@@ -276,7 +276,7 @@ export class FilmEngine {
   }
 
   /**
-   * Lets the run reach the moment that is shown. Returns whether it is there.
+   * Advances the run towards the moment on screen. Returns whether it has arrived.
    * @param {number} _sliceMs
    * @returns {boolean}
    */
@@ -305,7 +305,8 @@ export class FilmEngine {
 }
 
 /**
- * The frame that shows a target: the last one before it, or the first one after it if that is what the target asks for.
+ * The frame that shows a target: the last one at or before it, or, for an event or a step forward, the first one at or
+ * after it.
  * @param {Frame[]} frames
  * @param {SeekTarget} target
  * @param {Frame} now
@@ -329,7 +330,7 @@ function findFrame(frames, target, now) {
     case 'event':
       return firstWith(([, , , , event]) => event >= target.at);
     case 'steps':
-      // Forward, the next frame that is there; back, the last one before.
+      // Not every step has a frame: round up when stepping forward, and down when stepping back.
       return target.at > now[3]
         ? firstWith(([, , , steps]) => steps >= target.at)
         : firstWith(([, , , steps]) => steps > target.at) - 1;
@@ -379,7 +380,7 @@ function isThere(last, target) {
 }
 
 /**
- * The film as an engine. What it cannot do is refused with a sentence.
+ * Wraps a film as an engine. Unsupported calls throw an error that says why.
  * @param {FilmEngine} film
  * @returns {Engine & FilmEngine & { free(): void }}
  */

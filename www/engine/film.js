@@ -1,5 +1,5 @@
-// A film of a run: what the page draws at each moment. Rust writes it (crates/engine/src/cluster/film.rs). With it, the page goes back without
-// running anything again. Used by film-engine.js.
+// A film of a run: what the page draws at each moment. Rust writes it (crates/engine/src/cluster/film.rs). It lets the
+// page go back in time without rerunning anything. Used by film-engine.js.
 
 /** @import { Activity, Cause, EventView, Interruption, Message, MessageDiagram, Operation, Operations, SentMessage, View } from '../types.d.ts' */
 
@@ -19,20 +19,20 @@
  * }} FilmPart
  */
 
-/** Most messages and events in the Messages panel, and most events in a list. */
+/** The limits on messages and events in the Messages panel, and on events in a list. */
 const [MESSAGES_MAX, MESSAGE_EVENTS_MAX, EVENTS_MAX] = [600, 300, 1000];
-/** Of more messages than this, the Messages panel leaves out the frequent kinds. */
+/** With more messages than this, the Messages panel leaves out the frequent kinds. */
 const [UNFOLDED_MAX, FOLDED] = [300, ['append', 'heartbeat', 'read_index']];
 
-/** Messages that were sent earlier have arrived, or are held: then the frame has them. */
+/** An older message has either arrived or is held, and the frame lists the held ones. */
 const FLIGHT_MAX_NS = 1e9;
 
 export class Film {
   constructor() {
-    /** The objects and lists of all views, as Rust has written them: others refer to them by number. */
+    /** The objects and lists of all views, as Rust wrote them. They refer to each other by index. */
     /** @type {unknown[]} */
     this.values = [];
-    /** The same, once they were needed. */
+    /** The same values with their references resolved, built on demand. */
     /** @type {unknown[]} */
     this.built = [];
     /** @type {Frame[]} */
@@ -138,7 +138,7 @@ export class Film {
   }
 
   /**
-   * The events that the page lists, between two numbers.
+   * The events that the page lists, between two sequence numbers.
    * @param {number} after
    * @param {number} last
    */
@@ -176,7 +176,7 @@ export class Film {
   }
 
   /**
-   * The clients' operations in the last nanoseconds before a time.
+   * The client operations in the `spanNs` nanoseconds before `toNs`.
    * @param {number} toNs
    * @param {number} spanNs
    * @returns {Operations}

@@ -64,12 +64,12 @@ export function answerCall(host, name, args) {
 export class EngineHost {
   /** @type {Awaited<ReturnType<typeof loadEngine>> | null} */
   #module = null;
-  /** The current run, and the objects that keep state of it. They are replaced together. */
+  /** The current run, and the objects that hold its state. They are replaced together. */
   /** @type {{ run: Run, player: Player, reporter: Reporter } | null} */
   #current = null;
 
   /**
-   * Loads the engine. Comes before all other calls.
+   * Loads the engine. This must be the first call.
    * @param {EngineSource} source
    */
   async load(source) {
@@ -242,7 +242,7 @@ export class EngineHost {
     return this.#now.reporter.report();
   }
 
-  /** All about the current branch. */
+  /** A full report of the current branch. */
   report() {
     return this.#now.reporter.reportBranch();
   }
@@ -343,17 +343,17 @@ export class EngineHost {
     return reporter.reportBranch();
   }
 
-  /** The whole branch as text. */
+  /** The recording of the whole branch. */
   recording() {
     return this.#now.run.engine.recording(true);
   }
 
-  /** The run up to this moment as text. */
+  /** The recording up to this moment. */
   recordingToHere() {
     return this.#now.run.engine.recording(false);
   }
 
-  /** The whole branch, or '' if nobody has changed the run: then it follows from what it was started with. */
+  /** The recording of the whole branch; '' if the user has not changed the run, so that its options reproduce it. */
   recordingOfChanges() {
     return this.#now.run.isChanged ? this.recording() : '';
   }

@@ -1,15 +1,17 @@
-// Keyframes: copies of the engine's memory. To go back in time, the engine gets an earlier copy. A keyframe shares all unchanged pages with
-// the previous keyframe. To find them, the engine computes a hash of each page. A keyframe also contains the table in which the
-// engine keeps references to JavaScript strings. Used by module.js and keyframing.js.
+// Keyframes: copies of the engine's memory. Going back in time restores an earlier copy. A keyframe shares all
+// unchanged pages with the previous one; the engine hashes each page to find them. A keyframe also contains the
+// engine's table of references to JavaScript strings. Used by module.js and keyframing.js.
 
 import { pack, unpack } from './packing.js';
 
-/** Smaller pages copy less for each change, but there are more of them. */
+/** Smaller pages mean less copying for each change, but more pages to track. */
 const PAGE_BYTES = 4096;
 const PAGE_INTS = PAGE_BYTES / 4;
-/** Neighbouring pages are copied together, as a piece of at most this many. A piece is kept while one of its pages is needed. */
+/**
+ * Adjacent pages are copied together, in pieces of at most this many. A piece is kept while any of its pages is in use.
+ */
 const PIECE_PAGES = 8;
-/** Largest size of all keyframes together, without the lists of their pages. */
+/** The limit on the total size of all keyframes, excluding their page lists. */
 export const KEYFRAMES_BYTES_MAX = 256 << 20;
 
 /**
@@ -208,7 +210,7 @@ function hasPage({ pieces }, page, hashes) {
   return hashes[2 * page] === piece.hashes[at] && hashes[2 * page + 1] === piece.hashes[at + 1];
 }
 
-/** Takes the place of keyframes where a film of the run is enough to go back. */
+/** Replaces `Keyframes` when the run has a film, which is enough to go back in time. */
 export class NoKeyframes {
   bytes = 0;
 

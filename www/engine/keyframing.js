@@ -12,22 +12,22 @@ import { NO_STOPS } from './stops.js';
 const TIME_SHARE = 0.04;
 /** Shortest wall time between two keyframes. */
 const APART_MS = 250;
-/** The same at full speed, when the engine needs all of the time. A seek then takes a second or two. */
+/** The same at full speed, when the engine has no time to spare. A seek then takes a second or two. */
 const FAST_APART_MS = 1500;
 /** Users notice the delay if taking a keyframe takes longer than this. Such keyframes are further apart. */
 const NOTICEABLE_MS = 40;
 const NOTICEABLE_APART_MS = 4000;
-/** No such keyframe is taken for this long after a command, because another command may follow. */
+/** After a command, no slow keyframe is taken for this long, because another command may follow. */
 const UNDISTURBED_MS = 1000;
-/** How long keyframes are packed between two slices of work. */
+/** The time budget for packing keyframes between two slices of work. */
 const PACKING_MS = 2;
 /**
- * While the page is idle, keyframes are added at this distance, for this part of the run before its end. A seek to any moment of the
- * last two virtual minutes then takes a tenth of a second.
+ * While the page is idle, keyframes are added at this interval over the last `IDLE_BACK_NS` of the run. A seek to any
+ * moment of the last two virtual minutes then takes a tenth of a second.
  */
 const IDLE_APART_NS = 0.7e9;
 const IDLE_BACK_NS = 125e9;
-/** How long the engine works while the page is idle before the worker handles messages. */
+/** The length of a slice of idle work. The worker handles messages between slices. */
 const IDLE_SLICE_MS = 8;
 
 /** The id of the keyframe that `fillGaps` returns to. The engine's own ids begin at 0. */
@@ -83,7 +83,7 @@ export class Keyframing {
    * @param {() => boolean} isInterrupted whether a new call is waiting
    */
   async fillGaps({ timeNs, headNs }, isInterrupted) {
-    // With a film, nothing has to be filled.
+    // A film needs no keyframes.
     if (timeNs < headNs || isFilmed(this.engine)) return;
     if (this.filled.headNs !== headNs)
       this.filled = { headNs, toNs: Math.max(0, headNs - IDLE_BACK_NS) };

@@ -6,7 +6,7 @@
 
 /** The time between two requests for the state. The processes report about as often. */
 const POLL_EVERY_MS = 50;
-/** The time before the next request if the server does not answer. */
+/** The delay before the next request if the server does not respond. */
 const NO_ANSWER_MS = 1000;
 
 /** The commands that real processes can carry out. */
@@ -30,7 +30,7 @@ export const COMMANDS = [
   'delete',
 ];
 
-/** The answer to all other calls. */
+/** The error message for all other calls. */
 export const ONLY_SIMULATED =
   'Only the simulator can do this: the time of real processes cannot be stopped or turned back.';
 
@@ -45,7 +45,7 @@ function sleep(ms) {
 }
 
 /**
- * The calls that work here.
+ * The calls that real processes support.
  * @typedef {{
  *   [Name in 'start' | 'poll' | 'submit' | 'play' | 'pause' | 'showLogs']:
  *     (...args: Parameters<Calls[Name]>) => Promise<Report>
@@ -60,7 +60,7 @@ export class LiveClient {
     /** Script time spent on answers since loop.js last reset it, in milliseconds. */
     this.receiveMs = 0;
     this.requestedAtMs = 0;
-    /** The number of the last event that the page has. */
+    /** The sequence number of the last event that the page has received. */
     this.lastEvent = 0;
     /** The process id of the server; 0 before the first answer. */
     this.serverPid = 0;

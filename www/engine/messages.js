@@ -13,7 +13,8 @@ const waiting = [];
 port1.onmessage = () => waiting.shift()?.();
 
 /**
- * Handles the page's waiting messages before long work continues.
+ * Yields to the event loop, so that the worker handles pending messages during long
+ * work.
  * @returns {Promise<void>}
  */
 export function yieldToMessages() {

@@ -1,9 +1,9 @@
-// Chooses the speed of virtual time if the user has not. After an event it is slow enough to follow single messages. While nothing happens, it
-// increases. Used by loop.js.
+// Chooses the speed of virtual time if the user has not. After an event, playback is slow enough to follow individual
+// messages; it speeds up while nothing happens. Used by loop.js.
 
 /** @import { State } from '../types.d.ts' */
 
-/** The speeds that the user can choose, by label, in virtual seconds a second. */
+/** The speeds that the user can choose, by label, in virtual seconds per real second. */
 export const SPEEDS = new Map([
   ['1/1000', 0.001],
   ['1/100', 0.01],
@@ -39,7 +39,7 @@ export class Pacing {
     this.runId = 0;
     this.readUntilS = 0;
     this.eventUntilS = 0;
-    /** The last major event, by its number. */
+    /** The sequence number of the last major event. */
     this.seq = 0;
     /** The number of captions shown so far. */
     this.captions = 0;
@@ -55,12 +55,12 @@ export class Pacing {
     if (state.chosenSpeed > 0 || !view) return state.chosenSpeed || EVENT_SPEED;
     if (runId !== this.runId) Object.assign(this, new Pacing(), { runId });
     const captions = view.captions.filter(({ shownNs }) => shownNs !== null);
-    // Each of several new ones gets its time.
+    // Each new caption adds its own reading time.
     for (const { text } of captions.slice(this.captions))
       this.readUntilS = Math.max(nowS, this.readUntilS) + START_S + text.split(' ').length * WORD_S;
     this.captions = captions.length;
     if (this.#hasNewEvent(state)) this.eventUntilS = nowS + EVENT_S;
-    // After a pause, the user has read it.
+    // If the user has paused, assume that they have read the caption.
     if (!state.playing) this.readUntilS = 0;
     if (nowS < this.readUntilS) return 0;
     const followedUntilS = this.readUntilS + FOLLOWED_S;

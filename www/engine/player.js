@@ -8,7 +8,7 @@ import { FIGURES_NS } from './stops.js';
 
 /** How long the run advances before the worker handles messages from the page. */
 const SLICE_MS = 8;
-/** Longest delay that the run makes up for. A tab that was asleep must not jump ahead. */
+/** The longest delay that the run catches up on. A tab that was suspended must not jump ahead. */
 const CATCH_UP_MS = 100;
 /** The page reports a lag that lasts longer than this. */
 const LAG_SHOWN_MS = 600;
@@ -18,7 +18,7 @@ const UNSEEN_MS = 1000;
 const TICK_MS = 40;
 /** A lagging run pauses this long after a command, so that the page can show the effect of the command. */
 const COMMAND_SHOWN_MS = 100;
-/** Above this speed, fewer keyframes are taken, because the engine needs all of the time. */
+/** Above this speed, fewer keyframes are taken, because the engine has no time to spare. */
 const FULL_SPEED = 10;
 const LAST_PHASE = 4;
 
@@ -40,7 +40,7 @@ export class Player {
     this.scriptFromNs = 0;
     /** The virtual time at which the run stops after the last phase; 0 if it does not. */
     this.endNs = 0;
-    /** Virtual seconds in a second. */
+    /** Virtual seconds per real second. */
     this.speed = 0;
     /** How far the run was behind when it last reached `reachedNs`, in virtual time. */
     this.owedNs = 0;
@@ -90,7 +90,7 @@ export class Player {
     this.hasUnseenEvent = false;
   }
 
-  /** Whether the machine has been too slow for the speed for a while. */
+  /** Whether the machine has been unable to keep up with the chosen speed for a while. */
   get isLagging() {
     const since = this.laggingSinceMs;
     return this.isPlaying && since > 0 && performance.now() - since > LAG_SHOWN_MS;
@@ -101,7 +101,7 @@ export class Player {
     const { run } = this;
     const now = performance.now();
     const { timeNs } = run.position;
-    // After a seek, there is no delay to make up for.
+    // After a seek, there is nothing to catch up on.
     if (timeNs !== this.reachedNs) this.owedNs = 0;
     const elapsedNs = (now - this.lastSliceMs) * 1e6 * this.speed;
     this.lastSliceMs = now;
@@ -133,9 +133,9 @@ export class Player {
 
   #stopIfDone() {
     const { stop, timeNs } = this.run.position;
-    // The user went back to the end of a script, and plays on from there.
+    // The user went back to the end of a script, and resumed from there.
     const isOldScript = timeNs === this.playedFromNs && timeNs !== this.scriptFromNs;
-    // To the user, the first phase is no script: Play goes on after it, as after the others.
+    // The user does not see the first phase as a script, so Play continues after it, as after the other phases.
     const isFirstPhase = timeNs === this.run.hotShardNs && !this.stopsAtPhaseEnd;
     if (stop === 'scriptEnd' && (isOldScript || isFirstPhase)) return;
     if (['phaseEnd', 'violation', 'scriptEnd'].includes(stop)) this.isPlaying = false;
@@ -153,7 +153,7 @@ export class Player {
     this.isTicking = this.isPlaying && !this.run.isSeeking && isSeen;
     if (!this.isTicking) return;
     const isLate = this.laggingSinceMs > 0 && !this.#leavesTimeToPage();
-    // Only a poll continues after an event. Otherwise a late frame would skip sentences of the story.
+    // Only a poll continues after an event. Otherwise a late frame would skip captions.
     const isAtEvent = () => this.stopsAtEvents && this.run.position.stop === 'event';
     if (!isAtEvent() && (isLate || performance.now() - this.lastSliceMs > TICK_MS)) {
       this.guard(() => this.#advance());

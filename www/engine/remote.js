@@ -1,6 +1,6 @@
-// The engine of an application of the user's own, which runs in the process that serves this page: crates/simulator/src/page/calls.rs answers the calls.
-// Going back needs no call, because each answer brings what the film of the run has got since. Only commands in the past run the application
-// again. Used by module.js.
+// The engine for a user's application, which runs in the process that serves this page;
+// crates/simulator/src/page/calls.rs answers the calls. Going back in time needs no call, because each response carries
+// the new part of the run's film. Only a command in the past reruns the application. Used by module.js.
 
 import { clock } from '../format.js';
 import { isRecorded } from './embedded.js';
@@ -14,7 +14,7 @@ import { NO_STOPS } from './stops.js';
 
 const RECORDED = 'This is a recording, so it cannot be changed.';
 
-/** The calls that need nothing of the film. */
+/** The calls that do not involve the film, and are forwarded unchanged. */
 const CALLS = /** @type {const} */ ([
   'versions',
   'commands',
@@ -56,17 +56,17 @@ export class RemoteEngine extends FilmEngine {
 
   constructor() {
     super(new Film());
-    /** The film of the run in the process, and its number there. */
+    /** The film of the run in the process, and the id that the process gave it. */
     this.live = this.place.film;
     this.liveId = 0;
     /** The branches of the run: the film of each, and the one that is shown. */
     /** @type {Map<number, Film>} */
     this.films = new Map();
     this.branch = 0;
-    /** Where the process is: its last position. */
+    /** The last known position of the process. */
     /** @type {Position | null} */
     this.last = null;
-    /** The moment that the process has to reach, or has reached, so that a command can follow there. */
+    /** The moment that the process must reach, or has reached, before a command can be applied there. */
     /** @type {Place | null} */
     this.goal = null;
     this.isThere = false;
@@ -78,7 +78,8 @@ export class RemoteEngine extends FilmEngine {
   }
 
   /**
-   * Makes a call. Workers may wait for an answer, and everything in this one expects that a call returns its result.
+   * Calls the process synchronously. Workers are allowed to block, and the rest of this worker expects engine calls to
+   * be synchronous.
    * @param {string} name
    * @param {unknown[]} args
    * @returns {any}
@@ -105,7 +106,7 @@ export class RemoteEngine extends FilmEngine {
     this.liveBranch = branch;
   }
 
-  /** Shows the end of what the process has run. */
+  /** Shows the latest moment that the process has reached. */
   #showLive() {
     const { live } = this;
     this.branch = this.liveBranch ?? 0;
@@ -116,7 +117,7 @@ export class RemoteEngine extends FilmEngine {
   }
 
   /**
-   * Makes a call that changes the run, and shows where it is then.
+   * Makes a call that changes the run, and shows the resulting position.
    * @param {string} name
    * @param {unknown[]} args
    */
@@ -170,7 +171,7 @@ export class RemoteEngine extends FilmEngine {
     this.#begin('startReplay', ...args);
   }
 
-  /** Whether the process stands at the moment that is shown. */
+  /** Whether the process is at the moment on screen. */
   get isAtLive() {
     const { film, at } = this.place;
     return film === this.live && at === film.frames.length - 1;
@@ -225,7 +226,7 @@ export class RemoteEngine extends FilmEngine {
   advance(target, stops, sliceMs) {
     const stop = this.moveTo(target, stops);
     if (stop) return this.positionAfter(stop);
-    // The film ends here, so the application goes on.
+    // The film ends here, so advance the application itself.
     if (!this.isAtLive && !this.catchUp(sliceMs)) return this.positionAfter('paused');
     this.last = /** @type {Position} */ (
       this.ask('advance', target, stops, Number.isFinite(sliceMs) ? sliceMs : null)
@@ -254,7 +255,7 @@ export class RemoteEngine extends FilmEngine {
     if (reached.stop === 'paused') return false;
     this.last = reached;
     this.#checkRepetition(place);
-    // Not each step has a frame, so the moment that is shown may be later than its frame.
+    // Not every step has a frame, so the moment on screen may be later than its frame.
     if (place.timeNs > timeNs)
       this.last = this.ask('advance', { to: 'time', at: place.timeNs }, NO_STOPS, null);
     this.isThere = true;
@@ -313,7 +314,7 @@ export class RemoteEngine extends FilmEngine {
   branches() {
     /** @type {ReturnType<Engine['branches']>} */
     const branches = this.ask('branches');
-    // The process may stand on another one than this page shows.
+    // The process may be on a different branch from the one on screen.
     return branches.map((branch) => ({ ...branch, current: branch.id === this.branch }));
   }
 
@@ -341,7 +342,7 @@ export class RemoteEngine extends FilmEngine {
     return this.ask('incidentReport', findings, null);
   }
 
-  /** The text of a recording needs no film: it is only read after a panic of the engine in this tab. */
+  /** A film needs no recording: the text is only read after the engine panics in this tab. */
   recordingWith() {
     return '';
   }

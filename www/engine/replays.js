@@ -8,14 +8,14 @@ import { engineSource } from './embedded.js';
 
 /** A worker for each core, because the page and its run need little time. */
 const WORKERS = Math.max(1, Math.min(4, navigator.hardwareConcurrency || 2));
-/** How many replays from one moment a worker runs together, because it first has to seek that moment. */
+/** How many replays from the same moment a worker runs in one batch, to amortize the seek to that moment. */
 const BATCH = 4;
 
 export class ReplayWorkers {
   constructor() {
     /** @type {EngineClient[]} */
     this.workers = [];
-    /** How often work was cancelled. */
+    /** Counts cancellations. */
     this.cancellations = 0;
     /** Makes a call to one of the workers. */
     /** @type {Call} */
@@ -24,7 +24,7 @@ export class ReplayWorkers {
   }
 
   /**
-   * Ends the workers when `work` is done. Cancels earlier work, whose promises then never settle.
+   * Runs `work`, and then terminates the workers. Cancels earlier work, whose promises then never settle.
    * @template T
    * @param {() => Promise<T>} work
    */
@@ -38,8 +38,8 @@ export class ReplayWorkers {
   }
 
   /**
-   * Waits for something other than a worker, as a part of the work: like the promises of the workers, this one does not settle once the work
-   * is cancelled.
+   * Awaits a promise that does not come from these workers. Like theirs, the returned promise never settles once the
+   * work is cancelled.
    * @template T
    * @param {Promise<T>} answer
    */
@@ -186,7 +186,7 @@ export class ReplayWorkers {
     return seeds.flatMap((seed) => outcomes.get(seed) ?? []);
   }
 
-  /** Ends all workers, also in the middle of a replay. */
+  /** Terminates all workers, even in the middle of a replay. */
   cancel() {
     this.cancellations += 1;
     for (const worker of this.workers) worker.close();
@@ -210,14 +210,14 @@ export class ReplayWorkers {
   }
 
   /**
-   * Workers that have loaded the engine. Starts those that are missing.
+   * Returns `count` workers with the engine loaded, and starts new ones as needed.
    * @param {number} count
    */
   async #open(count) {
     const ignore = () => {};
     const missing = Math.max(0, count - this.workers.length);
     const added = Array.from({ length: missing }, () => new EngineClient(ignore, ignore));
-    // Before the first `await`, so that `cancel` ends them, too.
+    // Add them before the first `await`, so that `cancel` terminates them too.
     this.workers.push(...added);
     const workers = this.workers.slice(0, count);
     await Promise.all(added.map((worker) => worker.call('load', engineSource())));

@@ -1,4 +1,5 @@
-// Makes the report that the page gets after each call. It contains only what has changed since the last report. Used by host.js.
+// Builds the report that the page gets after each call. It contains only what has changed since the last report. Used
+// by host.js.
 
 /** @import { Report } from '../types.d.ts' */
 /** @import { Player } from './player.js' */
@@ -23,7 +24,7 @@ export class Reporter {
     const view = this.run.view();
     const isNew = view !== this.sent;
     const sentSeq = this.sent?.eventSeq ?? 0;
-    // The page has only the latest events, so it may lack those before an earlier moment.
+    // The page keeps only the latest events, so after a seek back it may lack the earlier ones.
     const since = view.eventSeq < sentSeq ? 0 : sentSeq;
     const events = view.eventSeq > since ? engine.eventsSince(since) : [];
     return this.#report(isNew ? view : null, events, null);

@@ -50,7 +50,7 @@ export class Run {
     /** The recording up to the last command, to reproduce a panic. It includes a command that is being applied. */
     this.recording = engine.recording(false);
     this.lastCommandMs = 0;
-    /** Whether somebody has given a command or run a script since the start. */
+    /** Whether the user has given a command or run a script since the start. */
     this.isChanged = false;
     /** When the page's own script for the first phase ends; -1 if the run has none. */
     this.hotShardNs = -1;
@@ -89,13 +89,16 @@ export class Run {
     this.#moveTo(this.engine.position());
   }
 
-  /** Where a run goes first that has a film, such as to its failure, and then to a moment before; nothing for all others. */
+  /**
+   * For a run with a film: the target to advance to first, such as its failure, and the one to open at. Empty for other
+   * runs.
+   */
   get opening() {
     return isFilmed(this.engine) ? this.engine.opening() : [];
   }
 
   /**
-   * Lets the engine reach the moment that is shown, if only a film of it has been shown so far.
+   * Brings the engine to the moment on screen, if that moment has only been shown from the film.
    * @throws {Error} as `seek`
    */
   async catchUp() {
@@ -213,7 +216,7 @@ export class Run {
   /** @param {import('../types.d.ts').Position} position */
   #moveTo(position) {
     const { fired, timeNs, isRunningScript } = this.position;
-    // A script gives commands between two steps, too.
+    // A script can also submit commands between two steps.
     if (position.fired !== fired || position.timeNs !== timeNs || isRunningScript)
       this.cachedView = null;
     this.position = position;

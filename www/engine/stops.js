@@ -2,5 +2,5 @@
 
 /** The run stops only at its target. */
 export const NO_STOPS = { atPhaseEnd: false, atFindings: false, atEvents: false };
-/** Rates and latencies are those of the last second, so the story stops one second after its first and its last phase. */
+/** Rates and latencies cover the last second, so the story stops one second after its first and its last phase. */
 export const FIGURES_NS = 1e9;

@@ -1,5 +1,5 @@
-// The script of the worker that the engine runs in. It answers the calls of client.js one after the other. While there are none, it adds
-// keyframes.
+// The entry point of the engine's worker. It answers the calls of client.js one at a time, and adds keyframes while it
+// is idle.
 
 import { sentenceOf } from '../format.js';
 import { answerCall, EngineHost } from './host.js';

@@ -24,7 +24,7 @@ const SIMULATED = [
   'tab-script',
 ];
 
-/** The elements that an application of the user's own does not have: it has no scenarios, and no address that others can open. */
+/** The elements to hide for a user's application, which has no scenarios and no URL that others can open. */
 const SHARDED = ['gallery', 'script-save', 'script-link', 'copy-test'];
 
 /** The title and the description of an application that is simulated, and of one that was recorded. */

@@ -83,7 +83,7 @@ export class Branches {
 }
 
 /**
- * What users felt of a run, in a few words.
+ * A run's impact on users, in a few words.
  * @param {Outcome} outcome
  */
 export function describeOutcome({

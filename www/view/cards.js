@@ -9,11 +9,11 @@ import { nothing, svg } from '../vendor/lit-html.js';
 /** @import { Node, Selection, View } from '../types.d.ts' */
 /** @import { Box, Geometry } from './geometry.js' */
 
-/** The least room above the first replica for a line about sleeping ones. */
+/** The minimum room above the first replica for the line about sleeping replicas. */
 const ASLEEP_HEIGHT = 20;
-/** Where the trouble of a node begins, beside its name. Without room for it there, it stands below. */
+/** The offset of a node's fault label, beside its name. A label that does not fit there goes below. */
 const BESIDE_NAME = 40;
-/** The mean width of a letter of it. */
+/** The average character width of that label. */
 const LETTER_WIDTH = 6.5;
 const SWITCH_WIDTH = 36;
 
@@ -178,7 +178,7 @@ function drawHead(node, geometry, look, isSelected, isDetailed) {
   const clock = isDetailed && roomy && clockOffsetNs !== 0 ? offset(clockOffsetNs) : '';
   const room = power.x - SWITCH_WIDTH / 2 - x - BESIDE_NAME;
   const isBelow = turned || trouble.length * LETTER_WIDTH > room;
-  // Without room for a word there either, the card and its switch show the trouble.
+  // If the label does not fit below either, only the card and its switch show the fault.
   const hasRoom = turned || !isBelow || lane > ASLEEP_HEIGHT;
   // On a phone, replicas scroll behind the switch, so it covers the whole row.
   const tall = turned ? h - 2 : 28;

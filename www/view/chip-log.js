@@ -11,7 +11,7 @@ const CELLS_MAX = 6;
 const GAP = 2;
 
 /**
- * The entries that have room.
+ * The entries that fit.
  * @param {Replica} replica
  * @param {View} view
  * @param {number} width

@@ -37,14 +37,14 @@ const HEXAGON = 'M0-1 .87-.5.87.5 0 1-.87.5-.87-.5z';
 
 /** The mean width of a letter in a chip's second line. */
 const LETTER_WIDTH = 5.9;
-/** With more shards, colours alone do not tell them apart, and each chip names its shard. */
+/** With more shards, colour alone cannot tell them apart, so each chip names its shard. */
 const SHARDS_UNNAMED_MAX = 2;
 
 /** Narrower chips only have room for the role. */
 const ROLE_WIDTH = 114;
 /** The room for the rim around a disc. */
 const RIM_WIDTH = 7;
-/** Smaller steps of the rim cannot be seen. */
+/** Smaller changes of the rim are invisible. */
 const RIM_STEP_PERMILLE = 10;
 
 export class Chips {
@@ -199,7 +199,7 @@ class Chip {
     const isStarting = replica.role === 'asleep' && isUp;
     const role = isRemoved(replica, view) ? 'removed' : isStarting ? 'starting' : word;
     const term = roomy ? `term ${replica.term}` : `t${replica.term}`;
-    // In a single group, replicas have the numbers of their nodes.
+    // In a single group, a replica's id is just its node's id.
     const ids = hasKeys(view) ? [`r${replica.id}`] : [];
     const id = [...ids, ...(replica.role === 'tombstone' ? [] : [term])].join(' · ');
     const isNamed = view.shards.length > SHARDS_UNNAMED_MAX;
@@ -263,7 +263,8 @@ function factsOf(replica, view, row, detail) {
 }
 
 /**
- * Whether a replica still exists, although its shard has removed it. A new replica is no member at first either, but has the highest id.
+ * Whether a replica still exists although its shard has removed it. A new replica is not a member at first either, but
+ * it has the highest id.
  * @param {Replica} replica
  * @param {View} view
  */
@@ -275,7 +276,7 @@ function isRemoved({ id, node, role, shard }, { replicas, shards }) {
 }
 
 /**
- * How many entries of its leader a replica does not have; `null` without a leader.
+ * How many entries a replica lags behind its leader; `null` without a leader.
  * @param {Replica} replica
  * @param {View} view
  */

@@ -10,23 +10,23 @@ import { ticks } from './scale.js';
 /** @import { Session } from '../session.js' */
 /** @import { Cause, Operation, Operations, State } from '../types.d.ts' */
 
-/** The choices of the time shown, and the first one. */
+/** The time spans that the user can choose, and the default. */
 const [SPANS_NS, SPAN_NS] = [[5e6, 10e6, 20e6, 50e6, 200e6, 1e9, 5e9], 200e6];
 /** Room on the right for names, and below for times. */
 const [RIGHT, BELOW] = [60, 20];
-/** The part of its lane that a bar fills, and its greatest and least height. */
+/** The fraction of its lane that a bar fills, and its maximum and minimum height. */
 const [BAR_PART, BAR_MAX, BAR_MIN] = [0.72, 30, 2];
-/** The least width of a bar that can be seen. */
+/** The minimum width of a bar, so that it stays visible. */
 const BAR_WIDTH_MIN = 2;
 /** If the outcome of an operation is unknown, a line continues its bar, this far below the middle. */
 const TAIL = 3;
-/** Lower bars have no room for text. */
+/** Bars below this height have no room for text. */
 const TEXT_HEIGHT = 13;
-/** The least distance between two names of lanes, and between two times of the axis. */
+/** The minimum distance between two lane names, and between two axis ticks. */
 const [NAME_STEP, TICK_STEP] = [19, 120];
 /** Width of a letter, and of the margins beside the text. */
 const [LETTER, MARGINS] = [6.2, 12];
-/** For a wrong answer, the panel selects the shortest time span in which the operation takes at most this part. */
+/** For a wrong answer, the panel picks the shortest time span of which the operation takes at most this fraction. */
 const WRONG_PART = 0.5;
 
 /** @type {Record<string, [lanes: number, along: number]>} */
@@ -47,11 +47,14 @@ export class Clients {
     this.recent = null;
     /** @type {State['view']} */
     this.view = null;
-    /** The selected operation, and what led to its answer, the first cause first. */
+    /** The selected operation, and the causes of its response, earliest first. */
     this.selected = '';
     /** @type {Cause[]} */
     this.causes = [];
-    /** The violation that the panel has selected by itself. It does so only once until time goes back, so that the user can select others. */
+    /**
+     * The violation that the panel selected automatically. It does so only once until time goes back, so that the user
+     * can select other operations.
+     */
     this.shownViolation = '';
     this.size = { width: 0, height: 0 };
     this.time = new RecentTime('clients', SPANS_NS, SPAN_NS, (spanNs) => this.#load(spanNs));
@@ -281,7 +284,7 @@ function summary({ operations, fromNs, toNs }) {
 const idOf = (operation) => `operation-${keyOf(operation)}`;
 
 /**
- * The longest text of an operation that has room.
+ * The longest label for an operation that fits.
  * @param {Operation} operation
  * @param {number} letters
  */

@@ -16,9 +16,9 @@ import { table } from './table.js';
 
 /** Height of a lane, the room above or below it for its name, and the gap between the two lanes. */
 const [LANE, NAME, GAP] = [18, 20, 4];
-/** The part of the width that shows the time before the first difference. */
+/** The fraction of the width that shows the time before the first difference. */
 const BEFORE = 0.08;
-/** Gaps that are wider than this say how long they are. */
+/** Gaps wider than this are labelled with their duration. */
 const GAP_LABEL_WIDTH = 44;
 /** While the run plays, wall time between two comparisons. */
 const COMPARE_EVERY_MS = 500;
@@ -35,16 +35,16 @@ export class Compare {
     this.root = byId('panel-compare');
     /** @type {Branch[]} */
     this.branches = [];
-    /** The branch that the user chose, by its number. */
+    /** The id of the branch that the user chose. */
     this.branchId = -1;
-    /** A run that is no branch: its name, and the summary of it that another worker made. */
+    /** A run that is not a branch: its name, and the summary that another worker computed. */
     /** @type {{ name: string, summary: string } | null} */
     this.other = null;
     /** The name of the run that a worker is still running. */
     this.running = '';
     /** @type {Comparison | null} */
     this.difference = null;
-    /** How far this run was when it was last compared, and when that was. */
+    /** The run's step count at the last comparison, and the wall time of that comparison. */
     this.steps = 0;
     this.comparedMs = 0;
     this.lastSeed = 0n;
@@ -77,7 +77,7 @@ export class Compare {
     this.#draw();
   }
 
-  /** The branches that this one can be compared with, and the one that is. */
+  /** The branches available for comparison, and the chosen one. */
   #choices() {
     const others = this.branches.filter(({ current }) => !current);
     return { others, chosen: others.find(({ id }) => id === this.branchId) ?? others[0] };
@@ -205,7 +205,7 @@ export class Compare {
     const endNs = Math.max(...endsNs);
     const times = rows.flatMap(({ atNs }) => atNs.filter((at) => at !== null));
     const divergedNs = Math.min(endNs, ...times);
-    // Two seeds differ from the start: then the picture begins with the first outage.
+    // Runs with different seeds differ from the start, so the picture begins at the first outage.
     const outages = gaps.flat().filter(([, to]) => to > divergedNs);
     const firstNs = Math.min(
       outages.length > 0 ? endNs : divergedNs,
@@ -222,7 +222,7 @@ export class Compare {
 }
 
 /**
- * Whether a run may still reach what the other one has.
+ * Whether a run ends before the other one, and so may still reach the same events.
  * @param {Comparison | null} difference
  * @param {number} i
  */
@@ -232,7 +232,7 @@ function hasMore(difference, i) {
 }
 
 /**
- * The lane of a run, with the times when some key could not be written.
+ * The lane of a run, with its write outages.
  * @param {string} name
  * @param {number} nameY
  * @param {number} top
@@ -253,8 +253,8 @@ function drawLane(name, nameY, top, x, endNs, gaps) {
 }
 
 /**
- * The differences, without events that only the longer run has, after the end of the shorter one: it may still reach them.
- * The other run may also have ended just before an event that this one has at the same time.
+ * The differences, without the longer run's events after the end of the shorter one, which may still reach them. That
+ * includes events exactly at the other run's end: it may have stopped just before them.
  * @param {Comparison} difference
  */
 function knownRows({ rows, endsNs: [hereEndNs, thereEndNs] }) {
@@ -266,8 +266,8 @@ function knownRows({ rows, endsNs: [hereEndNs, thereEndNs] }) {
 }
 
 /**
- * The engine pairs events with the same name, node and shard, such as "n2 leads" here and "n2 follows" there. Those are two events. Only the term
- * of a pair may differ, and is then left out.
+ * The engine pairs events with the same name, node and shard, such as "n2 leads" here and "n2 follows" there. Splits
+ * such a pair into two rows, unless only the term differs, which is then left out.
  * @param {ComparedEvent} row
  * @returns {ComparedEvent[]}
  */

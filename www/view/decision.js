@@ -1,5 +1,6 @@
-// When was the outcome decided? For each moment of the run: how many replays from there have the same outcome. The band around the curve is
-// the confidence interval. From the marked moment on, every replay has that outcome.
+// Shows when the outcome was decided: for each moment of the run, the share of replays from there that have the same
+// outcome. The band around the curve is the confidence interval. From the marked moment on, every replay has that
+// outcome.
 
 import { clock } from '../format.js';
 import { nothing, svg } from '../vendor/lit-html.js';
@@ -8,7 +9,7 @@ import { nothing, svg } from '../vendor/lit-html.js';
 
 /** Room for the labels on the left, for what happened above, and for times below. */
 const [LEFT, RIGHT, TOP, BOTTOM] = [52, 24, 40, 24];
-/** The least distance between two names of events. */
+/** The minimum distance between two event labels. */
 const NAME_WIDTH = 86;
 
 /**

@@ -2,7 +2,10 @@
 
 /** @import { LogEntry, Replica } from '../types.d.ts' */
 
-/** The selector after a symbol keeps phones from drawing an emoji. */
+/**
+ * The variation selector after a symbol keeps phones from drawing it as an
+ * emoji.
+ */
 /** @type {Record<LogEntry['kind'], string>} */
 export const GLYPHS = {
   data: '·',
@@ -16,7 +19,7 @@ export const GLYPHS = {
 };
 
 /**
- * How far an entry has come on a replica.
+ * An entry's state on a replica: open, committed or applied.
  * @param {number} index
  * @param {Replica} replica
  */

@@ -52,7 +52,7 @@ export class Events {
       const { seq, name, text, timeNs, node } = event;
       const isSelected = node === selection.node && (shard === 0 || event.shard === shard);
       const look = `${name === 'violation' ? ' violation' : ''}${isSelected ? ' chosen' : ''}`;
-      // The causes of the last event before a test's failure need not be those of the failure.
+      // The causes of the last event before a test's failure are not necessarily the causes of the failure.
       const isFailure = name === 'violation' && !violation?.id;
       const press = () => (isFailure ? this.session.seek(timeNs + 1) : this.session.explain(seq));
       const isExplained = seq === explained.seq && !isFailure;
@@ -69,7 +69,7 @@ export class Events {
 }
 
 /**
- * The violation of a property replaces its event. The failure of a test has no event, and follows the last one before it.
+ * A property violation replaces its event. A test failure has no event, so it is inserted after the last earlier one.
  * @param {EventView[]} events
  * @param {Violation} violation
  */

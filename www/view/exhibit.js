@@ -14,7 +14,7 @@ import { ENDING, FIRST_VIEW, showsLogs, stopOf } from './headline.js';
 
 /** The captions that are about the learners. */
 const ABOUT_LEARNERS = ['room', 'snapshot', 'add-learner', 'caught-up'];
-/** Such a window has neither the list of sentences nor their details beside the cluster. */
+/** A narrow window has no room beside the cluster for the list of captions or their details. */
 const IS_NARROW = matchMedia('(max-width: 999px)');
 
 export class Exhibit {

@@ -1,5 +1,5 @@
-// What if? The same seeds without and with one change. A dot is a replay; its position shows how long keys could not be written. A line
-// connects the two replays of a seed.
+// The "What if?" chart: the same seeds without and with one change. Each dot is a replay, positioned by the length of
+// its write outage. A line connects the two replays of a seed.
 
 import { span } from '../format.js';
 import { repeat, svg } from '../vendor/lit-html.js';
@@ -10,13 +10,13 @@ import { ticks } from './scale.js';
 
 /** Room on the right, for the names on the left, and for the times below. */
 const [RIGHT, LEFT, BELOW] = [72, 56, 24];
-/** The part of the height for the lines between replays. */
+/** The fraction of the height used by the lines between replays. */
 const THREADS = 0.34;
 /** Largest vertical distance between dots. */
 const DOT_STEP = 6;
-/** Two ends of a line that are nearer than this look equal. */
+/** Two outages count as equal if their dots are closer than this. */
 const SAME_WIDTH = 2;
-/** Most times on the axis. */
+/** The maximum number of axis ticks. */
 const TICKS_MAX = 8;
 
 /** @typedef {{ before: Replay, after: Replay }} Pair one seed, without the change and with it */
@@ -41,7 +41,7 @@ export function pairsOf(replays, changed) {
  */
 export function drawExperiment(pairs, ownSeed, { width, height }) {
   const outages = pairs.flatMap(({ before, after }) => [before.outageNs, after.outageNs]);
-  // Only the stretch of time in which there are any.
+  // The axis covers only the range of the outage lengths.
   const [fromNs, toNs] = [Math.min(...outages) * 0.9, Math.max(1, ...outages) * 1.05];
   const right = width - RIGHT;
   const heap = ((height - BELOW) * (1 - THREADS)) / 2;

@@ -111,7 +111,7 @@ export class Futures {
     await this.#work(async () => {
       const source = await this.workers.waitFor(this.session.query('replaySource'));
       study.branch = source.branch;
-      // After a step back, only a replay of the recording knows what comes later in the run.
+      // After a step back, only a replay of the recording can tell what comes later in the run.
       const isBack = view.timeNs < headNs;
       study.source = isBack ? await this.workers.call('readRecording', source.recording) : source;
       const { recording, plan } = study.source;
@@ -160,7 +160,7 @@ export class Futures {
     return own ? [own, ...replays.filter((replay) => replay !== own)] : [];
   }
 
-  /** Lets the engine count what became of the replays so far. */
+  /** Asks the engine to summarize the outcomes of the replays so far. */
   async #count() {
     const { study, session } = this;
     const brief = (/** @type {Replay[]} */ replays) =>
@@ -236,19 +236,19 @@ export class Futures {
         await this.session.openRecording(ownRun.recording, { to: 'steps', at: ownRun.steps });
       this.ownRun = null;
     } catch (error) {
-      // The user has cancelled it, and can try again.
+      // The user cancelled the seek, and can try again.
       this.store.set({ problem: sentenceOf(error) });
     }
     this.#keep();
   }
 
-  /** Keeps the study, although the panel itself has opened another run. */
+  /** Keeps the study when the panel itself opens another run. */
   #keep() {
     this.runId = this.store.state.runId;
     this.#draw();
   }
 
-  /** The user's own run among the replays. */
+  /** The seed, or the seed offset, that identifies the user's own run among the replays. */
   #ownSeed() {
     return this.study.steps >= 0 ? '0' : this.study.seed;
   }
@@ -338,7 +338,7 @@ export class Futures {
   }
 
   /**
-   * What else can be asked, once there are replays from the start.
+   * The follow-up questions, offered once there are enough replays from the start.
    * @param {boolean} hasEnough
    */
   #drawQuestions(hasEnough) {

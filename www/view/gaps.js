@@ -1,4 +1,4 @@
-// The length of a time without writes, and how it is known.
+// Describes the length of a gap in writes, and whether it was measured or inferred.
 
 import { span } from '../format.js';
 

@@ -1,5 +1,6 @@
-// The layout of the scene for a size and a number of nodes, shards and clients. From top to bottom: the keys, their flows to the nodes, the
-// nodes, and the clients in line at each. A column is a node and a row is a shard. On a phone, a row is a node.
+// The layout of the scene for a given size and number of nodes, shards and clients. From top to bottom: the keys, their
+// flows to the nodes, the nodes, and each node's queue of clients. A column is a node and a row is a shard. On a phone,
+// a row is a node.
 
 /** @typedef {{ x: number, y: number }} Point */
 /** @typedef {{ x: number, y: number, w: number, h: number }} Box */
@@ -8,30 +9,30 @@
  * @typedef {{ width: number, height: number, nodes: number, shards: number, clients: number, keyed: boolean }} Size
  */
 
-/** Heights of a part: the least one, one that is comfortable to read, and the most that it takes. */
+/** The heights of a part: the minimum, a comfortable one, and the maximum. */
 /** @typedef {[least: number, fair: number, most: number]} Range */
 /** @type {Record<'heat' | 'bar' | 'flow' | 'head', Range>} */
 const PARTS = { heat: [0, 24, 62], bar: [24, 30, 38], flow: [36, 40, 118], head: [28, 32, 42] };
-/** A row of replicas. A single one may be higher; many are condensed, and the scene scrolls. */
+/** A row of replicas. A single row may be taller; many rows are condensed, and the scene scrolls. */
 /** @type {Range} */
 const ROW = [30, 76, 136];
 const ROW_ALONE = 190;
 const ROW_CONDENSED = 44;
 const ROWS_ROOMY = 6;
-/** A client in line, with the gap below it. */
+/** A queued client, including the gap below it. */
 const CLIENT = { fair: 24, most: 30 };
 const LINE_GAP = 12;
-/** Where there is no room for a line with text, clients are dots with a number, several side by side. */
+/** If there is no room for a line of text each, clients are numbered dots, several side by side. */
 const DOT = { size: 17, step: 18 };
-/** More lines of dots than this are not shown: nobody counts so many clients. */
+/** Clients are hidden if their dots would need more lines than this: nobody counts that many. */
 const DOT_LINES_MAX = 6;
 /** A narrower column has smaller margins. */
 const NARROW = 120;
 /** From this width on, chips have room for whole words. */
 const ROOMY_FROM = 760;
-/** The most space that is left free above. */
+/** The maximum empty space above the scene. */
 const FREE = 56;
-/** On a phone: the heights, least and fair, and the widths. */
+/** The phone layout: minimum and comfortable heights, and widths. */
 const TURNED = {
   heat: [8, 26],
   bar: [26, 30],
@@ -43,15 +44,15 @@ const TURNED = {
   power: 50,
   column: 116,
 };
-/** Narrower than this, a row is a node instead of a column; a low scene has columns down to the second width. */
+/** Below the first width, nodes become rows. A short scene keeps them as columns down to the second width. */
 const [TURN_BELOW, COLUMNS_FROM] = [560, 440];
 
-/** Without ranges of keys, a part takes no room. */
+/** The heights of the key-space parts if the application has no key ranges. */
 /** @type {Range} */
 const NONE = [0, 0, 0];
 
 /**
- * Heights and positions of the parts. The nodes are visible down to `nodesBottom`, below which clients stand.
+ * Heights and positions of the parts. The nodes are visible down to `nodesBottom`; the clients are below that.
  * @typedef {{
  *   heatH: number, bar: Box, top: number, headH: number, gap: number, rowH: number, cardH: number, nodesBottom: number, height: number,
  *   chipH: number, lane: number, clientStep: number, clientH: number, dotsInLine: number,
@@ -67,13 +68,13 @@ export class Geometry {
     this.turned = turned;
     this.rows = Math.max(1, shards);
     /**
-     * Whether keys, nodes and clients stay in sight while rows scroll below them. Otherwise everything scrolls as one, down as well as
-     * sideways; on a phone, names and switches only stay beside the columns.
+     * Whether keys, nodes and clients stay pinned while the rows scroll beneath them. Otherwise everything scrolls
+     * together in both directions, except that a phone pins names and switches horizontally.
      */
     this.pinsNodes = !turned && this.rows > ROWS_ROOMY;
     this.roomy = !turned && width >= ROOMY_FROM;
     const layout = turned ? inRows(size, this.rows) : inColumns(size, this.rows);
-    /** Between two nodes. */
+    /** The gap between two nodes. */
     this.gap = layout.gap;
     this.heatH = layout.heatH;
     this.bar = layout.bar;
@@ -87,14 +88,14 @@ export class Geometry {
     this.lane = layout.lane;
     this.clientStep = layout.clientStep;
     this.clientH = layout.clientH;
-    /** How many clients stand side by side; 0 if each has a line with text. */
+    /** How many client dots fit side by side; 0 if each client has a line of text. */
     this.dotsInLine = layout.dotsInLine;
     const { name, power, column } = TURNED;
     this.colW = turned
       ? Math.max(column, (width - name - power) / this.rows)
       : (width - this.gap * (nodes - 1)) / nodes;
     this.width = turned ? Math.max(width, name + power + this.colW * this.rows) : width;
-    /** Between a card and its chips. */
+    /** The margin between a card and its chips. */
     this.margin = this.colW < NARROW ? 3 : 7;
     this.chipW = this.colW - (turned ? 6 : 2 * this.margin);
     const isWide = this.colW > 160;
@@ -105,7 +106,7 @@ export class Geometry {
     this.inset = turned ? 3 : isWide ? 10 : 7;
   }
 
-  /** Whether clients are dots with a number, too small to be pressed. */
+  /** Whether clients are numbered dots, which are too small to click. */
   get hasDots() {
     return this.dotsInLine > 0;
   }
@@ -173,7 +174,7 @@ export class Geometry {
   }
 
   /**
-   * The place of a client in line at a node.
+   * The position of a client in a node's queue.
    * @param {number} node
    * @param {number} place from 0 on
    * @param {number} all
@@ -217,7 +218,7 @@ export class Geometry {
     const from = this.badge(a, shard);
     const to = this.badge(b, shard);
     const far = this.size.nodes > 2 ? (Math.abs(a - b) - 1) / (this.size.nodes - 2) : 0;
-    // The two directions keep apart, so that their dots never hide each other.
+    // The two directions use different curves, so that their dots never hide each other.
     const rise = (0.5 + 0.5 * far) * (a < b ? 1 : 0.7);
     if (this.turned) {
       // Beside the discs, because a dot would hide the role.
@@ -271,7 +272,7 @@ function isTurned({ width, height, nodes }) {
 }
 
 /**
- * A column is a node. Each part gets its least height first, then all grow together.
+ * The layout with a column for each node. Each part gets its minimum height first, and then all grow together.
  * @param {Size} size
  * @param {number} rows
  * @param {number} [dotsInLine] 0 if each client has a line with text
@@ -345,7 +346,7 @@ function between(a, b, whole, low, high) {
 }
 
 /**
- * A row is a node, for a phone.
+ * The layout with a row for each node, for a phone.
  * @param {Size} size
  * @param {number} rows how many shards there are, side by side
  * @returns {Layout}

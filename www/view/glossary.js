@@ -42,7 +42,7 @@ const WORDS = [
   ['violation', 'a state or reply that a safety property forbids'],
 ];
 
-/** The words for an application of one's own: it has no shards. */
+/** The glossary for a user's application, which has no shards. */
 /** @type {[word: string, meaning: string][]} */
 const OWN_WORDS = [
   ['node', 'a process of your application, with its stores: up, paused or down'],
@@ -74,7 +74,7 @@ export function fillGlossary() {
   render(list(isOwnApplication() ? OWN_WORDS : WORDS), byId('glossary'));
 }
 
-/** What the help says about this page. */
+/** The part of the help that describes this build. */
 export class About {
   constructor() {
     this.root = byId('about');

@@ -1,4 +1,4 @@
-// The captions of the run, and which one is the headline. The engine makes the sentences.
+// The captions of the run, and which one is the headline. The engine provides their text.
 
 import { FIGURES_NS } from '../engine/stops.js';
 
@@ -74,8 +74,8 @@ export function showsLogs(state) {
 }
 
 /**
- * The time at which the scene shows what a caption says. At the exact time of its event, that has not happened yet. The first view and the ending
- * show the figures of the second after their phase, unless something else happens before.
+ * The time at which the scene shows what a caption says: just after its event. The first view and the ending come one
+ * second after their phase, to show the figures of that second, or at the next caption if that is earlier.
  * @param {Caption} caption
  * @param {Caption[]} captions all that are known
  */

@@ -1,13 +1,13 @@
-// Shows a short explanation next to the sign that the user points at, taps, or reaches with the keyboard.
+// Shows a tooltip for the symbol that the user hovers over, taps, or focuses with the keyboard.
 
 import { byId, setText } from '../dom.js';
 
-/** How long the pointer rests before the sentence appears, so that none flickers on the way. */
+/** The hover delay, so that tooltips do not flicker while the pointer moves. */
 const REST_MS = 350;
-/** The distance between a sign and its sentence, and between the sentence and the edges. */
+/** The distance between a symbol and its tooltip, and between the tooltip and the window's edges. */
 const [GAP, EDGE] = [8, 8];
 
-/** What each sign means. Of several that fit, the first one counts. */
+/** What each symbol means. The first matching selector wins. */
 /** @type {[selector: string, sentence: string][]} */
 const MEANINGS = [
   ['.down .power', 'This node is down. Click to restart it from its disk.'],
@@ -50,12 +50,12 @@ const MEANINGS = [
 ];
 
 /**
- * The sign at a point, and what it means; `undefined` if there is none.
+ * The symbol at a point, and its meaning; `undefined` if there is none.
  * @param {number} x
  * @param {number} y
  */
 function signAt(x, y) {
-  // The timeline's slider lies above its signs.
+  // The timeline's slider covers its symbols.
   for (const element of document.elementsFromPoint(x, y)) {
     const sign = element.closest('.stage svg, #timeline') ? meaningOf(element) : undefined;
     if (sign) return sign;
@@ -103,10 +103,10 @@ export function wireHints() {
     root.addEventListener('pointerleave', ({ pointerType }) => {
       if (pointerType !== 'touch') hide();
     });
-    // After a tap, it stays until the next one.
+    // After a tap, the tooltip stays until the next tap.
     root.addEventListener('click', (event) => {
       if (!(event instanceof PointerEvent) || event.pointerType !== 'touch') return hide();
-      // A tap on a switch has just changed what its sentence says.
+      // A tap toggles a switch, so its tooltip would be out of date.
       const isSwitch = event.target instanceof Element && event.target.closest('.power');
       return isSwitch ? hide() : show(signAt(event.clientX, event.clientY));
     });

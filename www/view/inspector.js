@@ -12,7 +12,7 @@ import { hasKeys } from './scale.js';
 /** @import { Store } from '../state.js' */
 /** @import { Explanation, PhaseCost, Selection, State, View } from '../types.d.ts' */
 
-/** Most replicas, messages and explanations that are listed. */
+/** The maximum numbers of replicas, messages and explanations listed. */
 const [REPLICAS_MAX, MESSAGES_MAX, EXPLANATIONS_MAX] = [8, 8, 4];
 
 /** @type {Record<import('./chips.js').Vote, string>} */
@@ -28,14 +28,14 @@ const VOTE_WORDS = {
 /** @typedef {{ pick: string, text: string, label: string, isSelected: boolean }} Choice something that can be selected from here */
 
 /**
- * A fact that only an application with ranges of keys has.
+ * A fact that applies only to an application with key ranges.
  * @param {View} view
  * @param {Fact} fact
  * @returns {Fact[]}
  */
 const ofKeys = (view, fact) => (hasKeys(view) ? [fact] : []);
 
-/** What is said about each kind of selection; nothing if it no longer exists. */
+/** Describes each kind of selection; `undefined` if it no longer exists. */
 /** @type {Record<Selection['kind'], (view: View, selection: Selection, interruptions: State['interruptions']) => Description | undefined>} */
 const DESCRIPTIONS = {
   none: () => ({ title: '', facts: [] }),
@@ -278,7 +278,8 @@ function choicesFrom(view, { kind, id, node: from }) {
 }
 
 /**
- * Why something is stuck, what concerns the selection first; between phases also what the last one cost.
+ * Explanations of why something is stuck, those about the selection first. Between phases, also the cost of the last
+ * one.
  * @param {View} view
  * @param {Selection} selection
  * @returns {[question: string, answer: string][]}
@@ -294,7 +295,7 @@ function explanationsFor(view, selection) {
     if (kind === selection.kind && id === selection.id) return 3;
     if (kind === 'shard' && (id === shard || isLed(id))) return 2;
     if (kind === 'replica' && isHeld(id)) return 2;
-    // A shard that cannot be written and a phase that waits matter whatever is selected.
+    // An unwritable shard and a waiting phase are relevant whatever is selected.
     const isStuck = view.shards.some((s) => s.id === id && s.availability !== 'writable');
     return kind === 'phase' || (kind === 'shard' && isStuck) ? 1 : 0;
   };

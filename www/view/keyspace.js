@@ -10,11 +10,11 @@ import { hasKeys, partOf } from './scale.js';
 
 /** The full height stands for at least this many requests, so that a single one does not look like a peak. */
 const HEAT_MIN = 5;
-/** Height of the text above the heat. */
+/** The height of the title above the heat map. */
 const TITLE = 16;
 /** Approximate width of a letter. */
 const LETTER = 6.7;
-/** The least width of a range that has room for more than its name. */
+/** The minimum width at which a range shows more than its name. */
 const DETAILS_WIDTH = 70;
 
 export class KeySpace {
@@ -122,7 +122,7 @@ function barsOf(view, shard, geometry, scale) {
     return `M${left} ${bottom}v${(-high).toFixed(1)}H${right}V${bottom}z`;
   };
   const begin = (shard.first - first) / keys;
-  // With many shards, one may be smaller than a bucket of the heat.
+  // With many shards, one may be smaller than a bucket of the heat map.
   if (shard.last - shard.first + 1 < keys)
     return bar(Math.floor(begin), shard.first, shard.last + 1);
   let d = '';

@@ -1,5 +1,6 @@
-// The Log panel: the last log entries of each replica as a strip, with the strips of a shard aligned by index. Dashed entries are not
-// committed, solid ones are, filled ones are applied. A split cuts the strips of the parent, and the strips of the new shard begin there.
+// The Log panel: the last log entries of each replica as a strip, with the strips of a shard aligned by index. Dashed
+// entries are uncommitted, solid ones committed, and filled ones applied. A split cuts the strips of the parent, and
+// the strips of the new shard begin there.
 
 import { byId, setText, watchSize } from '../dom.js';
 import { hue, roleWord } from '../format.js';
@@ -20,9 +21,9 @@ import { showsLogs } from './headline.js';
 const [CELL, STUB] = [23, 74];
 /** When the window is full, it moves by this many cells, so that it does not move with each write. */
 const LEAP = 6;
-/** Cells kept free on the right, for what the leader knows of the others, and the fewest that are shown. */
+/** The cells reserved on the right for the followers' progress, and the minimum number of cells shown. */
 const [MARGIN, CELLS_MIN] = [5, 6];
-/** Shards shown at once: of more, those around the selected one. */
+/** The number of shards shown at once. If there are more, the panel shows those around the selected one. */
 const SHARDS_MAX = 12;
 /** Height of a strip, and the gap between two shards. */
 const [STRIP, GAP] = [24, 5];
@@ -163,7 +164,7 @@ export class Logs {
   }
 
   /**
-   * The newest split in sight, as a line through the parent's strips.
+   * Draws the newest visible split, as a line through the parent's strips.
    * @param {Shard[]} shards
    * @param {Strip[]} strips
    * @param {Map<number, Window>} windows
@@ -183,8 +184,8 @@ export class Logs {
   }
 
   /**
-   * Which entries of a shard are shown: the last ones. A child begins where its parent was cut, as long as the cut is in sight and there is
-   * room for all entries that the child has since.
+   * The window of a shard's log that is shown: its last entries. A child starts at its parent's split point, as long as
+   * that point is visible and all of the child's entries fit.
    * @param {Shard} shard
    * @param {View} view
    * @param {Map<number, Window>} windows of the shards before it
@@ -256,7 +257,7 @@ function drawEntry({ index, term, kind, text }, replica) {
 }
 
 /**
- * A follower hears only with the next message that an entry is committed.
+ * A follower learns that an entry is committed only from the next message.
  * @param {string} state
  */
 function describeState(state) {
@@ -264,7 +265,7 @@ function describeState(state) {
 }
 
 /**
- * What the entries contain in the application's own words, if the engine knows it: those of the selected node, or else of the leader.
+ * The entries as the application describes them, if it does: those of the selected node, or else of the leader.
  * @param {View} view
  * @param {Strip[]} strips
  * @param {Selection} selection
@@ -283,14 +284,14 @@ function drawContents(view, strips, { node }) {
 }
 
 /**
- * What a leader knows of the others, after its last entry: how many entries each one has not confirmed.
+ * The replication progress, drawn after a leader's last entry: how many entries each follower has not confirmed.
  * @param {Replica} replica
  * @param {View} view
  */
 function drawProgress({ role, node, progress, lastLog }, view) {
   const others = role === 'leader' ? progress.filter((other) => other.node !== node) : [];
   const texts = others.map(({ node: other, matched }) => {
-    // A new leader knows nothing of the others at first.
+    // A new leader does not know the followers' progress yet.
     const missing = matched === 0 ? '?' : `−${lastLog - matched}`;
     return `${nodeName(view, other)} ${matched >= lastLog ? '✓' : missing}`;
   });
@@ -299,7 +300,7 @@ function drawProgress({ role, node, progress, lastLog }, view) {
 }
 
 /**
- * What stands for the entries before the first one shown.
+ * The placeholder for the entries before the first one shown.
  * @param {Log} log
  * @param {Replica} replica
  * @param {number} covered

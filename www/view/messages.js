@@ -28,7 +28,7 @@ const DOTS_UP_TO = 0.12;
 const LINGER = 40;
 /** The position of a dot on its curve with reduced motion: after the middle, so that dots of both directions do not overlap. */
 const STILL_AT = 0.62;
-/** The part of the last frame's weight that a curve keeps. */
+/** The smoothing factor: the fraction of its weight that a curve keeps from the last frame. */
 const MEMORY = 0.92;
 /** Smaller changes of a curve's width cannot be seen, and each one costs a repaint. */
 const WIDTH_STEP = 0.8;
@@ -114,7 +114,7 @@ export class Messages {
     }
   }
 
-  /** Makes the next update draw everything again, for rows that have come into sight. */
+  /** Makes the next update redraw everything, for rows that have scrolled into view. */
   redraw() {
     this.fitted = null;
   }
@@ -173,7 +173,7 @@ class Arc {
     this.emptyFrames = 0;
     this.weight = 0;
     this.width = 0;
-    /** Kept here, because reading it from the document would cost more, and there may be hundreds. */
+    /** Cached, because reading it from the DOM is slower, and there may be hundreds of curves. */
     this.hue = hue(message.shard);
     this.drawn = '';
     this.line = createSvg('path', { class: 'line', d: pathOf(curve) });

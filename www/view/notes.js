@@ -89,7 +89,7 @@ function nextPhaseNotes(view, geometry) {
 }
 
 /**
- * Where clients are only numbered dots, says what they are: beside each queue that has room for it.
+ * If clients are only numbered dots, labels each queue that has room for a label.
  * @param {View} view
  * @param {Geometry} geometry
  * @returns {Note[]}

@@ -82,7 +82,7 @@ export class Notices {
     const waitMs = this.announcedMs + ANNOUNCE_EVERY_MS - nowMs;
     clearTimeout(this.announcement);
     if (waitMs > 0) {
-      // A paused run draws no frame by then.
+      // Schedule a frame for later, because a paused run draws none.
       this.announcement = setTimeout(() => this.store.changed(), waitMs);
       return;
     }

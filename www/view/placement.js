@@ -41,7 +41,7 @@ export class Placement {
    */
   #draw(view, selection) {
     const shard = shardOf(view, selection);
-    // Of many rows, few change between two views.
+    // Few rows change between two views, so redraw only those.
     const row = (/** @type {PlacementRow} */ row) => {
       const selectedNode = row.shard === shard ? selection.node : 0;
       return guard([row.cells.join(), selectedNode], () => this.#drawRow(row, selectedNode));
@@ -70,7 +70,7 @@ export class Placement {
       const pick = `place:${shard}-${node}`;
       const label = `${name} on ${nodeName(node)}: ${ROLES[letter] ?? letter}`;
       const select = () => this.#select(pick);
-      // Other tools read the text of a cell: there is no space in it.
+      // Other tools read a cell's text, so it must contain no whitespace.
       return html`<td class=${letter === '–' ? 'none' : `is-${letter}`}><button type="button" data-cell=${pick} aria-label=${label} aria-pressed=${node === selectedNode} @click=${select}>${letter}</button></td>`;
     };
     return html`<tr class=${hue(shard)}><th scope="row">${name}</th>${cells.map(cell)}</tr>`;

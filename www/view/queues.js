@@ -1,5 +1,5 @@
-// The clients that wait for a node, in line below it. The first one is being served. The requests of the last ones have not arrived yet. Part of
-// the scene.
+// The queue of clients below each node. The first one is being served; the requests of the last ones are still in
+// flight. Part of the scene.
 
 import {
   createSvg,
@@ -29,7 +29,7 @@ export function fits(words, width) {
 }
 
 /**
- * The clients that wait for a node, first in line first.
+ * The clients that are waiting for a node, in queue order.
  * @param {View} view
  * @param {number} node
  */
@@ -134,7 +134,7 @@ class Pill {
     const { hasDots, clientStep } = geometry;
     setBox(this.tap, { x: 0, y: (h - clientStep) / 2, w, h: clientStep });
     setBox(this.back, { x: 0.5, y: 0.5, w: w - 1, h: h - 1 });
-    // A dot is too small to be a target.
+    // A dot is too small to click.
     setAttribute(this.element, 'role', hasDots ? 'img' : 'button');
     this.back.setAttribute('rx', String(h / 2));
     setPosition(this.text, hasDots ? w / 2 : 11, h / 2 + 4);

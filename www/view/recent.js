@@ -1,5 +1,5 @@
-// The time span before the present that the Messages and Clients panels show: its length, when its data are loaded again, and the causes of the
-// selected event.
+// The recent time span that the Messages and Clients panels show: its length, when to reload its data, and the causes
+// of the selected event.
 
 import { fieldOf } from '../dom.js';
 import { CAUSES_NOTE, span } from '../format.js';
@@ -49,7 +49,7 @@ export class RecentTime extends LoadedMoment {
   }
 
   /**
-   * Loads again if the run has moved.
+   * Reloads if the run has moved.
    * @param {State} state
    */
   follow(state) {

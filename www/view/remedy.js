@@ -1,11 +1,11 @@
-// The commands that end faults which can keep a phase from its end.
+// The commands that heal faults which can keep a phase from completing.
 
 /** @import { Command, View } from '../types.d.ts' */
 
 /** @typedef {{ about: string, command: Command, isAwaited: boolean }} Remedy `isAwaited` if the running phase cannot end without it */
 
 /**
- * One for each such fault. Slow and lossy links delay a phase, but do not stop it.
+ * One remedy for each such fault. Slow and lossy links delay a phase, but do not stop it.
  * @param {View} view
  * @returns {Remedy[]}
  */
@@ -13,7 +13,7 @@ export function remediesFor({ nodes, links, replicas, placementDown, phase, shar
   const needed = [...shards.flatMap(({ voters }) => voters), ...(phase.next?.nodes ?? [])];
   /** @type {Remedy[]} */
   const remedies = [];
-  // The nodes of a shard that cannot be written come first.
+  // The nodes of an unavailable shard come first.
   const urgent = shards.flatMap((shard) =>
     shard.availability === 'unavailable' ? shard.voters : [],
   );

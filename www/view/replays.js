@@ -1,4 +1,4 @@
-// Replays of one run with other seeds: a bar each, the longest outage on top, red while some key could not be written.
+// Replays of one run with other seeds: one bar each, red during the write outage, with the longest outage on top.
 
 import { span } from '../format.js';
 import { repeat, svg } from '../vendor/lit-html.js';
@@ -7,13 +7,13 @@ import { repeat, svg } from '../vendor/lit-html.js';
 
 /** How many replays one request makes. */
 export const REPLAYS = 200;
-/** Replays needed before anything is said about all of them. */
+/** The minimum number of replays for a statement about all of them. */
 export const REPLAYS_MIN = 10;
-/** Shorter outages are the gap of a split or of a leadership transfer. */
+/** A shorter outage is just the pause of a split or a leadership transfer. */
 const OUTAGE_NS = 250e6;
-/** The width stands for at least this time, with an outage and without, so that short gaps look short. */
+/** The minimum time span of the chart, with and without an outage, so that short gaps look short. */
 const [OUTAGE_SCALE_NS, GAP_SCALE_NS] = [4e9, 60e6];
-/** Room on the right for two durations; height of the user's own run, and the most that a bar beside it gets. */
+/** The room on the right for two durations, the bar height of the user's own run, and the maximum for other bars. */
 const [RIGHT, OWN_HEIGHT, BAR_HEIGHT] = [92, 18, 6];
 /**
  * @param {Replay[]} replays the longest outage first
@@ -49,7 +49,7 @@ export function drawReplays(replays, own, { width, height }, open) {
 }
 
 /**
- * How long keys could not be written in a rerun.
+ * The length of a rerun's write outage, as text.
  * @param {Replay} replay
  */
 export function lengthOf({ isRecovered, outageNs }) {
@@ -104,7 +104,7 @@ export function describeReplays(tally, own, about, replays) {
 }
 
 /**
- * How long every outage that did not end had lasted, at least.
+ * A lower bound on the length of the outages that did not end.
  * @param {Replay[]} replays
  */
 export function waitedFor(replays) {
@@ -113,7 +113,7 @@ export function waitedFor(replays) {
 }
 
 /**
- * How long keys could not be written.
+ * Describes the write outages of the reruns.
  * @param {ReplaySummary} summary
  * @param {string} waited
  */

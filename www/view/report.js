@@ -1,5 +1,5 @@
-// The Report panel: the impact, what happened, what caused it, and what would have helped. The engine writes it. Replays with other seeds
-// find the causes, so these come on request.
+// The Report panel: the impact, what happened, what caused it, and what would have helped. The engine writes it.
+// Finding the causes takes replays with other seeds, so it happens only on request.
 
 import { copy } from '../clipboard.js';
 import { save } from '../controls/files.js';
@@ -14,7 +14,7 @@ import { drawSettings } from './settings.js';
 /** @import { Store } from '../state.js' */
 /** @import { Countermeasure, IncidentReport, ReplayFindings, ReportSection, Setting, State } from '../types.d.ts' */
 
-/** With how many seeds each change is tried. */
+/** The number of seeds with which each change is tried. */
 const SEEDS = 10;
 /** While the run plays, wall time between two reports. */
 const EVERY_MS = 1_000;
@@ -41,7 +41,7 @@ export class ReportPanel {
     /** @type {IncidentReport | null} */
     this.report = null;
     this.findings = NO_FINDINGS;
-    /** What the replays do now; '' if none run. */
+    /** The progress message of the replays; '' if none are running. */
     this.work = '';
     /** Whether the search for causes and for what would have helped is complete. */
     this.hasSearched = false;
@@ -60,7 +60,7 @@ export class ReportPanel {
     if (of === this.of || isEarly) return;
     this.of = of;
     this.writtenMs = performance.now();
-    // They are about an earlier moment, or about another run.
+    // The findings belong to an earlier moment, or to another run.
     this.findings = NO_FINDINGS;
     this.hasSearched = false;
     this.#cancel();
@@ -139,7 +139,7 @@ export class ReportPanel {
     return this.#replay(async (plan, seed) => {
       if (measure.change === '')
         throw new Error('These are the settings of this run: change one first.');
-      // A mistake is reported before the first replay.
+      // Validate the change before the first replay.
       await this.workers.call('changePlan', plan, measure.change);
       await this.#compare(plan, seed, [measure]);
       this.root.querySelector('.wide')?.scrollIntoView({ block: 'nearest' });

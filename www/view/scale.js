@@ -1,9 +1,9 @@
-// The scales of the diagrams. Keys are to scale, except that sleeping shards are condensed: a thousand of them would leave no room for the one
-// that is awake. Times have round numbers.
+// The scales of the diagrams. Keys are to scale, except that sleeping shards are condensed: a thousand of them would
+// leave no room for the one that is awake. Time axes have ticks at round values.
 
 /** @import { View } from '../types.d.ts' */
 
-/** The greatest part of the bar that sleeping shards take while others are awake. */
+/** The maximum fraction of the bar that sleeping shards take while others are awake. */
 const ASLEEP_MAX = 0.5;
 
 /**
@@ -32,7 +32,7 @@ export function partOf({ keySpace: { first, last }, sleepingRanges }, key) {
 }
 
 /**
- * The key at a part of the bar.
+ * The key at a position on the bar.
  * @param {View} view
  * @param {number} part 0 to 1
  */
@@ -47,7 +47,7 @@ export function keyAt(view, part) {
 }
 
 /**
- * The round times between two others, as an axis shows them.
+ * The axis ticks between two times, at round values.
  * @param {number} fromNs
  * @param {number} toNs
  * @param {number} most how many there is room for

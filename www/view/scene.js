@@ -1,5 +1,5 @@
-// The scene: the cluster as one SVG with a layer each for the keys, the nodes, their replicas, the messages between them and the clients in
-// line. Owns its size, its scrolling, and what a click selects or switches.
+// The scene: the cluster as one SVG, with a layer each for the keys, the nodes, their replicas, the messages between
+// them and the queued clients. Owns its size, its scrolling, and what a click selects or toggles.
 
 import { createSvg } from '../dom.js';
 import { hue } from '../format.js';
@@ -18,9 +18,9 @@ import { hasKeys, keyAt, partOf } from './scale.js';
 /** @import { State, View } from '../types.d.ts' */
 
 const HUES = 8;
-/** In lecture view, a scene of this size is as large as elsewhere, and a larger one grows: its text then has 20 px on a projector. */
+/** Lecture view scales up a scene that is larger than this, so that its text reaches 20 px on a projector. */
 const [LECTURE_WIDTH, LECTURE_HEIGHT] = [732, 250];
-/** Up to the first speed, in virtual seconds a second, the moves of clients are animated; up to the second one, all other moves. */
+/** The highest speeds (virtual seconds per real second) at which clients, and all other elements, are animated. */
 const [CLIENTS_GLIDE, GLIDE] = [0.12, 1];
 
 export class Scene {
@@ -56,7 +56,7 @@ export class Scene {
         notes,
       ]),
     );
-    // Only the stage scrolls; the tools of the selection lie above it.
+    // Only the stage scrolls; the selection's toolbar floats above it.
     this.stage = document.createElement('div');
     this.stage.className = 'stage';
     this.stage.append(this.surface);
@@ -86,7 +86,7 @@ export class Scene {
       store.changed();
     });
     this.shape = '';
-    /** Kept here, because reading it from the document costs a layout. */
+    /** Cached, because reading it from the DOM forces a layout. */
     this.scroll = { x: 0, y: 0 };
     /** In the units of the picture: pixels of the page, divided by `zoom`. */
     this.size = { width: 0, height: 0 };
@@ -155,14 +155,14 @@ export class Scene {
     this.cover.setAttribute('d', pinsNodes ? cover : '');
     this.root.classList.toggle('wide', wide > width);
     this.root.classList.toggle('turned', turned);
-    // An application without ranges of keys has no bar of them.
+    // An application without key ranges has no key bar.
     for (const layer of [this.keys.root, this.keys.flowRoot])
       layer.toggleAttribute('hidden', !keyed);
     this.#pin();
     return this.geometry;
   }
 
-  /** How far what is pinned has moved with the scrolling, so that it stays in sight. */
+  /** The offset that keeps pinned layers in view while the scene scrolls. */
   get pinned() {
     const { turned = false, pinsNodes = false } = this.geometry ?? {};
     return { x: turned ? this.scroll.x : 0, y: pinsNodes ? this.scroll.y : 0 };
@@ -178,7 +178,7 @@ export class Scene {
   }
 
   /**
-   * Which rows are in sight, if there are many; after a resize, all are drawn once.
+   * Which rows are visible, if there are many. After a resize, all are drawn once.
    * @param {Geometry} geometry
    * @returns {(row: number) => boolean}
    */
@@ -189,7 +189,7 @@ export class Scene {
       this.laidOut = geometry;
       return () => true;
     }
-    // One more row on either side, so that none is empty when it comes into sight.
+    // One extra row on either side, so that none is empty when it scrolls into view.
     const { scroll } = this;
     const { colW, rowH } = geometry;
     return (shard) => {
@@ -200,7 +200,7 @@ export class Scene {
     };
   }
 
-  /** Where the key bar is on the page, over which a slider stands. */
+  /** The position of the key bar on the page, for the slider that overlays it. */
   barPosition() {
     const { geometry, scroll, pinned, zoom } = this;
     const { y = 0, h = 0 } = geometry?.bar ?? {};
@@ -208,7 +208,7 @@ export class Scene {
   }
 
   /**
-   * Where the tools of the selection stand: above it, or below the keys.
+   * The position of the selection's toolbar: above the selection, or below the keys.
    * @param {View} view
    * @param {import('../types.d.ts').Selection} selection
    * @returns {{ x: number, y: number, below: boolean }}

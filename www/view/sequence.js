@@ -11,15 +11,18 @@ import { TimeWindow } from './time-window.js';
 /** @import { Session } from '../session.js' */
 /** @import { Activity, Cause, EventView, MessageDiagram, SentMessage, State } from '../types.d.ts' */
 
-/** The least time that is shown before and after an activity. */
+/** The minimum time shown before and after an activity. */
 const MARGIN_NS = 5e6;
 /** Room for the name of an activity, and for a time on the axis. */
 const [NAME_WIDTH, TICK_WIDTH] = [56, 90];
 /** Room on the right for names, and above and below the lines. */
 const [RIGHT, ABOVE, BELOW] = [44, 20, 24];
-/** If two numbers of causes are nearer than this, only the later one is shown. */
+/** If two cause numbers are closer than this, only the later one is shown. */
 const NUMBER_WIDTH = 15;
-/** How far a message is drawn, along time and across nodes, and its tip: a lost or travelling one ends between the lines. */
+/**
+ * How far a message's arrow extends, along time and across nodes, and its tip. A lost or in-flight message ends between
+ * the lines.
+ */
 const ENDS = {
   arrived: { along: 1, across: 1, tip: 'M0 0-7-3V3z' },
   lost: { along: 0.35, across: 0.35, tip: 'M-3-3 3 3M-3 3 3-3' },
@@ -42,7 +45,7 @@ export class SequenceDiagram {
     /** The ids of the nodes, from the top down. */
     /** @type {number[]} */
     this.nodes = [];
-    /** What led to the picked event, the first cause first. */
+    /** The causes of the picked event, earliest first. */
     /** @type {Cause[]} */
     this.causes = [];
     this.size = { width: 0, height: 0 };
@@ -67,7 +70,7 @@ export class SequenceDiagram {
     this.period.follow(this.moment.timeNs);
   }
 
-  /** A drag changes the period faster than the engine answers, so only one request is on its way. */
+  /** Keeps at most one request in flight, because a drag changes the period faster than the engine answers. */
   async #load() {
     this.isOutdated = true;
     if (this.isLoading) return;
@@ -118,7 +121,7 @@ export class SequenceDiagram {
     const isComplete = completeFromNs <= fromNs;
     if (isComplete && messages.length + folded === 0)
       return html`<p class="soft">Nothing was sent.</p>`;
-    // The diagram can still be that of an earlier period.
+    // The diagram may still show an earlier period.
     const { period } = this;
     const goBack = () =>
       this.session.seek(period.toNs < period.nowNs ? period.toNs : completeFromNs);

@@ -1,4 +1,5 @@
-// A form with the settings of a run. People change them, or take the defaults of another system, and try the same story with them.
+// A form with the settings of a run. The user edits them, or takes another system's defaults, and replays the same
+// scenario with them.
 
 import { html } from '../vendor/lit-html.js';
 

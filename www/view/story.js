@@ -9,15 +9,18 @@ import { captionsOf, headlineIndex, momentOf } from './headline.js';
 import { remediesFor } from './remedy.js';
 import { failureAhead } from './violation.js';
 
-/** A phase that takes longer in virtual time waits for something. The last three need a tenth of a second. */
+/** A phase that takes more virtual time than this is waiting for something. The last three need a tenth of a second. */
 const PHASE_NS = 2e9;
-/** A headline with more characters is smaller, so that the button under it stays where it is. Only those of own scripts are so long. */
+/**
+ * A longer headline gets a smaller font, so that the button below it does not move. Only user scripts have such long
+ * ones.
+ */
 const LONG = 85;
 
 /** @import { CaptionSteps } from '../controls/captions.js' */
 /** @import { Caption, Command, State, View } from '../types.d.ts' */
 
-/** Where a phase and its captions stand one below the other. */
+/** Whether the window is wide enough to list the captions below their phase. */
 const HAS_COLUMN = matchMedia('(min-width: 1000px)');
 
 export class Story {
@@ -38,7 +41,7 @@ export class Story {
     this.captions = byId('captions');
     this.captions.addEventListener('keydown', (event) => this.#moveWithin(event));
     this.captionsHome = /** @type {HTMLElement} */ (this.captions.parentElement);
-    /** The headline that is in sight in the list. */
+    /** The id of the headline that the list last scrolled to. */
     this.inSight = '';
     new ResizeObserver(() => this.#scrollToHeadline()).observe(this.captions);
     this.safety = byId('safety');
@@ -51,7 +54,7 @@ export class Story {
     const { completed, running, names, next } = view.phase;
     const phase = running > 0 ? 'busy' : String(completed);
     if (document.body.dataset.phase !== phase) document.body.dataset.phase = phase;
-    // A scenario has no phases, nor has a run with several shards from its start.
+    // Neither a scenario nor a run that starts with several shards has phases.
     const hasPhases = view.scenario === null && Boolean(next || completed || running);
     byId('phases').hidden = !hasPhases;
     document.body.classList.toggle('no-phases', !hasPhases);
@@ -61,7 +64,7 @@ export class Story {
     const { label, about, busy } = nextAction(state);
     setText(this.nextLabel, label);
     setText(this.nextAbout, about);
-    // It keeps the focus, so that the next Enter goes on.
+    // `aria-disabled` lets the button keep the focus, so that the next Enter continues.
     const isBusy = busy || state.isOpening;
     setAttribute(this.next, 'aria-disabled', isBusy ? 'true' : null);
     setReason(this.next, '', isBusy ? 'Wait until this is complete' : '');
@@ -108,7 +111,7 @@ export class Story {
     const link = (/** @type {Caption} */ caption) => {
       const { id, text } = caption;
       const follow = (/** @type {MouseEvent} */ event) => {
-        // With a key held, the browser opens the moment in another tab.
+        // With a modifier key, let the browser open the moment in another tab.
         if (event.ctrlKey || event.metaKey || event.shiftKey) return;
         event.preventDefault();
         this.steps.show(id);
@@ -143,7 +146,7 @@ export class Story {
     const { clientHeight, scrollHeight } = captions;
     const middle = current.offsetTop + current.offsetHeight / 2;
     const least = Math.min(middle - clientHeight / 2, scrollHeight - clientHeight);
-    // The first sentence in sight is a whole one: at the end of the list, that needs some room below.
+    // Never cut off the first visible caption. At the end of the list, that takes some padding below.
     const links = /** @type {HTMLElement[]} */ ([...captions.querySelectorAll('a')]);
     const first = links.find((link) => link === current || link.offsetTop >= least);
     const top = least > 0 ? (first?.offsetTop ?? 0) : 0;
@@ -214,8 +217,9 @@ export function nextPhaseOf({ phase: { next }, shards }) {
 }
 
 /**
- * The action of the main button: the next phase, or what the running one waits for; after the last one, a crash, or the end of a fault; after a
- * scenario, the gallery. A film only plays, and so does an application that is about to fail.
+ * The action of the main button: start the next phase, or fix what the running one is waiting for; after the last
+ * phase, crash a node or heal a fault; after a scenario, open the gallery. For a film, or an application that is about
+ * to fail, the button only plays.
  * @param {State} state
  * @returns {{ label: string, about: string, busy: boolean, command?: Command, scenario?: string, plays?: boolean }}
  */
@@ -256,7 +260,7 @@ export function nextAction(state) {
       : { label: 'Next phase', about, busy: playing };
   }
   const [remedy] = remedies;
-  // Placement splits and moves shards, and a shard without a quorum cannot do so.
+  // Splits and moves need placement and a quorum, so offer no next phase without them.
   const statement = captionsOf(state).at(-1)?.statement;
   const isStuck = statement?.kind === 'notWritable' && statement.obstacle.kind === 'noQuorum';
   const next = remedy && (view.placementDown || isStuck) ? null : nextPhaseOf(view);
@@ -324,7 +328,8 @@ function drawCall(call, version) {
 }
 
 /**
- * Text in which `**…**` is strong, in the colour of the shard that it names or whose leader it names; of the only shard, if there is one.
+ * Renders `**…**` in bold, in the colour of the shard that it names or whose leader it names. With only one shard, it
+ * always has that shard's colour.
  * @param {string} text
  * @param {View} view
  */

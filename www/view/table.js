@@ -1,4 +1,4 @@
-// A table of which the first cell of each row names the row.
+// A table in which the first cell of each row is its header.
 
 import { html, nothing } from '../vendor/lit-html.js';
 

@@ -1,5 +1,5 @@
-// The small picture of a scenario in the gallery: time runs to the right and keys from top to bottom, with the node that leads them. Red keys
-// could not be written.
+// A scenario's thumbnail in the gallery: time runs to the right and keys from top to bottom, labelled with their
+// leader. Red marks a write outage.
 
 import { hue, span } from '../format.js';
 import { html, nothing, svg } from '../vendor/lit-html.js';
@@ -10,9 +10,9 @@ import { partOf } from './scale.js';
 const HEIGHT = 112;
 /** Phase 1 is the same in all scenarios: only the end of it is shown. */
 const LEAD_MS = 250;
-/** The least width of a piece with a node's name, of one with a duration, and of a phase with its number. */
+/** The minimum widths for a label: a node's name, a duration, and a phase number. */
 const [NAME_WIDTH, DURATION_WIDTH, NUMBER_WIDTH] = [24, 46, 10];
-/** The least height of a piece with text. */
+/** The minimum height of a piece with text. */
 const TEXT_HEIGHT = 14;
 const LETTER_WIDTH = 6.4;
 /** Time between two values of the curve. */

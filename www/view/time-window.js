@@ -4,12 +4,12 @@ import { fieldOf } from '../dom.js';
 import { span } from '../format.js';
 import { html } from '../vendor/lit-html.js';
 
-/** The lengths that the list offers, and the first one. */
+/** The spans that the list offers, and the default. */
 const [SPANS_NS, SPAN_NS] = [[50e3, 1e6, 5e6, 10e6, 20e6, 50e6, 200e6, 1e9, 5e9, Infinity], 20e6];
 const SPAN_MIN_NS = 10e3;
-/** So many pixels of the wheel double the length. */
+/** The wheel distance, in pixels, that doubles the span. */
 const WHEEL_PIXELS = 200;
-/** A pointer that moves less than this has clicked. */
+/** A shorter pointer movement counts as a click. */
 const DRAG_PIXELS = 4;
 
 export class TimeWindow {
@@ -31,7 +31,7 @@ export class TimeWindow {
   }
 
   /**
-   * Lets the period end at a new present.
+   * Moves the end of the period to the new present.
    * @param {number} nowNs
    */
   follow(nowNs) {
@@ -67,7 +67,7 @@ export class TimeWindow {
   }
 
   /**
-   * Lets the wheel zoom, and a drag move the period.
+   * Zooms on the wheel, and pans on a drag.
    * @param {HTMLElement} picture
    * @param {() => number} width of its time axis
    */
@@ -88,7 +88,7 @@ export class TimeWindow {
     picture.addEventListener('pointermove', ({ buttons, clientX, pointerId }) => {
       if (buttons === 0) lastX = null;
       if (lastX === null || Math.abs(clientX - lastX) < DRAG_PIXELS) return;
-      // So the drag does not end in a click on a message.
+      // Capture the pointer, so that the drag does not end in a click on a message.
       picture.setPointerCapture(pointerId);
       this.move((lastX - clientX) / width());
       lastX = clientX;

@@ -15,16 +15,19 @@ import { partOf, ticks } from './scale.js';
 
 /** Room above the bands for marks, and below them for times. */
 const [TOP, BOTTOM] = [14, 16];
-/** Of two marks or two leaders' names that are nearer than this, one is left out. */
+/** If two marks or two leader names are closer than this, one is left out. */
 const [MARK_WIDTH, LEADER_WIDTH] = [15, 22];
-/** The part of the width that lies in the future. */
+/** The fraction of the width that lies in the future. */
 const FUTURE = 0.11;
-/** The least width of a gap with its duration in it, and with a whole sentence. */
+/** The minimum widths at which a gap shows its duration, and its full label. */
 const [GAP_LABEL_WIDTH, GAP_SENTENCE_WIDTH] = [44, 160];
 const GAP_WORDS = { outage: 'write outage', noLeader: 'no working leader', pause: 'pause' };
-/** The least height of text. */
+/** The minimum height for text. */
 const TEXT_HEIGHT = 12;
-/** While the run plays, the timeline waits this many times its last drawing time, so that it takes a fixed share of each second. */
+/**
+ * While the run plays, the timeline waits this multiple of its last drawing time between redraws, which caps its share
+ * of each second.
+ */
 const REST = 12;
 /** Times under the cursor's knob are left out. */
 const KNOB_WIDTH = 22;
@@ -38,7 +41,7 @@ const SPANS = [
   ['200 ms', 200e6],
   ['50 ms', 50e6],
 ];
-/** The least distance between two times on the axis. */
+/** The minimum distance between two axis ticks. */
 const TICK_WIDTH = 90;
 
 export class Timeline {
@@ -232,7 +235,7 @@ function gapLabel({ kind, fromNs, toNs, first, last }, all, { x, y }, endNs) {
     other.first <= last &&
     first <= other.last &&
     (other.toNs ?? endNs) > fromNs;
-  // An inferred interruption has only the room up to the next outage.
+  // The label of an inferred interruption must end before the next outage.
   const roomNs = Math.min(
     untilNs,
     ...(kind === 'outage' ? [] : all.filter(covers)).map((other) => other.fromNs),
@@ -307,7 +310,7 @@ function pathsOf(interruptions, ranges, { x, y, from: startNs, to: endNs }, runE
 }
 
 /**
- * The marks that have room: of two that are close, the one with the higher rank.
+ * The marks that fit: of two that would overlap, the one with the higher rank.
  * @param {Mark[]} marks
  * @param {Scale} scale
  */

@@ -1,7 +1,7 @@
-//! Another application than the sharding layer, in a few lines, and all that the engine gives it: scripts, going back,
-//! branches, comparisons, recordings, replays with other seeds, and exports.
+//! Runs a minimal application other than the sharding layer on the engine, and tests what the engine provides: scripts,
+//! going back in time, branches, comparisons, recordings, replays with other seeds, and exports.
 //!
-//! One node leads, and tells the others so. If they hear nothing for a random time, another one takes over.
+//! The leader sends heartbeats. A node that hears none for a random timeout takes over.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -30,7 +30,7 @@ use shardscope_runtime::traffic::{Endpoint, MessageKind};
 use shardscope_runtime::wire::{LinkOptions, Locations, SimulatedWire};
 
 const GROUP: ShardId = ShardId(1);
-/// The group has no keys: it can be written as a whole, or not.
+/// The group has no keys: it is writable either as a whole or not at all.
 const ALL: KeyRange = KeyRange { start: Key(1), end: Key(2) };
 const HEARTBEAT: Duration = Duration::from_millis(100);
 const SECOND_NS: u64 = 1_000_000_000;
@@ -105,7 +105,7 @@ struct State {
     is_up: bool,
     leads: bool,
     term: u64,
-    /// When it last heard a leader.
+    /// When the node last heard from a leader.
     heard: Time,
 }
 
@@ -126,10 +126,10 @@ struct Group {
     events: Observer,
 }
 
-/// What follows from the events.
+/// State that is derived from the events.
 struct Observer {
     history: OutageHistory,
-    /// The last event that it has read.
+    /// The sequence number of the last event read.
     seen: u64,
 }
 
@@ -341,7 +341,7 @@ fn advance(session: &mut Session, seconds: u64) {
     assert_eq!(stop, Ok(StopReason::TargetReached));
 }
 
-/// A session in which the leader crashes after two seconds, and that stands at six seconds.
+/// A session in which the leader crashes after two seconds, advanced to six seconds.
 fn crashed(seed: u64) -> Session {
     let mut session = Session::new(&Options { seed, ..Options::default() }).expect("valid options");
     let script = Script::parse("at 2 s crash leader").expect("the script is valid");
@@ -354,8 +354,8 @@ fn leader(session: &Session) -> Option<u16> {
     session.view(false).shards[0].leader
 }
 
-/// Given a crash of the leader, when one goes back and does something else, then the run has a second branch, and the
-/// first one is as it was.
+/// Given a crash of the leader, when the user goes back and gives another command, then the run has a second branch,
+/// and the first one is unchanged.
 #[test]
 fn one_can_go_back_and_try_something_else() {
     let mut session = Session::new(&Options::default()).expect("valid options");
@@ -390,7 +390,7 @@ fn a_recording_gives_the_same_run() {
     assert!(text.starts_with("group 1, seed 8") && text.contains("crashed"), "{text}");
 }
 
-/// Given a crash of the leader, then another seed gives another outage, and the crash hits whoever leads then.
+/// Given a crash of the leader, a replay with another seed has another outage, and crashes whichever node leads then.
 #[test]
 fn replays_with_other_seeds_have_other_outages() {
     let session = crashed(7);

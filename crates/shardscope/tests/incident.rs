@@ -1,4 +1,5 @@
-//! What `shardscope incident` says about recordings of real processes with staged faults. Most are of format 1.
+//! Checks what `shardscope incident` reports for recordings of real processes with injected faults. Most of the
+//! recordings use format 1.
 
 use std::fs::File;
 use std::path::Path;
@@ -7,7 +8,7 @@ use std::process::Command;
 use flate2::read::GzDecoder;
 use tempfile::TempDir;
 
-/// Recordings of leaders that were killed 5 ms and 40 ms after they had taken over by a transfer.
+/// Recordings of leaders that were killed 5 ms and 40 ms after a leadership transfer to them.
 const AFTER_TRANSFER: &str = "killed_after_a_transfer";
 const AFTER_STATE: &str = "killed_after_its_first_state";
 
@@ -45,7 +46,8 @@ fn check(name: &str, parts: &[&str], absent: &[&str]) {
     check_on("2026-12-26", name, parts, absent);
 }
 
-/// The text has these parts in this order, and none of the `absent` ones. The report has the date, and the same parts.
+/// Asserts that the output has these parts in this order, and none of the `absent` ones, and that the report has the
+/// date and the same parts.
 fn check_on(date: &str, name: &str, parts: &[&str], absent: &[&str]) {
     let folder = TempDir::new().expect("the system has a temporary folder");
     unpack(name, folder.path());
@@ -205,7 +207,7 @@ fn one_of_several_groups_can_be_chosen() {
     assert!(text.contains("n1 in the group users"), "{text}");
 }
 
-/// No client wrote when the old leader woke up, and the new one was well.
+/// No client was writing when the old leader woke up, and the new leader was healthy.
 #[test]
 fn a_replaced_leader_that_wakes_up_causes_no_outage() {
     check("idle_leader_wakes", &["the process of n1 was paused"], &["19:47:29.8", "unknown"]);
@@ -218,7 +220,7 @@ fn a_replaced_leader_that_catches_up_ends_no_outage() {
     check("former_leader_catches_up", &parts, &[]);
 }
 
-/// A killed process loses its last records, so only the votes of the others may show that it has led.
+/// A killed process loses its last records, so the votes of the others may be the only evidence that it was the leader.
 #[test]
 fn a_leader_that_is_killed_right_after_its_election_is_the_cause() {
     for (name, node) in [(AFTER_TRANSFER, "n3"), (AFTER_STATE, "n1"), ("first_leader_killed", "n3")]
@@ -253,31 +255,34 @@ fn a_failure_is_not_dated_by_a_file_that_was_copied_before_it() {
     check_on("2026-12-30", "copied_before_its_kill", &parts, &["answered no request"]);
 }
 
-/// The file of the idle leader was copied before it handed over, in 25 ms.
+/// The file of the idle leader was copied before it transferred its leadership, which took 25 ms.
 #[test]
 fn a_transfer_without_the_records_of_the_old_leader_is_no_outage() {
     check_on("2026-12-30", "idle_transfer", &["No outage was found"], &[]);
 }
 
-/// n2 took over, and was killed 12 ms later. The other files end before anyone misses it.
+/// n2 took over, and was killed 12 ms later. The other files end before any node notices.
 #[test]
 fn a_transfer_that_succeeded_is_not_blamed() {
     check_on("2026-12-30", "successor_unknown", &["Likely cause: unknown"], &["transferred"]);
 }
 
-/// The file of the leader is missing. n3 was frozen, and then found its old requests. The outage lasted 4.3 s.
+/// The file of the leader is missing. n3 was frozen, and then received the leader's old requests. The outage lasted
+/// 4.3 s.
 #[test]
 fn old_requests_do_not_end_an_outage() {
     check_on("2026-12-30", "follower_resumes", &["No write was seen to complete for 4.3"], &[]);
 }
 
-/// The file of the leader is missing. Both followers were killed, and n2 came back. With all files, the outage lasts 3.55 s.
+/// The file of the leader is missing. Both followers were killed, and n2 came back. With all files, the outage lasts
+/// 3.55 s.
 #[test]
 fn a_follower_that_catches_up_ends_no_outage() {
     check_on("2026-12-30", "follower_catches_up", &["No write was seen to complete for 3.6"], &[]);
 }
 
-/// The file of the idle leader is missing. Both followers were frozen for a while, and all was well at the end.
+/// The file of the idle leader is missing. Both followers were frozen for a while, and the cluster was healthy at the
+/// end.
 #[test]
 fn followers_that_have_resumed_are_no_outage() {
     check_on("2026-12-30", "followers_resumed", &["n1 led"], &["for the last"]);
@@ -296,7 +301,8 @@ fn a_replaced_leader_ends_no_outage_although_its_successor_left_no_records() {
     check_on("2026-12-30", "successor_missing", &parts, &["n2 could complete"]);
 }
 
-/// The file of the new leader is missing. It completed its first write after 2.2 s, before its followers showed that.
+/// The file of the new leader is missing. It completed its first write after 2.2 s, earlier than its followers' records
+/// show.
 #[test]
 fn the_first_writes_of_a_leader_without_records_are_not_denied() {
     check_on("2026-12-30", "new_leader_missing", &["was seen to complete for 2.2"], &[]);
@@ -309,7 +315,8 @@ fn the_first_entry_of_a_leader_without_records_ends_an_outage() {
     check_on("2026-12-30", "first_entry_only", &parts, &["It had led since"]);
 }
 
-/// The file of n2 is missing. It was killed while n3 was frozen, and n1 campaigned in vain. That outage lasted 4.4 s.
+/// The file of n2 is missing. It was killed while n3 was frozen, and n1 campaigned without success. That outage lasted
+/// 4.4 s.
 #[test]
 fn an_outage_begins_before_the_first_of_several_elections() {
     check_on("2026-12-30", "lone_follower", &["was seen to complete for 4.", "then n1 led"], &[]);
@@ -344,12 +351,13 @@ fn a_busy_disk_does_not_hide_a_cut_link() {
 #[test]
 fn a_write_that_the_records_could_have_missed_is_not_denied() {
     check_on("2026-12-30", "only_write_lost", &["No write was seen to complete in the first"], &[]);
-    // Here, the followers show it.
+    // Here, the followers' records show the write.
     let parts = ["07:42:53.8", "No write was seen to complete for 1.8"];
     check_on("2026-12-30", "first_leader_missing", &parts, &["in the first"]);
 }
 
-/// All nodes had the same clock. n3 was frozen for 2.5 s while it waited for the answer of n1, and the file of n2 is missing.
+/// All nodes had the same clock. n3 was frozen for 2.5 s while it waited for the answer of n1, and the file of n2 is
+/// missing.
 #[test]
 fn a_late_answer_does_not_shift_a_clock() {
     check_on(

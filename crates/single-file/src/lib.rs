@@ -1,4 +1,4 @@
-//! Writes ShardScope's page as one HTML file that opens from disk: what `index.html` would load is put into it.
+//! Writes ShardScope's page as one HTML file that opens from disk, by inlining everything that `index.html` would load.
 //!
 //! The published page contains the engine. The page of a failed test or of an incident contains the film of its run.
 
@@ -23,7 +23,7 @@ pub struct SingleFile<'a> {
     pub attribute: Option<&'a str>,
     /// Text that is put before the page's title.
     pub title: Option<&'a str>,
-    /// The content policy. It should allow only what the file contains.
+    /// The Content Security Policy. It should allow only what the file contains.
     pub policy: &'a str,
     /// The icon, as SVG.
     pub icon: &'a str,
@@ -35,16 +35,16 @@ pub struct SingleFile<'a> {
     pub data: &'a str,
 }
 
-/// `index.html` lacks a place that is replaced.
+/// `index.html` lacks a piece of markup that must be replaced.
 #[derive(Debug, thiserror::Error)]
 #[error("index.html has no {0}")]
 pub struct MissingPlace(&'static str);
 
 impl SingleFile<'_> {
-    /// The file, from the text of `index.html`.
+    /// Builds the file from the text of `index.html`.
     ///
     /// # Errors
-    /// If that text lacks the place for a part.
+    /// If `index` lacks the markup that one of the parts replaces.
     pub fn write(&self, index: &str) -> Result<String, MissingPlace> {
         let is_link = |line: &&str| line.contains(STYLESHEET) || line.contains(PRELOAD);
         let mut style = index.lines().find(|line| line.contains(STYLESHEET));
@@ -66,7 +66,8 @@ impl SingleFile<'_> {
             (SCRIPT, self.scripts.to_owned()),
             ("</body>", format!("{}\n</body>", self.data)),
         ];
-        // All places are found before any is replaced, because a part can contain the text of a place.
+        // Find all positions before replacing any, because an inserted part can contain the markup that another one
+        // replaces.
         let mut edits = Vec::new();
         for (place, part) in parts {
             let start = page.find(place).ok_or(MissingPlace(place))?;
@@ -85,18 +86,18 @@ impl SingleFile<'_> {
     }
 }
 
-/// The addresses of the style sheets in the text of `index.html`, in their order.
+/// The URLs of the style sheets in the text of `index.html`, in order.
 pub fn style_sheets(index: &str) -> impl Iterator<Item = &str> {
     index.lines().filter_map(|line| line.split_once(STYLESHEET)?.1.split('"').next())
 }
 
-/// An address that contains its content.
+/// A `data:` URL with this content.
 #[must_use]
 pub fn data_address(media_type: &str, content: &[u8]) -> String {
     format!("data:{media_type};base64,{}", BASE64_STANDARD.encode(content))
 }
 
-/// Data as the page unpacks it: compressed with gzip, in Base64.
+/// Compresses data with gzip and encodes it in Base64, as the page expects.
 #[must_use]
 pub fn pack(content: &[u8]) -> String {
     let mut packed = GzEncoder::new(Vec::new(), Compression::default());

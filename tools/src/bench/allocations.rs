@@ -35,7 +35,7 @@ impl Live {
     }
 }
 
-/// Not atomic as a whole, which is cheaper. All measured allocations are on one thread.
+/// A load and a store, which is cheaper than `fetch_add`. All measured allocations are on one thread.
 fn add(counter: &AtomicUsize, amount: usize) {
     counter.store(counter.load(Ordering::Relaxed).wrapping_add(amount), Ordering::Relaxed);
 }

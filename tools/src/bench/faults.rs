@@ -12,7 +12,7 @@ use shardscope_tools::swarm::{RunSettings, Verdict, run};
 use super::wasm::Node;
 use shardscope_tools::figures::{Figure, Target};
 
-/// The number of runs. Each has other options and another load.
+/// The number of runs. Each has different options and a different load.
 const SEEDS: u64 = 20;
 /// How long faults happen in each run.
 const LENGTH: Duration = Duration::from_secs(10);

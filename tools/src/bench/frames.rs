@@ -1,4 +1,5 @@
-//! Measures in Chromium how soon the page is ready, how much time its script needs per frame, and how soon a click takes effect.
+//! Measures in Chromium how soon the page is ready, how much time its script needs per frame, and how soon a click
+//! takes effect.
 
 use std::path::Path;
 

@@ -21,7 +21,7 @@ struct Durations {
     frame_ms: f64,
 }
 
-/// Crashes a leader, and asks the page about it.
+/// Crashes a leader, and times the page's analysis of the run.
 pub(crate) fn measure(folder: &Path) -> Result<Vec<Figure>, String> {
     let durations: Durations = page::run_script("futures.mjs", folder, &[])?;
     let figure = |name: &str, unit, value, maximum| {

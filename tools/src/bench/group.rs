@@ -25,7 +25,7 @@ use shardscope_sim::{Change, ClientId, Epoch, Key, KeyRange, NodeId, Options, Re
 
 /// The number of replicas.
 const REPLICAS: u16 = 3;
-/// The latency between replicas. Tokio's timers are not finer.
+/// The latency between replicas. It is the resolution of Tokio's timers.
 const LATENCY: Duration = Duration::from_millis(1);
 /// The time limit of the election, in virtual time.
 const ELECTION_LIMIT: Duration = Duration::from_secs(10);
@@ -42,7 +42,7 @@ type Replica<RT> = Raft<Types<RT>, StateMachine>;
 /// All replicas of the group; empty after it has ended.
 type Peers<RT> = Rc<RefCell<BTreeMap<ReplicaId, Replica<RT>>>>;
 
-/// Lets each of `clients` write `writes` times in a row to a new group. Returns the wall clock time.
+/// Runs `clients` clients against a new group, each with `writes` sequential writes. Returns the wall clock time.
 pub(crate) async fn write_all<RT: AsyncRuntime>(clients: u16, writes: u64) -> Duration {
     let peers = start::<RT>().await;
     let leader = peers.borrow()[&ReplicaId(1)].clone();

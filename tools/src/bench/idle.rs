@@ -10,7 +10,7 @@ use shardscope_sim::{Budget, Options, Simulation};
 use super::allocations::Live;
 use shardscope_tools::figures::{Figure, Target};
 
-/// The number of shards and the virtual seconds of each run, which take some tenths of a second.
+/// The number of shards and the virtual seconds of each run. A run takes a few tenths of a second.
 const SIZES: [(u16, u64); 3] = [(2, 1_000), (16, 120), (128, 12)];
 /// Clusters whose shards sleep, each compared with one whose shards are awake.
 const ASLEEP: [Sleepers; 2] = [

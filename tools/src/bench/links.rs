@@ -31,7 +31,7 @@ struct Identical {
     firefox: u32,
 }
 
-/// Opens all links one after the other in the same tab, as a user does who pastes them.
+/// Opens all links one after the other in the same tab, as if a user pasted them.
 pub(crate) fn measure(folder: &Path) -> Result<Vec<Figure>, String> {
     let make_link = |seed: u32| {
         let recording = run_seed(seed.into(), LENGTH).recording;

@@ -16,7 +16,7 @@ const SEEDS: u64 = 1_000;
 const CRASHES: u64 = 100;
 /// How long the leader stays down: much longer than an election.
 const DOWN: Duration = Duration::from_secs(3);
-/// For each phase, the maximum time for which a key may not be writable, in mean round trips.
+/// For each phase, the maximum write outage of a key, in mean round trips.
 const BOUNDS: [(usize, &str, f64); 3] =
     [(2, "in the split", 6.0), (3, "while learners join", 0.0), (4, "in the migration", 8.0)];
 
@@ -50,7 +50,7 @@ struct Cost {
     /// Operations that failed or have an unknown outcome.
     failed: f64,
     violations: f64,
-    /// For each phase, the longest time for which a key was not writable, in mean round trips.
+    /// For each phase, the longest write outage of a key, in mean round trips.
     unwritable: [f64; 4],
 }
 

@@ -1,6 +1,8 @@
-//! Measures what a flight recorder costs: the writes per second of the bank in `examples/bank`, with a recorder and without one.
+//! Measures what a flight recorder costs: the writes per second of the bank in `examples/bank`, with a recorder and
+//! without one.
 //!
-//! In each run, clients write to two groups of three processes in turns. So other load on the machine affects both.
+//! In each run, clients alternate between two groups of three processes, so that other load on the machine affects
+//! both.
 
 use std::error::Error;
 use std::ffi::OsStr;
@@ -13,17 +15,17 @@ use tempfile::TempDir;
 use super::processes::cpu_time;
 use shardscope_tools::figures::{Figure, Target, clients_label};
 
-/// The numbers of clients, which write without pauses, and how many turns a measurement has. The speed of a machine changes within a second,
-/// so turns are short, unless many clients have to connect first.
+/// The numbers of clients, which write without pauses, and the number of turns per measurement. A machine's speed
+/// changes within a second, so turns are short, unless many clients have to connect first.
 const CLIENTS: [(u32, u32); 3] = [(1, 20), (64, 20), (1_024, 2)];
 /// The first ports of both groups on this machine.
 const PORTS: [u16; 2] = [7_700, 7_710];
 const NODES: u16 = 3;
 /// The duration of each measurement, with all its turns.
 const TIME: Duration = Duration::from_secs(2);
-/// The number of measurements of each group in a run. Single ones differ by more than the recorder costs.
+/// The number of measurements of each group in a run. Single measurements vary by more than the recorder's overhead.
 const PAIRS: u32 = 5;
-/// The minimum of the writes with a recorder, compared with those without one.
+/// The minimum throughput with a recorder, relative to that without one.
 const RATIO_MIN: f64 = 0.98;
 
 /// Measures the program that `SHARDSCOPE_BANK` names.
@@ -41,7 +43,7 @@ pub(crate) fn measure(runs: u32) -> Result<Vec<Figure>, String> {
         .collect())
 }
 
-/// What clients achieved with a recorder, and without one.
+/// The measurements with a recorder and without one.
 type Pair = [Measured; 2];
 
 /// Starts both groups, and adds measurements for each number of clients.
@@ -53,7 +55,7 @@ fn measure_groups(
     let [first, second] = if run.is_multiple_of(2) { PORTS } else { [PORTS[1], PORTS[0]] };
     let recorded = Group::start(bank, first, &[])?;
     let plain = Group::start(bank, second, &["off"])?;
-    // The first clients elect a leader.
+    // Warm up, so that each group has elected a leader.
     recorded.write(1, TIME)?;
     plain.write(1, TIME)?;
     for ((clients, turns), pairs) in CLIENTS.into_iter().zip(pairs) {
@@ -93,7 +95,7 @@ fn figures(clients: u32, pairs: &[Pair]) -> [Figure; 3] {
     ]
 }
 
-/// What clients achieved, and what it cost the nodes.
+/// The completed writes, and the nodes' CPU time.
 #[derive(Default)]
 struct Measured {
     writes: u32,
@@ -110,7 +112,7 @@ struct Group<'a> {
 
 impl<'a> Group<'a> {
     fn start(bank: &'a OsStr, port: u16, options: &[&str]) -> io::Result<Self> {
-        // In memory if possible: a disk takes much more time than a recorder, and never the same.
+        // In memory if possible: disk latency is much larger than the recorder's overhead, and it varies.
         let folder = TempDir::new_in("/dev/shm").or_else(|_| TempDir::new())?;
         let mut group = Self { bank, port, nodes: Vec::new(), folder };
         for id in 1..=NODES {
@@ -149,7 +151,7 @@ impl<'a> Group<'a> {
 impl Drop for Group<'_> {
     fn drop(&mut self) {
         for node in &mut self.nodes {
-            // One of them may have ended before.
+            // A node may have exited already.
             let _ = node.kill();
             let _ = node.wait();
         }

@@ -27,7 +27,7 @@ const VERSIONS: &str = "v";
 pub(crate) fn measure(page: &Path) -> Result<Vec<Figure>, String> {
     let (mut wasm, mut opening, mut later) = (0, 0, 0);
     let index = fs::read_to_string(page.join("index.html")).map_err(|e| e.to_string())?;
-    // The first scripts are in the page's text, and all others that lie beside it are loaded on demand.
+    // The first scripts are named in `index.html`. All other scripts in its folder are loaded on demand.
     let is_later = |file: &Path| {
         let name = file.file_name().unwrap_or_default().to_string_lossy();
         file.parent() == Some(page) && name.ends_with(".js") && !index.contains(&*name)

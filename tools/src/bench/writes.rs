@@ -13,8 +13,8 @@ use tokio::task::LocalSet;
 use super::group::write_all;
 use shardscope_tools::figures::{Figure, Target, clients_label};
 
-/// The number of clients, and of writes per client: some tenths of a second in total. Each client waits for its last
-/// write.
+/// The number of clients, and of writes per client: a few tenths of a second in total. Each client has one write in
+/// flight at a time.
 const LOADS: [(u16, u64); 4] = [(1, 10_000), (64, 1_500), (1_024, 150), (4_096, 40)];
 
 pub(crate) fn measure(runs: u32) -> Vec<Figure> {

@@ -2,8 +2,8 @@
 //!
 //! It plants one bug at a time and runs the swarm until a property is violated, starting with the seed that detected
 //! the bug last time. It then reduces the failing run. It also runs many seeds without any bug. The results go to
-//! `docs/verification.md`, and the seed of each detection to `seeds.txt`. That file only saves time: no test reads it, and if a
-//! seed no longer detects its bug, the search goes on with others.
+//! `docs/verification.md`, and the seed of each detection to `seeds.txt`. That file only saves time: no test reads it,
+//! and if a seed no longer detects its bug, the search goes on with others.
 //!
 //! ```text
 //! search       runs seeds until a planted bug is detected
@@ -150,7 +150,7 @@ fn search_all(plants: &[Plant], cli: &Cli, before: &[KnownDetection]) -> Vec<Pla
                     let mut done = done.lock().expect("no thread panics while it holds the lock");
                     done.push(search);
                     if !cli.dry_run {
-                        // A search that is interrupted keeps its seeds. An error is reported with the last write.
+                        // Save now, so that an interrupted search keeps its seeds. The final write reports any error.
                         drop(write(DETECTIONS, &detections::text(&done, before)));
                     }
                 }

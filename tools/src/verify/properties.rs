@@ -12,7 +12,7 @@ pub(super) struct Property {
     pub(super) what: String,
     /// Where the property comes from.
     pub(super) source: String,
-    /// The source file of its checker, from the project's folder.
+    /// The source file of its checker, relative to the repository's root.
     pub(super) file: String,
 }
 

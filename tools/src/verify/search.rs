@@ -85,7 +85,8 @@ impl PlantSearch {
     }
 }
 
-/// Whether the seed fails in the same way without the planted bug. Such a failure is reported, but is no detection.
+/// Whether the seed fails in the same way without the planted bug. Such a failure is reported, but does not count as a
+/// detection.
 fn fails_without_plant(failed: &SwarmRun, settings: &RunSettings) -> bool {
     let unplanted = RunSettings { plant: None, ..*settings };
     let fails = settings.plant.is_some()
@@ -97,8 +98,9 @@ fn fails_without_plant(failed: &SwarmRun, settings: &RunSettings) -> bool {
     fails
 }
 
-/// The modes in which to search for a bug, beginning with the one that detected it `before`. Properties `T4` to `T7` and `T9` compare little without machines that stay
-/// sick, `T8` and `T10` while faults never end, and `S24` to `S26` without merges.
+/// The modes in which to search for a bug, beginning with the one that detected it `before`. Properties `T4` to `T7`
+/// and `T9` have little to check unless nodes stay faulty, `T8` and `T10` unless faults end, and `S24` to `S26` unless
+/// shards merge.
 fn modes(plant: Plant, before: Option<RunMode>) -> Vec<RunMode> {
     let needs = |ids: &[&str]| plant.makes_false().iter().any(|id| ids.contains(id));
     let best = (
