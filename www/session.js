@@ -234,7 +234,7 @@ export class Session {
   /**
    * Pauses, and seeks to another time in this run. Of several calls during a seek, only the last one takes effect.
    * @param {number} timeNs
-   * @param {boolean} [goesOn] whether the run goes on to a time that it has not reached yet
+   * @param {boolean} [goesOn] whether the run may continue to a time that it has not reached yet
    */
   seek(timeNs, goesOn = false) {
     this.lastSeek += 1;

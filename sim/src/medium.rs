@@ -108,6 +108,7 @@ impl SimulatedMedium {
 impl<K, V> Medium<K, V> for SimulatedMedium {
     fn write(&self, _: &[RowChange<K, V>]) {}
 
+    /// Unlike a real disk, this also flushes rows that nobody waits for, such as the commit index.
     fn flush(&self, _awaited: bool, done: FlushCallback) -> bool {
         let State { flush_latency, stall, .. } = *self.0.state.borrow();
         let can_flush = stall == Stall::default();

@@ -38,7 +38,7 @@ export class Address {
   /**
    * Opens the run and the moment named in a URL's fragment, if any.
    * @param {{ hash: string, search: string }} address
-   * @throws {Error} with a sentence, if it cannot be opened; nothing has changed then
+   * @throws {Error} with a message for the user, if it cannot be opened; nothing has changed then
    */
   async open(address) {
     const { store, session } = this;

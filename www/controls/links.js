@@ -42,7 +42,7 @@ export function readAddress({ hash, search }) {
  * The moment that a link names by its step or its time; `null` if it names none.
  * @param {{ steps: string, at: string }} moment
  * @returns {SeekTarget | null}
- * @throws {Error} with a sentence, if it cannot be read
+ * @throws {Error} with a message for the user, if it cannot be read
  */
 export function momentOf({ steps, at }) {
   const step = Number.parseInt(steps, 10);
@@ -53,7 +53,7 @@ export function momentOf({ steps, at }) {
 /**
  * A virtual time such as `2.4s`, `850ms` or `2.4`, in nanoseconds.
  * @param {string} text
- * @throws {Error} with a sentence, if it cannot be read
+ * @throws {Error} with a message for the user, if it cannot be read
  */
 export function nanoseconds(text) {
   const [, number = '', unit = ''] = /^\s*(\d+(?:\.\d+)?)\s*(m?s|)\s*$/.exec(text) ?? [];
@@ -64,7 +64,7 @@ export function nanoseconds(text) {
 /**
  * The text of a recording in a link.
  * @param {string} packed
- * @throws {Error} with a sentence, if it cannot be read
+ * @throws {Error} with a message for the user, if it cannot be read
  */
 export async function unpackRecording(packed) {
   try {

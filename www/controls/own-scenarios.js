@@ -25,7 +25,7 @@ export function ownScenarios() {
  * Saves a scenario. It replaces the one with the same title.
  * @param {OwnScenario} scenario
  * @param {number} [at] its place in the list
- * @throws {Error} with a sentence, if the browser does not store it
+ * @throws {Error} with a message for the user, if the browser does not store it
  */
 export function saveScenario(scenario, at = 0) {
   const others = ownScenarios().filter(({ title }) => title !== scenario.title);

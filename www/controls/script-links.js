@@ -49,7 +49,7 @@ export async function openScript(session, script, file = '', at = null) {
  * @param {string} packed the script itself, or ''
  * @param {string} file the address of its file
  * @param {SeekTarget | null} at
- * @throws {Error} with a sentence, if it cannot be opened
+ * @throws {Error} with a message for the user, if it cannot be opened
  */
 export async function openLinkedScript(session, packed, file, at) {
   if (!packed) return openScript(session, await fetchScript(file), file, at);
@@ -62,7 +62,7 @@ export async function openLinkedScript(session, packed, file, at) {
 /**
  * Fetches a text file from this host, or from another one that allows cross-origin requests.
  * @param {string} address
- * @throws {Error} with a sentence, if that fails
+ * @throws {Error} with a message for the user, if that fails
  */
 async function fetchScript(address) {
   const fail = (/** @type {string} */ reason) =>

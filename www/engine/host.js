@@ -288,7 +288,7 @@ export class EngineHost {
 
   /**
    * @param {number} timeNs
-   * @param {boolean} goesOn whether the run goes on to a time after its end
+   * @param {boolean} goesOn whether the run may continue to a time after its end
    */
   seek(timeNs, goesOn) {
     const { run } = this.#now;

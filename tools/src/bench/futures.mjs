@@ -12,9 +12,8 @@ const tab = await browser.newPage({ viewport: { width: 1440, height: 900 } });
 await tab.goto(`${pathToFileURL(page).href}?speed=100`);
 await tab.locator("body[data-ready]").waitFor();
 await tab.getByRole("button", { name: "Crash n1" }).click();
-await tab.getByRole("button", { name: "Play" }).click();
-await tab.locator("#say", { hasText: "took over" }).waitFor();
-await tab.getByRole("button", { name: "Pause" }).click();
+await tab.locator("#headline", { hasText: "took over" }).waitFor();
+await tab.getByRole("button", { name: "Play" }).waitFor();
 await tab.getByRole("tab", { name: "Futures" }).click();
 
 const took = await tab.evaluate(async () => {

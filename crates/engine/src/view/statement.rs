@@ -26,7 +26,7 @@ pub enum Statement {
         /// The node.
         node: u16,
     },
-    /// Some keys had a write outage, and all are writable again.
+    /// Some keys were unavailable for writes, and all are writable again.
     WasNotWritable {
         /// The keys: first and last of each range.
         keys: Vec<(u64, u64)>,
