@@ -2,6 +2,7 @@
 
 import { expectAccessible } from './axe.js';
 import {
+  atSize,
   button,
   columnOf,
   expect,
@@ -99,7 +100,8 @@ for (const [width, height] of /** @type {const} */ ([
   [640, 360],
   [375, 667],
 ])) {
-  test(`no axe violations in an embedded page of ${width} × ${height}`, async ({ page }) => {
+  const title = `no axe violations in an embedded page of ${width} × ${height}`;
+  test(title, atSize(width, height), async ({ page }) => {
     await page.setViewportSize({ width, height });
     await open(page, '?embed&speed=100');
     for (const colorScheme of /** @type {const} */ (['light', 'dark'])) {
@@ -336,7 +338,8 @@ for (const [width, height] of /** @type {const} */ ([
   [375, 667],
   [768, 1024],
 ])) {
-  test(`with everything shown, nothing covers Play at ${width} × ${height}`, async ({ page }) => {
+  const title = `with everything shown, nothing covers Play at ${width} × ${height}`;
+  test(title, atSize(width, height), async ({ page }) => {
     await page.setViewportSize({ width, height });
     await open(page);
     await press(page, 'Show everything');
@@ -355,7 +358,8 @@ for (const [width, height] of /** @type {const} */ ([
   [1440, 900],
   [1280, 600],
 ])) {
-  test(`a mouse reaches the playback buttons at ${width} × ${height}`, async ({ page }) => {
+  const title = `a mouse reaches the playback buttons at ${width} × ${height}`;
+  test(title, atSize(width, height), async ({ page }) => {
     await page.setViewportSize({ width, height });
     await open(page);
     const steps = page.locator('#steps');

@@ -1,12 +1,23 @@
 // The embedded page, the snippet that embeds it, and links that need no recording.
 
-import { button, digest, expect, open, reachPhase, runPhases, sharedLink, test } from './scope.js';
+import {
+  atSize,
+  button,
+  digest,
+  expect,
+  open,
+  reachPhase,
+  runPhases,
+  sharedLink,
+  test,
+} from './scope.js';
 
 for (const [width, height] of /** @type {const} */ ([
   [640, 360],
   [375, 667],
 ])) {
-  test(`an embedded page of ${width} × ${height} has playback in sight`, async ({ page }) => {
+  const title = `an embedded page of ${width} × ${height} has playback in sight`;
+  test(title, atSize(width, height), async ({ page }) => {
     await page.setViewportSize({ width, height });
     await open(page, '?embed&speed=100');
     for (const name of ['Next phase', 'Step back', 'Play', 'Step forward', 'Full screen'])

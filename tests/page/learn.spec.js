@@ -1,6 +1,16 @@
 // Captions, scenarios and the glossary.
 
-import { button, expect, open, openTab, runPhases, select, showEverything, test } from './scope.js';
+import {
+  atSize,
+  button,
+  expect,
+  open,
+  openTab,
+  runPhases,
+  select,
+  showEverything,
+  test,
+} from './scope.js';
 
 const SCENARIOS = [
   'leader-crash',
@@ -224,7 +234,8 @@ for (const [width = 0, height = 0] of [
   [1440, 900],
   [1280, 600],
 ]) {
-  test(`no caption moves the one button, ${width} px`, async ({ page }) => {
+  const title = `no caption moves the one button, ${width} px`;
+  test(title, atSize(width, height), async ({ page }) => {
     await page.setViewportSize({ width, height });
     await open(page);
     await page.getByText('Tell me more').click();

@@ -153,3 +153,15 @@ export async function sharedLink(page) {
 export async function select(page, pick) {
   await page.locator(`[data-pick="${pick}"]`).click();
 }
+
+/** A phone, a laptop and a frame. */
+const USUAL_SIZES = ['375x553', '375x667', '1280x600', '600x360'];
+
+/**
+ * The details of a test that is repeated for several screen sizes: CI runs the usual ones, and the others run nightly.
+ * @param {number} width
+ * @param {number} height
+ */
+export function atSize(width, height) {
+  return { tag: USUAL_SIZES.includes(`${width}x${height}`) ? [] : '@nightly' };
+}

@@ -1,19 +1,8 @@
 // What one sees is true and can be reached on every screen: phones, zoomed laptops, and frames.
 
-import { button, expect, open, runPhases, test } from './scope.js';
+import { atSize, button, expect, open, runPhases, test } from './scope.js';
 
 /** @import { Page } from '@playwright/test' */
-
-/** A phone, a laptop and a frame are tested with every change. */
-const USUAL_SIZES = ['375x553', '1280x600', '600x360'];
-
-/**
- * @param {number} width
- * @param {number} height
- */
-function tagOf(width, height) {
-  return USUAL_SIZES.includes(`${width}x${height}`) ? [] : '@nightly';
-}
 
 /**
  * For each node, the vertical middles of its name, its switch and its replicas.
@@ -42,7 +31,7 @@ for (const [width, height] of /** @type {const} */ ([
   [320, 256],
 ])) {
   const title = `names, switches and replicas scroll as one at ${width} × ${height}`;
-  test(title, { tag: tagOf(width, height) }, async ({ page }) => {
+  test(title, atSize(width, height), async ({ page }) => {
     await page.setViewportSize({ width, height });
     await open(page);
     await runPhases(page, 2);
@@ -70,7 +59,7 @@ for (const [width, height, address] of /** @type {const} */ ([
 ])) {
   const what = address ? 'a frame' : 'a window';
   const title = `${what} of ${width} × ${height} shows both shards and all queues`;
-  test(title, { tag: tagOf(width, height) }, async ({ page }) => {
+  test(title, atSize(width, height), async ({ page }) => {
     await page.setViewportSize({ width, height });
     await open(page, `?${address}speed=100`);
     await runPhases(page, 2);
