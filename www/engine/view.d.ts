@@ -13,17 +13,17 @@ export declare class Engine {
   restart(script: string | null): null;
   /** The run with all its branches as text, for `reopen`. */
   save(): string;
-  /** Replaces the run by a saved one, at its beginning. Returns where it was. */
+  /** Replaces the run by a saved one, at its beginning. Returns the moment at which it was saved. */
   reopen(saved: string): SeekTarget;
   /** Replaces the run by a replay with another seed, at its beginning. */
   startReplay(plan: string, seed: string): null;
   /** Carries out a command. In the past, it opens a new branch. */
   submit(command: Command): null;
-  /** Runs a script from now on. */
+  /** Runs a script, starting at the current moment. */
   runScript(text: string): null;
   /** Advances to a target ahead on this branch. Stops early after `sliceMs` of wall time or at one of the `stops`. */
   advance(target: SeekTarget, stops: StopConditions, sliceMs: number | null): Position;
-  /** Where the run is. */
+  /** The current position of the run. */
   position(): Position;
   /** Opens a new branch here, without the commands that the current branch has after this moment. */
   branchWithoutRest(): null;
@@ -31,89 +31,89 @@ export declare class Engine {
   head(branch: number | null): SeekTarget;
   /** Renames a branch. */
   renameBranch(branch: number, name: string): null;
-  /** Removes a branch. It must not be the current one, nor have branches of its own. */
+  /** Removes a branch. It must not be the current one, and must have no child branches. */
   removeBranch(branch: number): null;
-  /** All branches, in the order in which they began. */
+  /** All branches, oldest first. */
   branches(): Array<Branch>;
-  /** Compares the current branch with any other run, of which this is the summary. */
+  /** Compares the current branch with another run, given its summary. */
   compareWithSummary(summary: string): Comparison;
   /** The run as text, for `compareWithSummary` in another engine. */
   summary(): string;
-  /** What led to an event of the last seconds, the nearest cause first. */
+  /** The causes of a recent event, the most direct one first. */
   causesOf(event: number): Array<Cause>;
-  /** The run as text: up to here, or the `whole` branch. */
+  /** The recording as text: up to the current moment, or of the `whole` branch. */
   recording(whole: boolean): string;
   /** The run so far as a script. */
   script(): string;
-  /** A script with lines for the options of this run that it depends on, so that others can run it. */
+  /** Adds the option lines that a script needs to give the same run elsewhere. */
   completeScript(text: string): string;
   /** The commands of the run so far as a plan that can be replayed with other seeds. */
   replayPlan(): string;
-  /** Changes the seed from this moment on, and runs the rest of a plan next. */
+  /** Changes the seed at the current moment, and schedules the rest of a plan. */
   continueWithSeed(plan: string, seedOffset: number): null;
-  /** A report of the run so far, with what replays have shown. */
+  /** An incident report of the run so far, including the findings of replays. */
   incidentReport(findings: ReplayFindings, page: string | null): IncidentReport;
   /** The settings of this run that people can change by hand. */
   settings(): Array<Setting>;
   /** Whether the run has the four phases: scenarios and runs with many shards have none. */
   hasPhases(): boolean;
-  /** The moment before the last command that was not a script's; `null` if there was none. */
+  /** The moment before the last manual command; `null` if there was none. */
   beforeLastCommand(): SeekTarget | null;
-  /** How to get to a moment of a branch: the keyframe to restore first, if any, and the text for `resume`. */
+  /** Plans a seek to a moment of a branch: the keyframe to restore first, if any, and the text for `resume`. */
   planSeek(branch: number | null, target: SeekTarget): SeekPlan;
   /** Brings the list of branches up to date after a keyframe was restored. */
   resume(tree: string): null;
   /** Registers a keyframe at this moment, and returns its number. The caller copies the memory next. */
   addKeyframe(): number;
-  /** Chooses the keyframe that is missed least, to make room; `null` if there is only one. */
+  /** Evicts the least useful keyframe and returns its number; `null` if there is only one. */
   evictKeyframe(): number | null;
   /** Compares the current branch with another one. */
   compareWithBranch(branch: number): Comparison;
-  /** The marks and the availability of the whole current branch, also after this moment. */
+  /** The marks and the availability of the whole current branch, including those after this moment. */
   timeline(): Timeline;
   /** What the page draws, with the `logs` of all replicas or without. */
   view(logs: boolean): View;
-  /** The listed events after number `seq`: at most a thousand, and then the newest. */
+  /** The listed events after number `seq`. If there are more than a thousand, the newest thousand. */
   eventsSince(seq: number): Array<EventView>;
   /** The messages between nodes from one time to another. */
   messageDiagram(fromNs: number, toNs: number): MessageDiagram;
   /** The clients' operations in the last `spanNs` nanoseconds. */
   operations(spanNs: number): Operations;
-  /** The outages and the inferred interruptions of the whole current branch, also after this moment. */
+  /** The outages and the inferred interruptions of the whole current branch, including those after this moment. */
   interruptions(): Array<Interruption>;
   /** The changes of availability from number `first` on. */
   availabilitySince(first: number): Array<AvailabilityChange>;
-  /** The run up to here with one more command, which may be about to panic. */
+  /** The recording so far, plus a command that is about to run and may panic. */
   recordingWith(command: Command): string;
-  /** What a test of the whole branch should assert: what held in it. */
+  /** The assertions for a test of the whole branch: those that held in it. */
   testAssertions(): TestAssertions;
   /** The whole branch as a test in Rust. */
   rustTest(assertions: TestAssertions): string;
   /** Replays the rest of a plan from this moment on with another seed, and returns the outcome. An offset of 0 keeps the seed. The caller restores the memory afterwards. */
   outcomeFromHere(plan: string, seedOffset: number): ReplayOutcome;
-  /** Starts the search for the moment from which on this outcome of the run was fixed; `null` if the run does not have that outcome. */
+  /** Starts the search for the moment at which this outcome of the run was decided; `null` if the run does not have that outcome. */
   startDecisionSearch(question: Question): DecisionSearch | null;
-  /** The last `spanNs` nanoseconds of a recording in the format of another tool. This runs the recording again, so the page calls it in a worker without a run. */
+  /** Exports the last `spanNs` nanoseconds of a recording to another tool's format. This replays the recording, so the page calls it in a worker that has no run. */
   exportRecording(recording: string, format: Export, spanNs: number): string;
-  /** Continues the search with the outcomes of the replays that it needed. */
+  /** Continues the search with the outcomes of the replays that it requested. */
   continueDecisionSearch(state: string, replays: Array<ReplayFrom>): DecisionSearch;
   /** Starts the search for the commands that caused the outcome of a plan; `null` if nothing went wrong. */
   startCauseSearch(plan: string, outcome: MeasuredReplay): CauseSearch | null;
-  /** Continues the search with the outcomes of the replays that it needed. */
+  /** Continues the search with the outcomes of the replays that it requested. */
   continueCauseSearch(state: string, replays: Array<ChangedReplay>): CauseSearch;
-  /** Replays a plan with another seed, and measures what its clients felt. */
+  /** Replays a plan with another seed, and measures the impact on its clients. */
   measureWithSeed(plan: string, seed: string): MeasuredReplay;
   /** Replays a plan with another seed, and returns the outcome. */
   outcomeWithSeed(plan: string, seed: string): ReplayOutcome;
   /** Replays a plan with another seed, and returns the summary for `compareWithSummary`. */
   summaryWithSeed(plan: string, seed: string): string;
-  /** Changes a plan by one experiment. */
+  /** Applies one experiment to a plan. */
   changePlan(plan: string, change: string): string;
-  /** The experiments that fit a plan. */
+  /** The experiments that apply to a plan. */
   experiments(plan: string): Array<Experiment>;
-  /** The changes that can have prevented an outage of a plan's run. */
+  /** The changes that might have prevented an outage in a plan's run. */
   countermeasures(plan: string): Array<Countermeasure>;
-  /** Summarizes replays. They need no events for this. */
+  /** Summarizes replays from their outcomes alone. */
   summarizeReplays(outcomes: Array<ReplayOutcome>): ReplaySummary;
   /** How many replays recovered later than the first one, or not at all. */
   countSlowerReplays(outcomes: Array<ReplayOutcome>): number;
@@ -158,9 +158,9 @@ export type AvailabilityChange = {
   first: number,
   /** Last key, inclusive. */
   last: number,
-  /** What clients can do from then on. */
+  /** What clients can do after the change. */
   availability: Availability,
-  /** If the keys can be written again: for how long they could not. */
+  /** If the keys are writable again: how long they were unavailable. */
   outageNs: number | null, };
 
 export type Branch = {
@@ -168,7 +168,7 @@ export type Branch = {
   id: number,
   /** The branch that it forked from. */
   parent: number | null,
-  /** Its name for people. */
+  /** Its display name. */
   name: string,
   /** When it forked. */
   fromNs: number,
@@ -178,9 +178,9 @@ export type Branch = {
   current: boolean,
   /** Its outcome so far. */
   outcome: RunOutcome,
-  /** Its outcome so far, as users felt it. */
+  /** Its outcome so far, with the impact on clients. */
   result: Outcome,
-  /** Start and end of each period in which some key could not be written. */
+  /** Start and end of each period in which some key was unavailable for writes. */
   gaps: Array<[number, number]>, };
 
 export type Caption = {
@@ -188,7 +188,7 @@ export type Caption = {
   id: string,
   /** The phase, from 1 to 4; 0 in a built-in scenario. */
   phase: number,
-  /** One sentence for everybody; `**…**` marks important words. */
+  /** One sentence for a general audience; `**…**` marks important words. */
   text: string,
   /** More details. */
   details: string,
@@ -198,7 +198,7 @@ export type Caption = {
   tikv: string,
   /** When its event happened; `None` if it has not. */
   shownNs: number | null,
-  /** What it says, if the engine made the sentence from the present state. */
+  /** Its content as data, if the engine derived the sentence from the current state. */
   statement: Statement | null, };
 
 export type Cause = {
@@ -238,7 +238,7 @@ export type Client = {
   routes: Array<Route>,
   /** Its pending operation, such as `write 17` or `read 180`; empty if it is idle. */
   pending: string,
-  /** The node that has its request. */
+  /** The node to which it sent its request. */
   target: number | null,
   /** Its position in that node's queue; 0 while it is served, `None` while its request is in
  * flight. */
@@ -252,7 +252,7 @@ export type Client = {
   lastRouteUpdate: string,
   /** Time since that update. */
   sinceRouteUpdateNs: number | null,
-  /** The node next to it, if any. */
+  /** The node that it is located next to, if any. */
   home: number | null,
   /** Median latency of its operations in the last virtual second; 0 if it had none. */
   latencyNs: number,
@@ -385,7 +385,7 @@ export type Command = { "type": "next_phase" } | { "type": "phase",
   end: Key, } | { "type": "load",
   /** Whether it runs. */
   on: boolean, } | { "type": "luck",
-  /** Each salt gives other choices. */
+  /** Each salt gives different choices. */
   salt: number, } | { "type": "title",
   /** At most [`TITLE_MAX`](Self::TITLE_MAX) characters. */
   text: string, } | { "type": "say",
@@ -413,15 +413,15 @@ export type ComparedEvent = {
   shard: number | null, };
 
 export type Comparison = {
-  /** What users felt in each run. */
+  /** The impact on clients in each run. */
   results: [Outcome, Outcome],
-  /** The keys that could not be written for a time in one of them. */
+  /** The key ranges that had a write outage in at least one of the runs. */
   ranges: Array<RangeComparison>,
   /** The events of both runs, from the first difference on. */
   rows: Array<ComparedEvent>,
   /** The outcomes. */
   outcomes: [RunOutcome, RunOutcome],
-  /** Start and end of each period in which some key could not be written. */
+  /** Start and end of each period in which some key was unavailable for writes. */
   gaps: [Array<[number, number]>, Array<[number, number]>],
   /** When the runs ended. */
   endsNs: [number, number], };
@@ -437,7 +437,7 @@ export type Countermeasure = {
   name: string,
   /** The change, as [`ReplayPlan::with_change`] reads it. */
   change: string,
-  /** What it costs. */
+  /** The drawback of the change, in words. */
   cost: string, };
 
 export type DecisionPoint = {
@@ -489,7 +489,7 @@ export type EventView = {
   name: string,
   /** Its text, on one line. */
   text: string,
-  /** Whether the page lists it even when the simulation runs fast. */
+  /** Whether it is a major event, which the page lists even when the simulation runs fast. */
   major: boolean,
   /** The node that it happened on. */
   node: number | null,
@@ -577,13 +577,13 @@ export type Incident = {
   node: number | null,
   /** When it happened. */
   atNs: number,
-  /** When it was over, such as when the node was up again; `None` while it lasts. */
+  /** When it ended, such as when the node restarted; `None` while it is active. */
   endedNs: number | null,
-  /** The first keys that could not be written because of it: first, and last inclusive. */
+  /** The first key range that it made unavailable for writes: first key, and last key inclusive. */
   affectedKeys: [number, number] | null,
   /** Time from the fault until a replica asked for votes, in an outage that it caused. */
   noticedAfterNs: number | null,
-  /** Time until every key could be written again. */
+  /** Time until all keys were writable again. */
   recoveredAfterNs: number | null,
   /** The length of the longest outage that it caused; `None` while one lasts, or if there was none. */
   outageNs: number | null,
@@ -597,11 +597,11 @@ export type IncidentReport = {
   html: string,
   /** The impact, in a few words. */
   title: string,
-  /** The parts, in the order in which people read them. */
+  /** The sections, in reading order. */
   sections: Array<ReportSection>, };
 
 export type Interruption = {
-  /** How it is known. */
+  /** Whether it was measured or inferred. */
   kind: InterruptionKind,
   /** First key. */
   first: number,
@@ -625,9 +625,9 @@ export type KeySpace = {
   heat: Array<number>, };
 
 export type Link = {
-  /** From which node. */
+  /** The sending node. */
   from: number,
-  /** To which node. */
+  /** The receiving node. */
   to: number,
   /** Set if only messages of this shard are affected. */
   shard: number | null,
@@ -639,9 +639,9 @@ export type Link = {
   held: boolean,
   /** Extra latency. */
   slowNs: number,
-  /** Share of messages that are lost. */
+  /** Lost messages per thousand. */
   lossPermille: number,
-  /** Share of messages that arrive twice. */
+  /** Duplicated messages per thousand. */
   duplicatePermille: number,
   /** Longest random delay of a message. Later messages can overtake it. */
   reorderNs: number, };
@@ -681,9 +681,9 @@ export type LogEntry = {
 export type MeasuredReplay = {
   /** Its outcome. It has no events, except for the refusal of a command. */
   outcome: ReplayOutcome,
-  /** Whether a client read an outdated value. */
+  /** Whether a client read a stale value. */
   hasStaleRead: boolean,
-  /** Whether a node started an election, although its leader took writes. */
+  /** Whether a node started an election while its leader was still accepting writes. */
   hasFalseElection: boolean,
   /** The median latency of all operations that succeeded; `None` if none did. */
   latencyNs: number | null,
@@ -715,7 +715,7 @@ export type Message = {
   summary: string, };
 
 export type MessageDiagram = {
-  /** The messages and events that have room. */
+  /** The messages and events that fit in the diagram. */
   history: MessageHistory,
   /** How many heartbeats, entries and confirmations of reads are left out, because there are too many. */
   folded: number,
@@ -791,7 +791,7 @@ export type Node = {
   opsPerSecond: number,
   /** Client operations in its queue. */
   queued: number,
-  /** How often it was started. */
+  /** The number of times that it has started. */
   starts: number,
   /** How many replicas it has of the shards that [`View::sleepers`](super::View::sleepers) summarizes. */
   sleepingReplicas: number, };
@@ -805,7 +805,7 @@ export type Obstacle = { "kind": "noQuorum",
   left: Array<number>,
   /** The others, and what is wrong with each. */
   missing: Array<MissingVoter>,
-  /** How many a write needs. */
+  /** The size of a quorum. */
   needed: number, } | { "kind": "stuckLeader",
   /** The leader. */
   leader: MissingVoter, } | { "kind": "handover",
@@ -819,7 +819,7 @@ export type Obstacle = { "kind": "noQuorum",
   node: number, } | { "kind": "noLeader",
   /** The last leader, if it has failed. */
   failed: number | null,
-  /** The node whose timeout probably ends first. */
+  /** The node whose timeout is likely to expire first. */
   next: number | null, } | { "kind": "jointConfiguration",
   /** The voters that cannot take part. */
   missing: Array<MissingVoter>, };
@@ -877,7 +877,7 @@ export type Origin = {
 export type Outcome = {
   /** The length of the [worst](super::Interruption::worst) interruption that is over; `None` without one. */
   longestOutageNs: number | null,
-  /** When the worst interruption began that still lasts. */
+  /** The start of the worst ongoing interruption. */
   unwritableSinceNs: number | null,
   /** Client operations that failed or whose outcome is unknown. */
   failedOperations: number,
@@ -944,7 +944,7 @@ export type Position = {
   isInPast: boolean,
   /** Whether a script is running. */
   isRunningScript: boolean,
-  /** When the run began to differ from its recording; `null` if it does not. */
+  /** When the run diverged from its recording; `null` if it has not. */
   divergedNs: number | null,
   /** Timers fired. */
   fired: number,
@@ -980,7 +980,7 @@ export type RangeComparison = {
   first: number,
   /** Last key, inclusive. */
   last: number,
-  /** The sum of their outages in each run. */
+  /** The total duration of its outages in each run. */
   unwritableNs: [number, number], };
 
 export type ReplayComparison = {
@@ -1000,20 +1000,22 @@ export type ReplayEvent = {
   text: string, };
 
 export type ReplayFindings = {
-  /** The search for the commands that caused the failure, as [`CauseSearch::to_text`] writes it; empty if there was none. */
+  /** The search for the commands that caused the failure, as [`CauseSearch::to_text`] writes it; empty if there was
+ * none. */
   causes: string,
-  /** What was tried to prevent it. */
+  /** The changes that were tried to prevent the failure. */
   preventions: Array<Prevention>, };
 
 export type ReplayFrom = {
-  /** The moment from which on the seed was another one; `null` for the whole run. */
+  /** The moment from which the replay used another seed; `null` for the whole run. */
   atNs: number | null,
   /** Its outcome. */
   outcome: ReplayOutcome, };
 
 export type ReplayOutcome = {
-  /** The length of the longest [`Interruption`]. If `is_over` is false, this is how long the one that did not
- * end had lasted when the replay stopped. */
+  /** The length of the longest [`Interruption`], measured or inferred, so that a change cannot look worse for
+ * removing a short outage. If `is_over` is false, this is how long the ongoing one had lasted when the replay
+ * stopped. */
   outageNs: number,
   /** Whether every key can be written again. */
   isRecovered: boolean,
@@ -1037,7 +1039,7 @@ export type ReplayRequest = {
 export type ReplayStatistics = {
   /** The question that the run's own outcome raises. */
   question: Question | null,
-  /** The event that most of these have, and few of the others. */
+  /** The event that best separates the replays whose answer is yes from the others. */
   distinguishingEvent: DistinguishingEvent | null, };
 
 export type ReplaySummary = {
@@ -1049,7 +1051,7 @@ export type ReplaySummary = {
   withOutage: number,
   /** The replays at whose end some key could still not be written. Their outages have no length. */
   unrecovered: number,
-  /** Half of the replays had no longer outage; `None` if half or more did not recover. */
+  /** The median length of the outages; `None` if half or more of the replays did not recover. */
   medianNs: number | null,
   /** The shortest outage; `None` if no replay recovered. */
   shortestNs: number | null,
@@ -1091,11 +1093,10 @@ export type Replica = {
   leader: number | null,
   /** Time since it last heard from the leader. */
   leaderHeardNs: number | null,
-  /** The part of the election timeout that is left: 1000 after a message from the leader, 0
- * before a campaign. For a leader: the part of its lease that is left. `None` for replicas
- * that never campaign. */
+  /** The remaining share of its election timeout: 1000 after a message from the leader, 0 before a campaign. For a
+ * leader, the remaining share of its lease. `None` for replicas that never campaign. */
   electionLeftPermille: number | null,
-  /** For a learner: the part of the leader's log that it has. */
+  /** For a learner: the share of the leader's log that it has. */
   catchUpPermille: number | null,
   /** For a candidate: the nodes that voted for it, and have saved the vote on disk. */
   votesGranted: Array<number>,
@@ -1105,7 +1106,7 @@ export type Replica = {
   votesHeard: Array<number>,
   /** For a leader: the progress of the other replicas. */
   progress: Array<Progress>,
-  /** Whether it gets its data from the split of another replica on its node, which has not applied it yet. */
+  /** Whether it is waiting for another replica on its node to apply the split that gives it its data. */
   awaitsSplit: boolean,
   /** Whether a command stops it from applying entries. */
   applyHeld: boolean,
@@ -1113,17 +1114,17 @@ export type Replica = {
   sleeps: boolean, };
 
 export type ReportSection = {
-  /** Its name. */
+  /** The section's heading. */
   heading: string,
-  /** Sentences. */
+  /** The section's paragraphs. */
   text: Array<string>,
-  /** The table's head and its rows; empty without a table. */
+  /** The table's header and its rows; empty without a table. */
   table: Array<Array<string>>,
   /** A picture as SVG; empty without one. */
   picture: string,
   /** The same picture as text. */
   sketch: string,
-  /** An address that opens the run; empty without one. */
+  /** A URL that opens the run; empty without one. */
   link: string,
   /** A script or the source of a test; empty without one. */
   code: string, };
@@ -1145,7 +1146,7 @@ export type Route = {
   stale: boolean, };
 
 export type RunOptions = {
-  /** A whole number as text: it may exceed what a JavaScript number holds. */
+  /** An integer as text, because it may be too large for a JavaScript number. */
   seed: string,
   /** A scenario of the gallery; `null` for the four phases. */
   scenario: string | null,
@@ -1195,7 +1196,7 @@ export type SeekPlan = {
 export type SeekTarget = { "to": "time", "at": number } | { "to": "timers", "at": number } | { "to": "steps", "at": number } | { "to": "event", "at": number } | { "to": "moment", "at": Moment };
 
 export type SentMessage = {
-  /** The event of its sending. */
+  /** The number of the event that sent it. */
   seq: number,
   /** Its kind. */
   kind: MessageKind,
@@ -1217,13 +1218,13 @@ export type SentMessage = {
 export type Setting = {
   /** The name of the option. */
   name: string,
-  /** Its value in this run, as a script has it. */
+  /** Its value in this run, in script syntax. */
   value: string,
   /** The same setting in other systems. */
   elsewhere: Array<ForeignSetting>, };
 
 export type Shard = {
-  /** Never used twice. */
+  /** Its id, which is never reused. */
   id: number,
   /** `shard_a`, `shard_b`, … */
   name: string,
@@ -1253,23 +1254,24 @@ export type Shard = {
   hot: boolean,
   /** What clients can do with it now. */
   availability: Availability,
-  /** How long it has been writable, or how long it has not. */
+  /** How long it has been writable, or how long it has been unwritable. */
   sinceNs: number,
   /** Its longest outage since the start; without one, its longest inferred interruption. */
   longestGapNs: number,
-  /** The split, merge or leader transfer during which it cannot be written. */
+  /** The split, merge or leader transfer that currently blocks its writes. */
   handover: Handover | null,
-  /** When a split or a merge gave it its present range; 0 if none did. */
+  /** When a split or a merge gave it its current range; 0 if none did. */
   rangeSinceNs: number,
-  /** The ranges that shards had earlier, and whose first key it holds now. */
+  /** The earlier ranges of any shard whose first key this shard now holds. */
   formerRanges: Array<FormerRange>,
-  /** The nodes that cannot install a snapshot of it, because they apply no entries. They neither store entries nor vote. */
+  /** The nodes that cannot install a snapshot of it, because they apply no entries. They neither store entries nor
+ * vote. */
   stuckSnapshots: Array<number>,
-  /** The node that took its last writes. */
+  /** The node that accepted its last writes. */
   lastLeader: number | null,
-  /** The shard for which every client waits, if this one gets no requests for that reason. */
+  /** The shard that all clients are waiting for, if that is why this one gets no requests. */
   starvedBy: string | null,
-  /** Whether its voters change: a write then needs a majority of the old and one of the new ones. */
+  /** Whether it is in a joint configuration: a write then needs a majority of both the old and the new voters. */
   isJoint: boolean, };
 
 export type ShardId = number;
@@ -1285,23 +1287,23 @@ export type SleepingRange = {
 export type Statement = { "kind": "allDown" } | { "kind": "notWritable",
   /** The keys: first and last of each range. */
   keys: Array<[number, number]>,
-  /** Why not. */
+  /** The reason. */
   obstacle: Obstacle,
-  /** The keys that cannot be written for another reason. */
+  /** The keys that are unavailable for a different reason. */
   others: Array<[number, number]>, } | { "kind": "noClients",
   /** The node. */
   node: number, } | { "kind": "wasNotWritable",
   /** The keys: first and last of each range. */
   keys: Array<[number, number]>,
-  /** How often that happened to one range since the last fault. */
+  /** The largest number of outages of one range since the last fault. */
   times: number,
-  /** The longest time. */
+  /** The duration of the longest outage. */
   longestNs: number,
-  /** The nodes that lead these keys now, if they ended it. */
+  /** The current leaders of these keys, if they ended the outage. */
   leaders: Array<number>,
   /** Whether another node led before. */
   isNewLeader: boolean,
-  /** The node that had asked for votes in a higher term, so that the leader had to step down. */
+  /** The node whose campaign in a higher term forced the leader to step down. */
   deposedBy: number | null, } | { "kind": "harmless",
   /** What has failed. */
   fault: Fault, } | { "kind": "over",
@@ -1331,15 +1333,15 @@ export type TestAssertions = {
   maxOutageMs: number | null,
   /** No client operation fails. */
   noFailure: boolean,
-  /** This operation is answered: its client, and its number among the client's operations. */
+  /** This operation gets a reply. It is identified by its client, and by its number among that client's operations. */
   answered: [number, number] | null,
-  /** The digest is the same. Only the build that made the recording gives it. */
+  /** The digest is unchanged. This holds only for the build that made the recording. */
   sameDigest: boolean, };
 
 export type Timeline = {
   /** The major events. */
   marks: Array<EventView>,
-  /** When the availability of which keys changed. */
+  /** The changes in the availability of keys. */
   changes: Array<AvailabilityChange>, };
 
 export type Traffic = {
