@@ -22,8 +22,9 @@ use crate::setup::{browsers, cargo_tools, npm};
 const FOUR_PHASES: [&str; 3] =
     ["phases.spec.js", "--grep", "Next phase runs each phase to its end"];
 
-/// The page tests that need the simulator's build.
-const APPLICATION_TESTS: &str = "application.spec.js";
+/// The files of the page tests that run after the simulator's build: one needs it, and the other runs real processes
+/// in real time.
+const LAST_TESTS: &str = "(application|attached).spec.js";
 
 /// How many swarm runs the browsers repeat: in CI, and in a thorough run. `docs/guarantees.md` names both numbers.
 const NATIVE_RUNS: (u32, u32) = (40, 200);
@@ -87,14 +88,14 @@ pub(super) fn four_phases_at(project: &Project, url: String) -> Result<Tally> {
     playwright(project, &browsers::chromium(project)?, &FOUR_PHASES, &[("SHARDSCOPE_URL", url)])
 }
 
-/// The simulator is built meanwhile, because most of its build uses only one core. The tests that need it run last.
+/// The simulator is built meanwhile, because most of its build uses only one core.
 pub(super) fn page(context: &Context<'_>) -> Result<Tally> {
     let first = thread::scope(|scope| {
         let simulator = scope.spawn(|| native::build_simulator(context));
-        let tally = page_tests(context, &format!("--grep=^(?!.*{APPLICATION_TESTS})"));
+        let tally = page_tests(context, &format!("--grep=^(?!.*{LAST_TESTS})"));
         simulator.join().expect("a build does not panic").and(tally)
     })?;
-    Ok(first.settled() + page_tests(context, APPLICATION_TESTS)?.settled())
+    Ok(first.settled() + page_tests(context, &format!("--grep={LAST_TESTS}"))?.settled())
 }
 
 /// Runs the tests that this argument of Playwright selects.

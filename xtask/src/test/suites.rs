@@ -72,7 +72,7 @@ pub(super) const SUITES: [Suite; 24] = {
         suite("wasm tests in Chrome", (Ci, Wasm), &[WASM], browser::wasm_in_chrome),
         suite("page tests", (Ci, Page), &[NATIVE, ENGINE, PAGE], browser::page),
         suite("other applications", (Ci, Native), &[SIMULATOR], native::simulator),
-        suite("examples in rustdoc", (Ci, Native), &[NATIVE, SIMULATOR], native::doctests),
+        suite("doctests", (Ci, Native), &[NATIVE, SIMULATOR], native::doctests),
         suite("the longest tests", (Nightly, Native), &[NATIVE], native::longest),
         suite("shifted seeds", (Nightly, Native), &[NATIVE, SIMULATOR], native::shifted_seeds),
         suite("wasm tests in Firefox", (Nightly, Wasm), &[WASM], browser::wasm_in_firefox),
