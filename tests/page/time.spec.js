@@ -341,9 +341,11 @@ test('stepping back works after a minute of a run', async ({ page }) => {
   await open(page, '?speed=100');
   await runPhases(page, 4);
   await button(page, 'Play').click();
-  await expect
-    .poll(async () => Number(await page.getByTestId('time').getAttribute('data-ns')))
-    .toBeGreaterThan(60e9);
+  // In three waits, because a busy machine plays this barely faster than real time.
+  for (const ns of [20e9, 40e9, 60e9])
+    await expect
+      .poll(async () => Number(await page.getByTestId('time').getAttribute('data-ns')))
+      .toBeGreaterThan(ns);
   await button(page, 'Pause').click();
   await expect(button(page, 'Play')).toBeVisible();
   // A pause may come between two steps, so the time can differ.
