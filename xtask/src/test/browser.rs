@@ -1,7 +1,7 @@
 //! The builds and the suites that run in a browser: `wasm-pack test`, and the page's tests.
 
+use std::env;
 use std::path::{Path, PathBuf};
-use std::{env, thread};
 
 use anyhow::Result;
 use duct::cmd;
@@ -9,7 +9,7 @@ use xtask::process;
 use xtask::project::Project;
 
 use super::Context;
-use super::native::{self, PROFILE};
+use super::native::PROFILE;
 use super::tally::{Runner, Tally};
 use super::unit_tests::WRAPPER_VARIABLE;
 use crate::cluster;
@@ -21,10 +21,6 @@ use crate::setup::{browsers, cargo_tools, npm};
 /// Playwright's arguments for the one test that runs all phases.
 const FOUR_PHASES: [&str; 3] =
     ["phases.spec.js", "--grep", "Next phase runs each phase to its end"];
-
-/// The files of the page tests that run after the simulator's build: one needs it, and the other runs real processes
-/// in real time.
-const LAST_TESTS: &str = "(application|attached).spec.js";
 
 /// How many swarm runs the browsers repeat: in CI, and in a thorough run. `docs/guarantees.md` names both numbers.
 const NATIVE_RUNS: (u32, u32) = (40, 200);
@@ -88,18 +84,7 @@ pub(super) fn four_phases_at(project: &Project, url: String) -> Result<Tally> {
     playwright(project, &browsers::chromium(project)?, &FOUR_PHASES, &[("SHARDSCOPE_URL", url)])
 }
 
-/// The simulator is built meanwhile, because most of its build uses only one core.
-pub(super) fn page(context: &Context<'_>) -> Result<Tally> {
-    let first = thread::scope(|scope| {
-        let simulator = scope.spawn(|| native::build_simulator(context));
-        let tally = page_tests(context, &format!("--grep=^(?!.*{LAST_TESTS})"));
-        simulator.join().expect("a build does not panic").and(tally)
-    })?;
-    Ok(first.settled() + page_tests(context, &format!("--grep={LAST_TESTS}"))?.settled())
-}
-
-/// Runs the tests that this argument of Playwright selects.
-fn page_tests(&Context { project, selection }: &Context<'_>, filter: &str) -> Result<Tally> {
+pub(super) fn page(&Context { project, selection }: &Context<'_>) -> Result<Tally> {
     let server = serve::files(&bundled(project))?;
     let path = |path: &Path| path.display().to_string();
     let program = |name| path(&project.program(PROFILE, name));
@@ -118,17 +103,12 @@ fn page_tests(&Context { project, selection }: &Context<'_>, filter: &str) -> Re
     if !selection.is_thorough() {
         let browser = browsers::fastest_chromium(project)?;
         variables.push(("SHARDSCOPE_QUICK", "1".into()));
-        return playwright(
-            project,
-            &browser,
-            &[filter, "--grep-invert=@firefox|@nightly"],
-            &variables,
-        );
+        return playwright(project, &browser, &["--grep-invert=@firefox|@nightly"], &variables);
     }
     let firefox = browsers::firefox(project)?;
     variables.push(("SHARDSCOPE_FIREFOX", path(&firefox.browser)));
     variables.push(("SHARDSCOPE_GECKODRIVER", path(&firefox.driver)));
-    playwright(project, &browsers::chromium(project)?, &[filter], &variables)
+    playwright(project, &browsers::chromium(project)?, &[], &variables)
 }
 
 /// Publishing fails if the page is over its budget.

@@ -3,7 +3,8 @@
 //! Cargo compiles a crate again for each set of features. So all suites of the workspace use one build, with the same
 //! packages and features.
 
-use std::env;
+use std::time::Duration;
+use std::{env, thread};
 
 use anyhow::Result;
 use duct::{Expression, cmd};
@@ -65,6 +66,8 @@ const PINNED_TESTS: [&str; 3] =
     [GOLDEN_TESTS, "copied_test::", "the_reference_run_has_its_digests"];
 /// Gives every seed another course: see `crates/runtime/src/runtime/extra_draws.rs`.
 const EXTRA_DRAWS: &str = "SHARDSCOPE_EXTRA_DRAWS";
+/// A test runner needs cargo's lock for a moment. If a build got it first, the tests would wait for that build.
+const RUNNER_HEAD_START: Duration = Duration::from_secs(5);
 
 pub(super) fn build(context: &Context<'_>) -> Result<()> {
     build_tests(context.project, &WORKSPACE)
@@ -105,8 +108,20 @@ pub(super) fn usual(&Context { project, selection }: &Context<'_>) -> Result<Tal
 }
 
 /// The tests that are marked `#[ignore]`, without those of other suites.
+///
+/// In CI the simulator is built meanwhile, because most of its build uses only one core. Page tests would be a worse
+/// partner: they wait in real time.
 pub(super) fn long(context: &Context<'_>) -> Result<Tally> {
-    cargo_test(context.project, &WORKSPACE, &without_nightly_tests("--ignored", &[]))
+    thread::scope(|scope| {
+        if *context.selection == Selection::Ci {
+            scope.spawn(|| {
+                thread::sleep(RUNNER_HEAD_START);
+                // The suite that needs this build repeats it, and reports its failure.
+                drop(build_simulator(context));
+            });
+        }
+        cargo_test(context.project, &WORKSPACE, &without_nightly_tests("--ignored", &[]))
+    })
 }
 
 /// The native tests of CI once more, after one more random draw in each decision, or as many as the variable says. A test
