@@ -60,6 +60,8 @@ fn write_application(project: &Project, archives: &Path, folder: &Path) -> Resul
     let mut manifest = String::new();
     for line in fs::read_to_string(example.join("Cargo.toml"))?.lines() {
         match line.split_once(" = { path") {
+            // `cargo doc` panics if it is asked for a dev-dependency, so all become normal ones.
+            None if line == "[dev-dependencies]" => {}
             None => manifest += &format!("{line}\n"),
             Some((name, _)) if name.starts_with("openraft-") => {
                 manifest +=
