@@ -39,8 +39,11 @@ jobs:
       - run: cargo xtask dist --out dist
       - name: Keep this version
         run: |
-          git fetch --depth=1 origin versions && git worktree add --detach kept FETCH_HEAD \
-            || git worktree add --orphan -b versions kept
+          if git fetch --depth=1 origin versions; then
+            git worktree add --detach kept FETCH_HEAD
+          else
+            git worktree add --orphan -b versions kept
+          fi
           mkdir -p kept/v
           cp --recursive --no-clobber dist/v/. kept/v/
           cd kept
