@@ -76,7 +76,7 @@ fn compare(format: &str, number: &str, constant: &str, samples: &[Line]) {
     if let Some((known, found)) = changed {
         panic!(
             "The {format} format has changed, but its number is still {number}, so processes would misread each other's \
-             bytes. Raise {constant}, add the number to the table \"Formats\" in docs/architecture.md, and run this test \
+             bytes. Raise {constant}, add the number to the table \"Formats\" in docs/upgrades.md, and run this test \
              once with UPDATE_GOLDEN=1. (If you have only renamed a variant, keep its old name with `serde(rename)`.)\n\
              format {number}: {known:?}\n\
              now:      {found:?}"
@@ -275,7 +275,7 @@ fn rows_of_all_formats_can_be_read() {
 /// The table in the documentation names the current numbers.
 #[test]
 fn the_documentation_names_the_formats() {
-    let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/architecture.md");
+    let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/upgrades.md");
     let docs = fs::read_to_string(docs).expect("the file exists");
     for (file, number) in [
         ("crates/server/src/store.rs", FORMAT),
@@ -284,7 +284,7 @@ fn the_documentation_names_the_formats() {
         let row = format!("(`{file}`) | {number} |");
         assert!(
             docs.contains(&row),
-            "the table \"Formats\" in docs/architecture.md must contain: {row}"
+            "the table \"Formats\" in docs/upgrades.md must contain: {row}"
         );
     }
 }
