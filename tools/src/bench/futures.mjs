@@ -25,21 +25,32 @@ const took = await tab.evaluate(async () => {
   };
   requestAnimationFrame(look);
   const panel = /** @type {HTMLElement} */ (document.querySelector("[data-testid=futures]"));
+  const status = () => panel.querySelector("[role=status]")?.textContent ?? "";
+  const find = (/** @type {string} */ name) =>
+    [...document.querySelectorAll("button")].find((b) => b.textContent?.trim() === name);
+  const until = async (/** @type {() => unknown} */ holds) => {
+    for (const end = performance.now() + 120_000; !holds(); ) {
+      if (performance.now() > end) throw new Error(`the panel still says: ${status()}`);
+      await new Promise(requestAnimationFrame);
+    }
+  };
   /**
    * @param {string} name of a button
-   * @param {() => boolean} isDone
+   * @param {() => unknown} isDone
    */
   const timed = async (name, isDone) => {
-    const find = () => [...panel.querySelectorAll("button")].find((b) => b.textContent === name);
     // The page shows some buttons only when its previous work is complete.
-    while (!find()) await new Promise(requestAnimationFrame);
+    await until(() => find(name));
     const started = performance.now();
-    find()?.click();
-    while (!isDone()) await new Promise(requestAnimationFrame);
+    find(name)?.click();
+    await until(isDone);
     return performance.now() - started;
   };
-  const replaysMs = await timed("From the start", () => panel.dataset.done === "200");
-  const status = () => panel.querySelector("[role=status]")?.textContent ?? "";
+  const replay = () => timed("From the start", () => panel.dataset.done === "200");
+  const replaysMs = await replay();
+  // The commands alone decide a usual outcome. Only an unusual one needs a search.
+  await timed("Open the longest", () => find("Back to your own run"));
+  await replay();
   const decidedMs = await timed("When was it decided?", () => status().includes("It was decided"));
   isOver = true;
   return { replaysMs, decidedMs, frameMs };
