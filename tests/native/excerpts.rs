@@ -4,7 +4,7 @@
 use std::fmt::Write as _;
 
 use serde_json::json;
-use shardscope_sim::{CaptionTimes, Scenario, Simulation};
+use shardscope_sim::{CaptionTimes, SCENARIOS, Scenario, Simulation};
 
 use crate::golden::compare_with_golden;
 
@@ -22,7 +22,7 @@ const EXCERPTS: &[Excerpt] = &[
     ("commit", "raft/handle.rs", "propose", &[("/// Proposes an entry", END)]),
     ("hot", "node/operation_queue.rs", "serve_queue", &[("async fn serve_queue", END)]),
     ("propose-split", "replica/orders.rs", "Replica::split", &[("/// Proposes a split", "check_working_quorum"), ("raft.propose(", "raft.propose(")]),
-    ("apply-split", "raft/state_machine.rs", "apply_split", &[("fn apply_split", "fn apply_split"), ("let meta", "self.0.disk.write(batch")]),
+    ("apply-split", "raft/state_machine.rs", "apply_split", &[("fn apply_split", "fn apply_split"), ("state.split(", "state.split("), ("};", "};"), ("batch.put(", "batch.put("), ("let created", "let created"), ("put_first_rows", "self.0.disk.write(batch")]),
     ("split", "raft/state.rs", "ShardState::split", &[("pub fn split(", "pub fn split("), ("let first_moved", "data: Arc::new(moved)")]),
     ("child-leads", "node/split.rs", "start_child", &[("/// Starts the new shard's", "let campaigns"), ("let start = ", END)]),
     ("stale-route", "client/attempt.rs", "handle_reply", &[("fn handle_reply", "fn handle_reply"), ("Reply::EpochNotMatch", "router.repair("), ("if !repairs.is_empty() {", "record_failure"), ("}", "}")]),
@@ -115,4 +115,20 @@ fn the_code_that_the_page_shows_is_up_to_date() {
         writeln!(text, "  '{id}': {excerpt},").expect("text");
     }
     compare_with_golden("../../www/view/excerpts.js", &(text + "};\n"));
+}
+
+#[test]
+fn captions_name_only_calls_that_core_makes() {
+    let source = include_str!("../../core/src/raft/handle.rs");
+    let of_scenarios = SCENARIOS
+        .iter()
+        .flat_map(|scenario| Simulation::new(&scenario.options(7)).expect("valid").view().captions);
+    let mut checked = 0;
+    for caption in CaptionTimes::default().captions(4).into_iter().chain(of_scenarios) {
+        let Some((_, call)) = caption.call.split_once("raft.") else { continue };
+        let (method, _) = call.split_once('(').expect("it is a call");
+        assert!(source.contains(&format!("self.raft.{method}(")), "{}: {method}", caption.id);
+        checked += 1;
+    }
+    assert!(checked > 0);
 }

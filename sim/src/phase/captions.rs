@@ -332,7 +332,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
         id: "leave-joint",
         phase: 4,
         say: "Old and new voters agree. **Another entry** completes the change.",
-        more: "Once both majorities have stored the first entry, OpenRaft appends one that names the five voters as one group. From then on, a write needs three of them.",
+        more: "Once both majorities have stored the first entry, the leader appends one that names the five voters as one group. From then on, a write needs three of them.",
         call: "raft.append_membership(…)",
         tikv: "LeaveJoint",
         is_shown_by: |e| has_voters(e, 5),

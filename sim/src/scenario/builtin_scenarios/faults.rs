@@ -188,7 +188,7 @@ pub(super) const LAGGING_LEARNER: Scenario = Scenario {
                 "n4 joins as a learner, which **has no vote**.",
                 "A write needs two of the three voters, whatever happens to n4.",
             ],
-            ["raft.add_learner(id, node, blocking)", "AddLearner"],
+            ["raft.append_membership(…)", "AddLearner"],
             |e| {
                 matches!(e, EventKind::PlacementStep { step: PlacementStep::AddLearner { .. }, .. })
             },
@@ -245,7 +245,7 @@ pub(super) const MINORITY: Scenario = Scenario {
                 "**n1 is cut off**, so it can commit **no write**.",
                 "It reaches no majority. Until its lease expires, it may still believe that it leads.",
             ],
-            ["raft.ensure_linearizable(ReadIndex)", "leader lease"],
+            ["raft.get_read_linearizer(ReadPolicy::ReadIndex)", "leader lease"],
             |e| matches!(e, EventKind::LinkCut { .. }),
         ),
         caption(
@@ -309,7 +309,7 @@ pub(super) const MOVE_BACK: Scenario = Scenario {
                 "The shard returns as **new replicas**. The old ones stay deleted.",
                 "The new replicas have new ids. A message for an old id is told that the replica is gone.",
             ],
-            ["raft.add_learner(id, node, blocking)", "AddLearner"],
+            ["raft.append_membership(…)", "AddLearner"],
             |e| {
                 matches!(
                     e,

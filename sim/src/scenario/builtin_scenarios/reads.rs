@@ -56,7 +56,7 @@ pub(super) const READ_AFTER_RESTART: Scenario = Scenario {
                 "There is a leader again. It **confirms its leadership** before it answers.",
                 "It first commits an entry of its own, so it knows every earlier write.",
             ],
-            ["raft.ensure_linearizable(ReadIndex)", "ReadIndex"],
+            ["raft.get_read_linearizer(ReadPolicy::ReadIndex)", "ReadIndex"],
             is_elected,
         ),
         caption(
@@ -65,7 +65,7 @@ pub(super) const READ_AFTER_RESTART: Scenario = Scenario {
                 "The read gets **the latest value**. It had to wait for the election.",
                 "n1 could have answered faster, but perhaps with an old value.",
             ],
-            ["raft.ensure_linearizable(ReadIndex)", "RawGet"],
+            ["raft.get_read_linearizer(ReadPolicy::ReadIndex)", "RawGet"],
             |e| matches!(e, EventKind::Completed { operation: Operation::Read, .. }),
         ),
     ],

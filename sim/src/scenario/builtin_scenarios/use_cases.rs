@@ -129,7 +129,7 @@ pub(super) const LOAD_BALANCING: Scenario = Scenario {
                 "A shard moves: **first, the new node gets a learner**.",
                 "A learner has no vote, so no write waits for it.",
             ],
-            ["raft.add_learner(id, node, blocking)", "AddLearner"],
+            ["raft.append_membership(…)", "AddLearner"],
             adds_learner,
         ),
         caption(
@@ -254,7 +254,7 @@ pub(super) const RESOURCE_ISOLATION: Scenario = Scenario {
         caption(
             "moving",
             ["The busy shard **moves away** while all clients continue.", "It moves to n4 and n5."],
-            ["raft.add_learner(id, node, blocking)", "AddLearner"],
+            ["raft.append_membership(…)", "AddLearner"],
             adds_learner,
         ),
         caption(
