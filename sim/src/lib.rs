@@ -119,7 +119,9 @@ pub use deprecated::*;
 pub use self::{
     checker::LinearizabilityChecker,
     engine::{ReplayPlan, Session},
-    observer::{CheckerSummary, ClientSnapshot, ClusterHistory, ClusterSnapshot, Narration},
+    observer::{
+        CheckerSummary, ClientSnapshot, ClusterHistory, ClusterSnapshot, Narration, SceneDetails,
+    },
     phase::{CaptionTimes, ExpectedReplica, ObservedReplica, PhasePlan, PlacementMismatch},
     replay::{
         CauseSearch, CauseSearchView, ChangedReplay, ChangedReplays, ConfidenceInterval,

@@ -14,7 +14,7 @@ use crate::cluster::Cluster;
 use crate::command::Command;
 use crate::error::{CommandError, Error};
 use crate::moment::{Moment, RunOutcome};
-use crate::observer::{Narration, Observer, Violation, shard_without_quorum};
+use crate::observer::{Narration, Observer, SceneDetails, Violation, shard_without_quorum};
 use crate::options::Options;
 use crate::scenario::Phases;
 use crate::view::{
@@ -308,6 +308,13 @@ impl Simulation {
         let Narration { phase, scenario, captions } = &mut narration;
         add_own_captions(phase, scenario, captions, self.log.commands());
         self.observer.view(&self.cluster, narration, self.steps(), logs)
+    }
+
+    /// What the page's scene draws besides the view.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn scene_details(&self) -> SceneDetails {
+        SceneDetails::read(&self.cluster, &self.observer.history)
     }
 
     /// The events after number `seq` that the trace still keeps, oldest first. Returns at most

@@ -37,6 +37,7 @@ mod outcomes;
 mod phases;
 mod reports;
 mod scenarios;
+mod scene;
 mod script_reference;
 mod sharing;
 mod single_client;

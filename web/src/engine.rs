@@ -11,8 +11,8 @@ use shardscope_sim::view::{
 };
 use shardscope_sim::{
     CommandReference, OPENRAFT_VERSION, Options, Question, Recording, ReplayPlan, SCENARIOS,
-    SOURCE_DIGEST, Scenario, Script, ScriptFile, SeekPlan, Session, TestAssertions, Timeline,
-    VERSION,
+    SOURCE_DIGEST, Scenario, SceneDetails, Script, ScriptFile, SeekPlan, Session, TestAssertions,
+    Timeline, VERSION,
 };
 use wasm_bindgen::prelude::*;
 use web_sys::WorkerGlobalScope;
@@ -151,6 +151,11 @@ shardscope_engine::declare_calls! {
         /// What the page draws, with the `logs` of all replicas or without.
         fn view(&mut self, logs: bool) -> View {
             self.0.view(logs)
+        }
+
+        /// What the scene draws besides the view.
+        fn sceneDetails(&mut self) -> SceneDetails {
+            self.simulation().scene_details()
         }
 
         /// The listed events after number `seq`. If there are more than a thousand, the newest thousand.

@@ -73,6 +73,8 @@ export declare class Engine {
   timeline(): Timeline;
   /** What the page draws, with the `logs` of all replicas or without. */
   view(logs: boolean): View;
+  /** What the scene draws besides the view. */
+  sceneDetails(): SceneDetails;
   /** The listed events after number `seq`. If there are more than a thousand, the newest thousand. */
   eventsSince(seq: number): Array<EventView>;
   /** The messages between nodes from one time to another. */
@@ -616,6 +618,14 @@ export type InterruptionKind = "outage" | "noLeader" | "pause";
 
 export type Key = number;
 
+export type KeyBlock = {
+  /** First key. */
+  first: number,
+  /** Last key, inclusive. */
+  last: number,
+  /** A digit for each cell: 0 if none of its keys has a value, otherwise a shade from 1 to 3 for the first value. */
+  cells: string, };
+
 export type KeySpace = {
   /** First key. */
   first: number,
@@ -888,6 +898,12 @@ export type Outcome = {
   /** Median latency of these operations, including retries; `None` without one. */
   latencyNs: number | null, };
 
+export type PartitionSide = {
+  /** Its nodes, by id. */
+  nodes: Array<number>,
+  /** The shards for which its running nodes are a majority, in the newest applied membership. */
+  majorityOf: Array<number>, };
+
 export type Phase = {
   /** The last complete phase; 0 before the first one. */
   completed: number,
@@ -1113,6 +1129,16 @@ export type Replica = {
   /** Whether it sleeps because its shard is idle. */
   sleeps: boolean, };
 
+export type ReplicaKeys = {
+  /** The replica. */
+  replica: number,
+  /** Its data. */
+  block: KeyBlock,
+  /** The keys that it has just changed. */
+  written: Array<number>,
+  /** Whether it has just applied a split. */
+  hasSplit: boolean, };
+
 export type ReportSection = {
   /** The section's heading. */
   heading: string,
@@ -1186,6 +1212,18 @@ export type Scenario = {
   showsBenefit: boolean,
   /** Its script. */
   script: string, };
+
+export type SceneDetails = {
+  /** The number of consecutive keys that one cell stands for. */
+  keysPerCell: number,
+  /** The keys of each replica that is neither asleep nor down. Empty if there are too many shards to draw them. */
+  replicas: Array<ReplicaKeys>,
+  /** The keys of each snapshot in flight. Empty if there are too many shards to draw them. */
+  snapshots: Array<SnapshotKeys>,
+  /** The replicas of merged shards that their own node has not absorbed yet. The view leaves them out. */
+  unabsorbed: Array<Replica>,
+  /** The groups of nodes between which all links are cut; empty without a partition. */
+  sides: Array<PartitionSide>, };
 
 export type SeekPlan = {
   /** The keyframe to restore first; `None` if advancing the run is enough. */
@@ -1283,6 +1321,16 @@ export type SleepingRange = {
   last: number,
   /** Number of shards. */
   shards: number, };
+
+export type SnapshotKeys = {
+  /** The id of its message. */
+  message: number,
+  /** The sending node. */
+  from: number,
+  /** The receiving node. */
+  to: number,
+  /** Its data. */
+  block: KeyBlock, };
 
 export type Statement = { "kind": "allDown" } | { "kind": "notWritable",
   /** The keys: first and last of each range. */

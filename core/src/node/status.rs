@@ -6,9 +6,10 @@ use serde::{Deserialize, Serialize};
 
 use super::{Node, NodeStatus};
 use crate::event::Role;
-use crate::id::{NodeId, ReplicaAddress, ShardId};
+use crate::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
 use crate::key::Descriptor;
 use crate::raft::log_store::LogStore;
+use crate::raft::state::ShardState;
 use crate::raft::types::{LogId, Membership, StoredMembership};
 use crate::raft::{RaftStatus, rows};
 pub use crate::replica::LogTail;
@@ -79,6 +80,20 @@ impl Node {
             }
         };
         addresses.into_iter().map(|address| LogTail::read(address, disk, entries)).collect()
+    }
+
+    /// The applied state of each replica that is awake and has data. One that is starting has that of its snapshot.
+    #[doc(hidden)]
+    pub fn shard_states(&self) -> Vec<(ReplicaId, ShardState)> {
+        let state = |replica: &Replica| {
+            let id = replica.address().replica;
+            let state = match replica.has_started() {
+                true => replica.raft()?.machine().state(ShardState::clone)?,
+                false => ShardState::clone(&rows::snapshot(&self.0.context.disk, id)?.state),
+            };
+            Some((id, state))
+        };
+        self.replicas().iter().filter_map(state).collect()
     }
 
     /// The shard that is to absorb `shard`, if its replica on this node is frozen at that epoch.

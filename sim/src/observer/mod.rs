@@ -9,6 +9,7 @@ mod history;
 mod quorum;
 mod ranges;
 mod recent_load;
+mod scene;
 mod servable_ranges;
 mod snapshot;
 mod view;
@@ -25,6 +26,7 @@ use shardscope_engine::history::TrafficCounts;
 
 pub use history::ClusterHistory;
 pub(crate) use quorum::shard_without_quorum;
+pub use scene::SceneDetails;
 pub use view::{CheckerSummary, ClientSnapshot, ClusterSnapshot, Narration};
 
 use checker_batch::CheckerBatch;

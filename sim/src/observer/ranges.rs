@@ -67,6 +67,11 @@ impl RangeHistory {
         *known = now;
     }
 
+    /// All shards that have ever existed, by id.
+    pub(super) fn shards(&self) -> impl Iterator<Item = ShardId> {
+        self.current.keys().copied()
+    }
+
     pub(super) fn range(&self, shard: ShardId) -> Option<KeyRange> {
         self.current.get(&shard)?.range
     }

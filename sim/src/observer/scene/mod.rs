@@ -1,0 +1,62 @@
+//! What the page's scene draws besides the view: the keys in replicas and snapshots, and the sides of a partition.
+//!
+//! This reads state machines, messages and links directly, so only the simulated cluster has it.
+
+mod keys;
+mod partition;
+
+use serde::Serialize;
+
+use super::ClusterHistory;
+use crate::cluster::Cluster;
+use crate::view::ReplicaView;
+use keys::{Cells, ReplicaKeys, SnapshotKeys};
+use partition::PartitionSide;
+
+/// The details of the scene at one instant.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[serde(rename_all = "camelCase")]
+#[non_exhaustive]
+pub struct SceneDetails {
+    /// The number of consecutive keys that one cell stands for.
+    pub keys_per_cell: u64,
+    /// The keys of each replica that is neither asleep nor down. Empty if there are too many shards to draw them.
+    pub replicas: Vec<ReplicaKeys>,
+    /// The keys of each snapshot in flight. Empty if there are too many shards to draw them.
+    pub snapshots: Vec<SnapshotKeys>,
+    /// The replicas of merged shards that their own node has not absorbed yet. The view leaves them out.
+    pub unabsorbed: Vec<ReplicaView>,
+    /// The groups of nodes between which all links are cut; empty without a partition.
+    pub sides: Vec<PartitionSide>,
+}
+
+/// With more shards, a replica is too small to show single keys.
+const SHARDS_WITH_KEYS_MAX: usize = 16;
+
+impl SceneDetails {
+    pub(crate) fn read(cluster: &Cluster, history: &ClusterHistory) -> Self {
+        let cells = Cells::new(cluster.options.key_space());
+        let (absorbed, shards): (Vec<_>, Vec<_>) =
+            history.ranges.shards().partition(|shard| history.ranges.is_absorbed(*shard));
+        let mut details = Self {
+            keys_per_cell: cells.keys_per_cell,
+            replicas: Vec::new(),
+            snapshots: Vec::new(),
+            unabsorbed: Vec::new(),
+            sides: partition::sides(cluster, &shards),
+        };
+        if shards.len() <= SHARDS_WITH_KEYS_MAX {
+            details.replicas = cells.of_replicas(cluster);
+            details.snapshots = cells.of_snapshots(cluster);
+        }
+        for node in cluster.nodes.iter().filter(|_| !absorbed.is_empty()) {
+            let running = absorbed.iter().filter_map(|shard| node.replica_status(*shard));
+            let stored = node.stored_replicas();
+            let stored = stored.iter().filter(|r| absorbed.contains(&r.address.shard));
+            let all = running.map(|r| ReplicaView::from(&r)).chain(stored.map(ReplicaView::asleep));
+            details.unabsorbed.extend(all.filter(|replica| replica.range.is_some()));
+        }
+        details
+    }
+}
