@@ -93,6 +93,7 @@ function isSamePhase(a, b) {
 function emptyRun() {
   return {
     view: null,
+    sceneDetails: null,
     events: [],
     playing: false,
     isLagging: false,
@@ -173,6 +174,7 @@ export class Store {
       this.#mark(report.events);
     }
     if (view?.safety.violation) this.#markViolation(view.safety.violation);
+    if (report.view) state.sceneDetails = report.sceneDetails;
     state.interruptions = report.interruptions ?? state.interruptions;
     if (report.branches) state.branches = report.branches;
     const { playing, isLagging, headNs, isRunningScript, scriptError, commandCount } = report;

@@ -11,6 +11,7 @@ import type {
   EventView,
   Interruption,
   ReplayOutcome,
+  SceneDetails,
   Versions,
   View,
 } from './engine/view.d.ts';
@@ -96,6 +97,8 @@ export interface Report {
   runId: number;
   /** `null` if it has not changed. */
   view: View | null;
+  /** Comes with each view of the simulated sharded cluster. */
+  sceneDetails: SceneDetails | null;
   events: EventView[];
   /** The interruptions of the whole branch; `null` if the view has not changed. */
   interruptions: Interruption[] | null;
@@ -168,6 +171,8 @@ export type Tab =
 /** What the page keeps about a run. The store resets all of it when another run is shown. */
 export interface RunState {
   view: View | null;
+  /** What the scene draws besides the view; `null` for real processes and for other applications. */
+  sceneDetails: SceneDetails | null;
   /** Newest last. */
   events: EventView[];
   playing: boolean;

@@ -365,10 +365,10 @@ test('a saved run is compared with the current one', async ({ page }) => {
 
 test('a picture has no invitation to press something', async ({ page }) => {
   await open(page);
-  await expect(page.getByText('Switch any node off')).toBeVisible();
+  await expect(page.getByText('Switch n1 off')).toBeVisible();
   const picture = (await saved(page, 'Scene as SVG')).toString();
   expect(picture).toContain('from request to reply');
-  expect(picture).not.toContain('Switch any node off');
+  expect(picture).not.toContain('Switch n1 off');
 });
 
 test('copying begins while the click is handled, as Safari demands', async ({ page }) => {

@@ -187,3 +187,23 @@ test('a click takes effect while the simulation runs at full speed', async ({ pa
   await button(page, 'Heal').click();
   await expect(columnOf(page, 1)).not.toContainText('isolated');
 });
+
+test('Space after a click on a switch pauses, and leaves the node down', async ({ page }) => {
+  await open(page, '?speed=1/1000');
+  await button(page, 'Crash n1').click();
+  await button(page, 'Pause').waitFor();
+  await page.keyboard.press('Space');
+  await expect(button(page, 'Play')).toBeVisible();
+  await expect(button(page, 'Restart n1')).toBeVisible();
+});
+
+test('Back leads from a scenario to the four phases, and Forward returns', async ({ page }) => {
+  await open(page);
+  await button(page, 'Scenarios').click();
+  await page.getByRole('link', { name: /merge them again/ }).click();
+  await expect(button(page, 'What else can happen?')).toBeVisible();
+  await page.goBack();
+  await expect(button(page, 'Next phase')).toContainText('Split the hot shard');
+  await page.goForward();
+  await expect(page.locator('#headline')).toHaveAttribute('data-caption', /^merge-/);
+});

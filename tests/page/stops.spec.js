@@ -59,9 +59,7 @@ const PICTURES = {
   'add-learner': (page) => expectRow(page, /[NU] [NU]$/),
   async 'caught-up'(page) {
     await expectRow(page, /N N$/);
-    await expect(evidence(page)).toHaveText(
-      /^n4: 100 keys.*(date|, \d entr).*n5: 100 keys.*(date|, \d entr)/,
-    );
+    await expect(evidence(page)).toHaveText(/^n4: 100 keys.*caught up.*n5: 100 keys.*caught up/);
   },
   async promote(page) {
     await expectRow(page, /F F$/);
@@ -128,6 +126,8 @@ for (const [device, width, height, colorScheme, tag] of VIEWS) {
       seen.push(stop);
       const sentence = (await page.locator('#headline').textContent()) ?? '';
       await test.step(sentence, () => PICTURES[stop]?.(page, sentence));
+      // The story has no outage, so nothing is red.
+      await expect(page.locator('.range .bad')).toHaveCount(0);
       const overflows = await evidence(page).evaluate(
         (p) =>
           p.clientHeight > (p.parentElement?.clientHeight ?? 0) || p.scrollWidth > p.clientWidth,

@@ -56,7 +56,9 @@ export class Address {
       const { openLinkedScript } = await import('./script-links.js');
       await openLinkedScript(session, script, file, at);
     } else if (scenario) await session.startScenario(scenario, { seed, at });
-    else if (at) await session.start(seed, Number(query.get('shards')), at);
+    // Without a fragment, the Back button has led from a scenario to the four phases.
+    else if (at || (address.hash === '' && store.state.startOptions?.scenario))
+      await session.start(seed, Number(query.get('shards')), at);
     const isOpen = store.state.runId !== runId && (recording || at);
     if (!store.state.view || !isOpen) return;
     store.set(selectionFor(store.state.view, on));

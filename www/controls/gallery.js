@@ -47,7 +47,8 @@ export function createGallery(store, session) {
     const { hash } = /** @type {HTMLAnchorElement} */ (event.currentTarget);
     dialog.close();
     const name = hash.slice(PREFIX.length);
-    history.replaceState(null, '', name ? hash : location.pathname + location.search);
+    if ((name ? hash : '') !== location.hash)
+      history.pushState(null, '', name ? hash : location.pathname + location.search);
     if (name) await session.startScenario(name);
     else await session.start(store.state.view?.seed ?? '');
   };

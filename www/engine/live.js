@@ -142,6 +142,7 @@ export class LiveClient {
     return {
       runId: serverPid,
       view,
+      sceneDetails: null,
       events,
       interruptions,
       marks: null,

@@ -1,7 +1,7 @@
 // Chooses the speed of virtual time if the user has not. After an event, playback is slow enough to follow individual
 // messages; it speeds up while nothing happens. Used by loop.js.
 
-/** @import { State } from '../types.d.ts' */
+/** @import { State, View } from '../types.d.ts' */
 
 /** The speeds that the user can choose, by label, in virtual seconds per real second. */
 export const SPEEDS = new Map([
@@ -27,6 +27,8 @@ const FOLLOWED_S = 0.6;
 /** The speed after an event: a message travels for a fifth of a second. */
 const EVENT_SPEED = 0.0125;
 const EVENT_S = 0.9;
+/** A snapshot travels for at least this long, so that one can follow its keys. */
+const SNAPSHOT_S = 1.2;
 /** Highest speed while only clients send requests. */
 const IDLE_SPEED = 0.02;
 /** Highest speed while the page waits for something, such as the end of a phase. */
@@ -63,6 +65,15 @@ export class Pacing {
     // If the user has paused, assume that they have read the caption.
     if (!state.playing) this.readUntilS = 0;
     if (nowS < this.readUntilS) return 0;
+    return Math.min(this.#speedAfterReading(state, view, nowS), ...snapshotSpeeds(state, view));
+  }
+
+  /**
+   * @param {State} state
+   * @param {View} view
+   * @param {number} nowS
+   */
+  #speedAfterReading(state, view, nowS) {
     const followedUntilS = this.readUntilS + FOLLOWED_S;
     if (nowS < followedUntilS) return FOLLOWED_SPEED;
     const quietS = nowS - Math.max(followedUntilS, this.eventUntilS);
@@ -80,4 +91,16 @@ export class Pacing {
     this.seq = state.events.findLast((event) => event.major)?.seq ?? 0;
     return this.seq !== before;
   }
+}
+
+/**
+ * For each snapshot in flight, the speed at which it travels for `SNAPSHOT_S`.
+ * @param {State} state
+ * @param {View} view
+ */
+function snapshotSpeeds({ sceneDetails }, { messages }) {
+  return (sceneDetails?.snapshots ?? []).flatMap(({ message }) => {
+    const { sentNs = 0, dueNs = null } = messages.find(({ id }) => id === message) ?? {};
+    return dueNs !== null && dueNs > sentNs ? [(dueNs - sentNs) / 1e9 / SNAPSHOT_S] : [];
+  });
 }

@@ -54,6 +54,7 @@ export class Reporter {
     return {
       runId: run.id,
       view,
+      sceneDetails: view && run.sceneDetails(),
       events,
       interruptions: view && run.engine.interruptions(),
       marks,

@@ -67,6 +67,11 @@ export class Run {
     return this.cachedView;
   }
 
+  /** A film has only views. */
+  sceneDetails() {
+    return isFilmed(this.engine) ? null : this.engine.sceneDetails();
+  }
+
   /** @param {boolean} on */
   showLogs(on) {
     this.showsLogs = on;

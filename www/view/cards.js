@@ -6,7 +6,7 @@ import { count, hue, offset, span } from '../format.js';
 import { shardName } from '../selection.js';
 import { nothing, svg } from '../vendor/lit-html.js';
 
-/** @import { Node, Selection, View } from '../types.d.ts' */
+/** @import { Node, PartitionSide, Selection, View } from '../types.d.ts' */
 /** @import { Box, Geometry } from './geometry.js' */
 
 /** The minimum room above the first replica for the line about sleeping replicas. */
@@ -94,12 +94,12 @@ export class Cards {
    * @param {Geometry} geometry
    * @param {Selection} selection
    * @param {boolean} isDetailed whether everything is shown
+   * @param {PartitionSide[]} sides a wall replaces the links between them
    */
-  update(view, geometry, selection, isDetailed) {
+  update(view, geometry, selection, isDetailed, sides) {
     const holders = view.replicas.filter((r) => r.role !== 'tombstone').map((r) => r.node);
     const isEmpty = (/** @type {Node} */ { id, sleepingReplicas }) =>
       sleepingReplicas === 0 && !holders.includes(id);
-    const nextNodes = view.phase.running > 0 ? [] : (view.phase.next?.nodes ?? []);
     const [shard] = view.shards;
     const hotNode = view.shards.length === 1 && !isDetailed ? shard?.leader : null;
     const cards = view.nodes.map((node) => {
@@ -114,7 +114,8 @@ export class Cards {
         isSelected && 'chosen',
       ];
       const hasTombstone = view.replicas.some((replica) => replica.node === id);
-      const isUnused = isEmpty(node) && !hasTombstone && !nextNodes.includes(id) && !faultOf(node);
+      // Where keys are drawn, an empty card needs no words.
+      const isUnused = !geometry.size.keyed && isEmpty(node) && !hasTombstone && !faultOf(node);
       return { node, look: look.filter(Boolean).join(' '), isSelected, isUnused };
     });
     renderSvg(
@@ -129,11 +130,12 @@ export class Cards {
     );
     const isIsolated = (/** @type {number} */ id) =>
       view.nodes.some((node) => node.id === id && node.isolated);
+    const sideOf = (/** @type {number} */ id) => sides.find(({ nodes }) => nodes.includes(id));
     const pairs = new Set(view.links.map(({ from, to }) => `${from}-${to}`));
     const links = [...pairs].map((pair) => pair.split('-').map(Number));
     renderSvg(
       links.map(([from = 0, to = 0]) =>
-        isIsolated(from) || isIsolated(to)
+        isIsolated(from) || isIsolated(to) || sideOf(from) !== sideOf(to)
           ? nothing
           : drawLink(from, to, linkFaults(view, from, to), geometry),
       ),

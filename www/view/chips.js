@@ -12,11 +12,13 @@ import {
   setText,
 } from '../dom.js';
 import { hue, plural, roleWord } from '../format.js';
+import { shardName } from '../selection.js';
 import { drawEntries, entriesOf } from './chip-log.js';
 import { hasKeys } from './scale.js';
 
 /** @import { Replica, Selection, View } from '../types.d.ts' */
 /** @import { Geometry } from './geometry.js' */
+/** @import { Place } from './places.js' */
 
 /** @typedef {'task' | 'log' | 'numbers'} Detail what a chip shows below its role */
 
@@ -35,8 +37,8 @@ export const LETTERS = {
 export const CROWN = 'M-7.6 5.6 -9.2-4.6-4-1 0-7.4 4-1 9.2-4.6 7.6 5.6z';
 const HEXAGON = 'M0-1 .87-.5.87.5 0 1-.87.5-.87-.5z';
 
-/** The mean width of a letter in a chip's second line. */
-const LETTER_WIDTH = 5.9;
+/** The mean width of a letter in a chip's first line, which is bold, and in the others. */
+const [BOLD_WIDTH, LETTER_WIDTH] = [7.2, 5.9];
 /** With more shards, colour alone cannot tell them apart, so each chip names its shard. */
 const SHARDS_UNNAMED_MAX = 2;
 
@@ -46,41 +48,38 @@ const ROLE_WIDTH = 114;
 const RIM_WIDTH = 7;
 /** Smaller changes of the rim are invisible. */
 const RIM_STEP_PERMILLE = 10;
+/** Once less of its election timeout is left, a follower shows it running. Regular heartbeats keep it above that. */
+const TIMING_OUT_PERMILLE = 750;
 
 export class Chips {
   /** @param {SVGGElement} root */
   constructor(root) {
     this.chips = new Keyed(
       root,
-      (/** @type {Replica} */ replica) => replica.id,
-      (replica) => new Chip(replica),
+      (/** @type {Place} */ { replica }) => replica.id,
+      () => new Chip(),
     );
   }
 
   /**
    * @param {View} view
+   * @param {Place[]} places
    * @param {Geometry} geometry
-   * @param {Selection} selection
-   * @param {(row: number) => boolean} isRowVisible whether a row is in sight; others are not drawn
-   * @param {Detail} detail
+   * @param {{ selection: Selection, isRowVisible: (row: number) => boolean, detail: Detail }} how
    */
-  update(view, geometry, selection, isRowVisible, detail) {
-    const rows = new Map(view.shards.map((shard, row) => [shard.id, row]));
-    const shown = view.replicas.filter((replica) => rows.has(replica.shard));
-    const hasOthers = this.chips.drawn.size > 0;
-    this.chips.update(shown, (chip, replica) => {
-      const seen = isRowVisible(rows.get(replica.shard) ?? 0);
+  update(view, places, geometry, { selection, isRowVisible, detail }) {
+    this.chips.update(places, (chip, place) => {
+      const seen = isRowVisible(place.row);
       chip.show(seen);
-      if (chip.isPlaced && !seen) return;
-      const chosen = selection.kind === 'replica' && selection.id === replica.id;
-      chip.draw(replica, view, geometry, rows, { chosen, hasOthers, detail });
+      if (chip.fitted && !seen) return;
+      const chosen = selection.kind === 'replica' && selection.id === place.replica.id;
+      chip.draw(place, view, geometry, chosen, detail);
     });
   }
 }
 
 class Chip {
-  /** @param {Replica} replica */
-  constructor(replica) {
+  constructor() {
     this.wash = createSvg('rect', { class: 'wash', rx: 8, x: 0, y: 0 });
     this.rim = createSvg('circle', { class: 'rim', pathLength: 1000 });
     this.track = createSvg('circle', { class: 'track' });
@@ -109,7 +108,7 @@ class Chip {
     this.log = createSvg('g', { class: 'log' });
     this.element = createSvg(
       'g',
-      { role: 'button', tabindex: -1, 'data-pick': `replica:${replica.id}` },
+      { tabindex: -1 },
       this.wash,
       this.badge,
       // The spaces separate the words for assistive technology.
@@ -117,7 +116,6 @@ class Chip {
       ' ',
       this.log,
     );
-    this.isPlaced = false;
     this.shown = true;
     this.drawn = '';
     /** @type {Geometry | null} */
@@ -132,47 +130,55 @@ class Chip {
   }
 
   /**
-   * @param {Replica} replica
+   * @param {Place} place
    * @param {View} view
    * @param {Geometry} geometry
-   * @param {Map<number, number>} rows
-   * @param {{ chosen: boolean, hasOthers: boolean, detail: Detail }} how `hasOthers` if other chips were drawn before it
+   * @param {boolean} chosen
+   * @param {Detail} detail
    */
-  draw(replica, view, geometry, rows, { chosen, hasOthers, detail }) {
-    const row = rows.get(replica.shard) ?? 0;
+  draw({ replica, box }, view, geometry, chosen, detail) {
     const { electionLeftPermille: left } = replica;
-    const hasRim = detail === 'numbers' && left !== null;
+    const silence = silenceOf(replica, view);
+    const hasRim = (detail === 'numbers' || silence !== '') && left !== null;
     const rim = hasRim ? Math.round(left / RIM_STEP_PERMILLE) * RIM_STEP_PERMILLE : 0;
-    const drawn = [row, chosen, detail, rim, factsOf(replica, view, row, detail)].join();
+    const drawn = [
+      box.x,
+      box.y,
+      box.h,
+      chosen,
+      detail,
+      rim,
+      silence,
+      factsOf(replica, view, detail),
+    ].join();
     if (drawn === this.drawn && geometry === this.fitted) return;
     this.drawn = drawn;
-    const node = view.nodes.findIndex((n) => n.id === replica.node);
-    const at = geometry.chip(node, row);
-    if (!this.isPlaced) {
-      // A new shard starts at the position of its parent.
-      this.isPlaced = true;
-      if (hasOthers && row > 0 && replica.role !== 'learner') {
-        const start = geometry.chip(node, row - 1);
-        moveTo(this.element, start.x, start.y);
-        this.element.getBoundingClientRect();
-      }
-    }
-    moveTo(this.element, at.x, at.y);
-    const small = geometry.disc < 12 ? ' small' : '';
-    const look = `chip ${hue(replica.shard)} ${replica.role}${small}${chosen ? ' chosen' : ''}`;
-    setAttribute(this.element, 'class', look);
+    moveTo(this.element, box.x, box.y);
+    setBox(this.wash, { ...box, x: 0, y: 0 });
+    const look = [
+      'chip',
+      hue(replica.shard),
+      replica.role,
+      geometry.disc < 12 && 'small',
+      chosen && 'chosen',
+      silence && 'timing-out',
+    ];
+    setAttribute(this.element, 'class', look.filter(Boolean).join(' '));
     if (this.fitted !== geometry) this.#fit(geometry);
     this.#write(replica, view, geometry, detail);
     setAttribute(this.rim, 'stroke-dasharray', `${rim} 1000`);
     this.level.style.transform = `translateY(${2 - 2 * ((replica.catchUpPermille ?? 0) / 1000)}px)`;
-    setAttribute(this.element, 'aria-pressed', String(chosen));
+    // No command applies to a shard that was merged away.
+    const isButton = shardOf(replica, view) !== undefined;
+    setAttribute(this.element, 'role', isButton ? 'button' : 'img');
+    setAttribute(this.element, 'data-pick', isButton ? `replica:${replica.id}` : null);
+    setAttribute(this.element, 'aria-pressed', isButton ? String(chosen) : null);
   }
 
   /** @param {Geometry} geometry */
   #fit(geometry) {
     this.fitted = geometry;
-    const { chipW, chipH, disc, inset } = geometry;
-    setBox(this.wash, { x: 0, y: 0, w: chipW, h: chipH });
+    const { chipH, disc, inset } = geometry;
     moveTo(this.badge, disc + inset, chipH / 2);
     this.track.setAttribute('r', String(disc + 3.5));
     this.rim.setAttribute('r', String(disc + 3.5));
@@ -190,10 +196,10 @@ class Chip {
    */
   #write(replica, view, geometry, detail) {
     const { roomy, chipH, chipW, turned } = geometry;
-    const shard = view.shards.find((s) => s.id === replica.shard)?.name ?? '';
+    const shard = shardName(view, replica.shard);
     const x = textStart(geometry);
-    const fit = (/** @type {string[]} */ texts) =>
-      texts.find((text) => text.length * LETTER_WIDTH <= chipW - x) ?? texts.at(-1) ?? '';
+    const fit = (/** @type {string[]} */ texts, letterWidth = LETTER_WIDTH) =>
+      texts.find((text) => text.length * letterWidth <= chipW - x) ?? texts.at(-1) ?? '';
     const word = roomy ? roleWord(replica.role) : shortRole(replica.role);
     const isUp = view.nodes.some(({ id, status }) => id === replica.node && status === 'up');
     const isStarting = replica.role === 'asleep' && isUp;
@@ -206,12 +212,19 @@ class Chip {
     const room = chipH > 50 ? 3 : chipH > (turned ? 29 : 33) ? 2 : 1;
     const lines = turned || chipW > ROLE_WIDTH ? room : 1;
     const cell = lines > 2 ? 16 : 13;
-    const entries = detail === 'log' ? entriesOf(replica, view, chipW - x - 2, cell) : [];
+    const entries = detail === 'log' ? entriesOf(replica, view, chipW - x - 6, cell) : [];
     const hasLog = entries.length > 0;
     const task = fit(tasksOf(replica, view));
-    const below = detail === 'numbers' ? [id, progress(replica, view, roomy)] : [task];
-    const facts = [role, ...(isNamed ? [shard] : []), ...below];
-    if (isNamed && lines === 1) facts[0] = fit([`${shard} ${role}`, shard]);
+    const index = progress(replica, view, roomy);
+    const numbers = lines === 2 && replica.range ? [fit([`${term} · ${index}`, id])] : [id, index];
+    const title = isNamed
+      ? fit([`${shard} ${role}`, lines === 1 ? shard : role], BOLD_WIDTH)
+      : role;
+    const facts = [
+      title,
+      isNamed && title === role ? shard : '',
+      ...(detail === 'numbers' ? numbers : [task]),
+    ];
     const texts = facts.filter(Boolean).slice(0, lines - Number(hasLog));
     const height = (texts.length - 1) * 15.5 + (hasLog ? cell + 4 : 0);
     const middle = chipH / 2 + 4.5 - height / 2;
@@ -233,15 +246,36 @@ function textStart({ disc, inset }) {
 }
 
 /**
+ * A replica's shard; `undefined` if another node has already merged it away.
+ * @param {Replica} replica
+ * @param {View} view
+ */
+function shardOf({ shard }, { shards }) {
+  return shards.find(({ id }) => id === shard);
+}
+
+/**
+ * For how long a follower has not heard from a leader, if that brings an election closer; otherwise ''. Other
+ * applications have their own heartbeat intervals, so this is only for the sharded cluster.
+ * @param {Replica} replica
+ * @param {View} view
+ */
+function silenceOf({ role, node, electionLeftPermille, leaderHeardNs }, view) {
+  if (!hasKeys(view)) return '';
+  const isLate = role === 'follower' && (electionLeftPermille ?? 1000) < TIMING_OUT_PERMILLE;
+  const isShown = isLate && leaderHeardNs !== null && view.nodes[node - 1]?.status === 'up';
+  return isShown ? `${(leaderHeardNs / 1e9).toFixed(1)} s` : '';
+}
+
+/**
  * Everything that a chip shows of its replica, except the rim.
  * @param {Replica} replica
  * @param {View} view
- * @param {number} row
  * @param {Detail} detail
  */
-function factsOf(replica, view, row, detail) {
+function factsOf(replica, view, detail) {
   const { role, term, catchUpPermille, votesGranted, votesHeard, range, awaitsSplit } = replica;
-  const { confVer, handover, availability } = view.shards[row] ?? {};
+  const { confVer, handover, availability } = shardOf(replica, view) ?? {};
   const facts = [
     role,
     term,
@@ -276,14 +310,18 @@ function isRemoved({ id, node, role, shard }, { replicas, shards }) {
 }
 
 /**
- * How many entries a replica lags behind its leader; `null` without a leader.
+ * How far a learner lags behind its leader, from the longest wording to the shortest; `null` without a leader.
  * @param {Replica} replica
  * @param {View} view
  */
-export function lagOf({ shard, lastLog }, { replicas, shards }) {
+export function lagTexts({ shard, lastLog, catchUpPermille }, { replicas, shards }) {
   const node = shards.find(({ id }) => id === shard)?.leader;
   const leader = replicas.find((r) => r.shard === shard && r.node === node);
-  return leader ? Math.max(0, leader.lastLog - lastLog) : null;
+  if (!leader) return null;
+  const lag = leader.lastLog - lastLog;
+  // Under load, a few entries are always on their way.
+  if (lag <= 0 || catchUpPermille === 1000) return ['caught up'];
+  return [`${plural(lag, 'entry', 'entries')} behind`, `${lag} behind`];
 }
 
 /**
@@ -294,6 +332,10 @@ export function lagOf({ shard, lastLog }, { replicas, shards }) {
  */
 function tasksOf(replica, view) {
   const { role, range } = replica;
+  const shard = shardOf(replica, view);
+  if (!shard) return ['awaits the merge', 'awaits merge'];
+  const silence = silenceOf(replica, view);
+  if (silence) return [`no heartbeat for ${silence}`, 'no heartbeat', silence];
   if (role === 'candidate') return [votes(replica, view)];
   if (role === 'tombstone' || isRemoved(replica, view)) return [];
   if (role === 'uninitialized')
@@ -304,24 +346,13 @@ function tasksOf(replica, view) {
     const isDown = view.nodes.find(({ id }) => id === replica.node)?.status === 'down';
     return isDown ? ['until restart'] : [];
   }
-  if (role === 'learner') {
-    const lag = lagOf(replica, view);
-    if (lag === null) return ['has no vote'];
-    return lag === 0
-      ? ['up to date']
-      : [`${plural(lag, 'entry', 'entries')} behind`, `${lag} behind`];
-  }
-  const shard = view.shards.find(({ id }) => id === replica.shard);
-  if (role === 'leader' && shard?.handover === 'frozen') return ['frozen for a merge', 'frozen'];
-  if (role === 'leader' && shard?.handover === 'transfer') return ['handing over'];
-  if (role === 'leader' && shard?.availability !== 'writable')
-    return ['no writes now', 'no writes'];
-  const verb = role === 'leader' ? 'serves' : 'stores';
+  if (role === 'learner') return lagTexts(replica, view) ?? ['has no vote'];
+  if (role === 'leader' && shard.handover === 'frozen') return ['frozen for a merge', 'frozen'];
+  if (role === 'leader' && shard.handover === 'transfer') return ['handing over'];
+  if (role === 'leader' && shard.availability !== 'writable') return ['no writes now', 'no writes'];
   if (!hasKeys(view) || !range)
     return [role === 'leader' ? 'serves requests' : 'stores the log', ''];
-  const isAll = range[0] === view.keySpace.first && range[1] === view.keySpace.last;
-  const keys = isAll ? 'all keys' : `keys ${range.join('–')}`;
-  return [`${verb} ${keys}`, keys, range.join('–')];
+  return [`keys ${range.join('–')}`, range.join('–')];
 }
 
 /** @param {Replica['role']} role */

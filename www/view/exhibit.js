@@ -6,7 +6,7 @@ import { FIGURES_NS } from '../engine/stops.js';
 import { count, hue, plural, span } from '../format.js';
 import { shardName } from '../selection.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
-import { lagOf } from './chips.js';
+import { lagTexts } from './chips.js';
 import { GLYPHS } from './entries.js';
 import { ENDING, FIRST_VIEW, showsLogs, stopOf } from './headline.js';
 
@@ -48,6 +48,8 @@ function evidenceFor(stop, state, view) {
   if (stop === 'stale-route') return drawRoutes(view);
   if (ABOUT_LEARNERS.includes(stop)) return drawLearners(view);
   if (showsLogs(state)) return drawLegend(view);
+  if (stop === FIRST_VIEW && !IS_NARROW.matches && state.sceneDetails?.keysPerCell === 1)
+    return html`<span class="tip">Each cell is a key. It lights up when that replica applies a write.</span>`;
   if (!IS_NARROW.matches || !stop || state.isLecture) return nothing;
   if (stop === FIRST_VIEW)
     return html`<span class="tip"><b>ShardScope</b> runs a real Raft cluster (OpenRaft) in this tab.</span>`;
@@ -89,14 +91,9 @@ function drawLearners(view) {
   const learners = view.replicas.filter((r) => r.shard === shard && !voters.includes(r.node));
   return learners.map((replica) => {
     const { node, keys, applied, snapshot, range } = replica;
-    const lag = lagOf(replica, view);
+    const [lag] = lagTexts(replica, view) ?? [];
     const data = `${plural(keys, 'key', 'keys')}${applied === snapshot ? ' from the snapshot' : ''}`;
-    const rest =
-      lag === null
-        ? ''
-        : lag === 0
-          ? ', up to date'
-          : `, ${plural(lag, 'entry', 'entries')} behind`;
+    const rest = lag ? `, ${lag}` : '';
     return html`<span><b>n${node}:</b> ${range ? data + rest : 'no keys yet'}</span>`;
   });
 }

@@ -2,11 +2,18 @@
 // flows to the nodes, the nodes, and each node's queue of clients. A column is a node and a row is a shard. On a phone,
 // a row is a node.
 
+import { COLUMNS, linesOf } from './rows.js';
+
 /** @typedef {{ x: number, y: number }} Point */
 /** @typedef {{ x: number, y: number, w: number, h: number }} Box */
 /** @typedef {{ from: Point, bend: Point, to: Point }} Curve */
 /**
- * @typedef {{ width: number, height: number, nodes: number, shards: number, clients: number, keyed: boolean }} Size
+ * What there is to draw. `order` has the ids of the nodes from left to right. `hasSleeping` means that some shards have
+ * no row.
+ * @typedef {{
+ *   width: number, height: number, nodes: number, order: number[], rows: import('./rows.js').Row[], hasSleeping: boolean,
+ *   clients: number, keyed: boolean,
+ * }} Size
  */
 
 /** The heights of a part: the minimum, a comfortable one, and the maximum. */
@@ -16,6 +23,10 @@ const PARTS = { heat: [0, 24, 62], bar: [24, 30, 38], flow: [36, 40, 118], head:
 /** A row of replicas. A single row may be taller; many rows are condensed, and the scene scrolls. */
 /** @type {Range} */
 const ROW = [30, 76, 136];
+/** A row without the lines of its block of keys, and the least and the comfortable height of such a line. */
+/** @type {Range} */
+const ROW_WITH_BLOCK = [48, 62, 96];
+const KEY_LINE = { least: 3.2, fair: 5.5 };
 const ROW_ALONE = 190;
 const ROW_CONDENSED = 44;
 const ROWS_ROOMY = 6;
@@ -43,6 +54,7 @@ const TURNED = {
   name: 44,
   power: 50,
   column: 116,
+  strip: 8,
 };
 /** Below the first width, nodes become rows. A short scene keeps them as columns down to the second width. */
 const [TURN_BELOW, COLUMNS_FROM] = [560, 440];
@@ -55,25 +67,29 @@ const NONE = [0, 0, 0];
  * Heights and positions of the parts. The nodes are visible down to `nodesBottom`; the clients are below that.
  * @typedef {{
  *   heatH: number, bar: Box, top: number, headH: number, gap: number, rowH: number, cardH: number, nodesBottom: number, height: number,
- *   chipH: number, lane: number, clientStep: number, clientH: number, dotsInLine: number,
+ *   chipH: number, footH: number, lineH: number, lane: number, clientStep: number, clientH: number, dotsInLine: number,
  * }} Layout
  */
 
 export class Geometry {
   /** @param {Size} size */
   constructor(size) {
-    const { nodes, shards, width } = size;
+    const { nodes, rows, width } = size;
     const turned = isTurned(size);
     this.size = size;
     this.turned = turned;
-    this.rows = Math.max(1, shards);
+    this.rows = Math.max(1, rows.length);
+    this.rowsByShard = new Map(rows.map(({ shard }, row) => [shard, row]));
+    this.showsAllRows = this.rows <= ROWS_ROOMY && !size.hasSleeping;
     /**
      * Whether keys, nodes and clients stay pinned while the rows scroll beneath them. Otherwise everything scrolls
      * together in both directions, except that a phone pins names and switches horizontally.
      */
     this.pinsNodes = !turned && this.rows > ROWS_ROOMY;
     this.roomy = !turned && width >= ROOMY_FROM;
-    const layout = turned ? inRows(size, this.rows) : inColumns(size, this.rows);
+    const layout = turned
+      ? inRows(size, this.rows)
+      : inColumns(size, this.rows, size.keyed && this.showsAllRows);
     /** The gap between two nodes. */
     this.gap = layout.gap;
     this.heatH = layout.heatH;
@@ -84,7 +100,12 @@ export class Geometry {
     this.cardH = layout.cardH;
     this.nodesBottom = layout.nodesBottom;
     this.height = layout.height;
+    /** The height of a chip's role and text. Its keys are below that. */
     this.chipH = layout.chipH;
+    /** The height of a line of keys; 0 if keys are drawn as strips. */
+    this.lineH = layout.lineH;
+    /** The rest of a chip's height: its strip, or the margin below its block. */
+    this.footH = layout.footH;
     this.lane = layout.lane;
     this.clientStep = layout.clientStep;
     this.clientH = layout.clientH;
@@ -117,6 +138,22 @@ export class Geometry {
   }
 
   /**
+   * The row of a shard; -1 if it has none.
+   * @param {number | null} shard
+   */
+  rowOf(shard) {
+    return this.rowsByShard.get(shard ?? 0) ?? -1;
+  }
+
+  /**
+   * The whole height of a chip that holds exactly the keys of its row.
+   * @param {number} row
+   */
+  heightOf(row) {
+    return this.chipH + this.footH + this.lineH * totalLines(this.size.rows.slice(row, row + 1));
+  }
+
+  /**
    * @param {number} part of the key space, 0 to 1
    * @returns {number}
    */
@@ -129,11 +166,17 @@ export class Geometry {
    * @returns {Box}
    */
   card(node) {
+    const position = this.size.order.indexOf(node + 1);
     if (this.turned) {
-      const y = this.top + node * (this.cardH + this.gap);
+      const y = this.top + position * (this.cardH + this.gap);
       return { x: 0.5, y, w: this.width - 1, h: this.cardH };
     }
-    return { x: node * (this.colW + this.gap) + 0.5, y: this.top, w: this.colW - 1, h: this.cardH };
+    return {
+      x: position * (this.colW + this.gap) + 0.5,
+      y: this.top,
+      w: this.colW - 1,
+      h: this.cardH,
+    };
   }
 
   /**
@@ -166,10 +209,12 @@ export class Geometry {
   chip(node, shard) {
     const card = this.card(node);
     if (this.turned) return { x: TURNED.name + shard * this.colW, y: card.y + 2 };
-    const below = this.rowH > 40 ? 8 : 3;
+    const { rowH, lineH, chipH, footH } = this;
+    const below = rowH > (lineH > 0 ? ROW_WITH_BLOCK[1] : 40) ? 8 : 3;
+    const keysAbove = lineH > 0 ? lineH * totalLines(this.size.rows.slice(0, shard)) : 0;
     return {
       x: card.x + this.margin,
-      y: this.top + this.headH + (shard + 1) * this.rowH - below - this.chipH,
+      y: this.top + this.headH + (shard + 1) * rowH + keysAbove - below - chipH - footH,
     };
   }
 
@@ -185,7 +230,7 @@ export class Geometry {
     if (this.turned) {
       const right = this.size.width - TURNED.power - 4;
       const x = right - (all - place) * this.clientStep;
-      const y = this.rows === 1 ? card.y + card.h / 2 - 8.5 : card.y + card.h - 17;
+      const y = this.rows === 1 ? card.y + this.chipH / 2 - 6.5 : card.y + card.h - 13;
       return { x, y, w: this.clientH, h: this.clientH };
     }
     const top = this.nodesBottom + LINE_GAP - 2;
@@ -260,6 +305,11 @@ export class Geometry {
   }
 }
 
+/** @param {Size['rows']} rows */
+function totalLines(rows) {
+  return rows.reduce((sum, row) => sum + linesOf(row), 0);
+}
+
 /**
  * Whether a row is a node.
  * @param {Size} size
@@ -275,16 +325,23 @@ function isTurned({ width, height, nodes }) {
  * The layout with a column for each node. Each part gets its minimum height first, and then all grow together.
  * @param {Size} size
  * @param {number} rows
+ * @param {boolean} hasBlocks whether to draw keys as blocks, if those fit
  * @param {number} [dotsInLine] 0 if each client has a line with text
  * @returns {Layout}
  */
-function inColumns(size, rows, dotsInLine = 0) {
+function inColumns(size, rows, hasBlocks, dotsInLine = 0) {
   const { width, height, nodes, clients } = size;
   const many = rows > ROWS_ROOMY;
+  // A single block leaves room for a second row, so that a split moves nothing but the keys that it cuts off.
+  const slots = hasBlocks ? Math.max(2, rows) : rows;
   /** @type {Range} */
-  const body = many
-    ? [ROW[0] * 3, ROW_CONDENSED * 4, ROW_CONDENSED * rows]
-    : [ROW[0] * rows, ROW[1] * rows, rows === 1 ? ROW_ALONE : ROW[2] * rows];
+  const row = hasBlocks ? ROW_WITH_BLOCK : [ROW[0], ROW[1], rows === 1 ? ROW_ALONE : ROW[2]];
+  /** @type {Range} */
+  const body = many ? [ROW[0] * 3, ROW_CONDENSED * 4, ROW_CONDENSED * rows] : times(row, slots);
+  const lines = hasBlocks ? Math.max(1, totalLines(size.rows)) : 0;
+  // At most, cells are about as tall as wide.
+  const square = Math.max(KEY_LINE.fair, (width / nodes - 36) / COLUMNS);
+  const keys = times([KEY_LINE.least, KEY_LINE.fair, square], lines);
   const dots = Math.ceil(clients / dotsInLine) * DOT.step + LINE_GAP;
   /** @type {Range} */
   const line =
@@ -293,27 +350,32 @@ function inColumns(size, rows, dotsInLine = 0) {
       : [0, CLIENT.fair * clients + LINE_GAP, CLIENT.most * clients + LINE_GAP];
   const { head } = PARTS;
   const [heat, bar, flow] = size.keyed ? [PARTS.heat, PARTS.bar, PARTS.flow] : [NONE, NONE, NONE];
-  const parts = [heat, bar, flow, head, body, line];
+  const parts = [heat, bar, flow, head, body, keys, line];
   const [least, fair, most] = /** @type {const} */ ([0, 1, 2]).map((i) =>
     parts.reduce((sum, part) => sum + part[i], 0),
   );
   if (clients > 0 && dotsInLine === 0 && height < (fair ?? 0)) {
     const side = Math.max(1, Math.floor((width / nodes - 22) / DOT.step));
     const isShown = clients <= side * DOT_LINES_MAX;
-    return isShown ? inColumns(size, rows, side) : inColumns({ ...size, clients: 0 }, rows);
+    return isShown
+      ? inColumns(size, rows, hasBlocks, side)
+      : inColumns({ ...size, clients: 0 }, rows, hasBlocks);
   }
+  if (hasBlocks && height < (least ?? 0)) return inColumns(size, rows, false, dotsInLine);
   const sized = parts.map(([a, b, c]) =>
     height < (fair ?? 0)
       ? between(a, b, height, least ?? 0, fair ?? 0)
       : between(b, c, height, fair ?? 0, most ?? 0),
   );
-  const [heatH = 0, barH = 0, flowH = 0, headH = 0, bodyH = 0, lineH = 0] = sized;
+  const [heatH = 0, barH = 0, flowH = 0, headH = 0, bodyH = 0, keysH = 0, queueH = 0] = sized;
   const y = Math.min(FREE, Math.max(0, height - (most ?? 0))) + heatH;
   const top = y + barH + flowH;
-  const rowH = many ? ROW_CONDENSED : bodyH / rows;
-  const cardH = headH + rowH * rows;
-  const chipH = Math.min(76, Math.max(24, rowH * 0.56));
-  const lineStep = clients > 0 ? Math.max(0, lineH - LINE_GAP) / clients : 0;
+  const rowH = many ? ROW_CONDENSED : bodyH / slots;
+  const cardH = headH + rowH * slots + keysH;
+  const chipH = hasBlocks ? between(34, 44, rowH, 62, 90) : Math.min(76, Math.max(24, rowH * 0.56));
+  const stripH = size.keyed ? between(3, 10, rowH, 30, 60) : 0;
+  const footH = hasBlocks ? between(3, 6, rowH, 48, 70) : stripH;
+  const lineStep = clients > 0 ? Math.max(0, queueH - LINE_GAP) / clients : 0;
   const clientStep = dotsInLine > 0 ? DOT.step : lineStep;
   return {
     heatH,
@@ -323,14 +385,25 @@ function inColumns(size, rows, dotsInLine = 0) {
     gap: width >= ROOMY_FROM ? 14 : 8,
     rowH,
     cardH,
-    nodesBottom: top + headH + bodyH,
-    height: Math.max(height, top + cardH + lineH),
+    nodesBottom: top + headH + bodyH + keysH,
+    height: Math.max(height, top + cardH + queueH),
     chipH,
-    lane: Math.max(4, rowH - chipH - 12),
+    footH,
+    lineH: hasBlocks ? keysH / lines : 0,
+    lane: Math.max(4, rowH - chipH - footH - 12),
     clientStep,
     clientH: dotsInLine > 0 ? DOT.size : Math.max(0, clientStep - (clientStep > 26 ? 5 : 3)),
     dotsInLine,
   };
+}
+
+/**
+ * @param {Range} range
+ * @param {number} count
+ * @returns {Range}
+ */
+function times([least, fair, most], count) {
+  return [least * count, fair * count, most * count];
 }
 
 /**
@@ -364,6 +437,7 @@ function inRows({ width, height, nodes, keyed }, rows) {
   const top = heat + bar + flow;
   const fitting = Math.floor((height - top - 1) / nodes - gap);
   const cardH = Math.min(TURNED.rowMost, Math.max(row, fitting));
+  const footH = keyed ? TURNED.strip : 0;
   const whole = top + nodes * (cardH + gap);
   return {
     heatH: heat,
@@ -375,7 +449,10 @@ function inRows({ width, height, nodes, keyed }, rows) {
     cardH,
     nodesBottom: whole,
     height: whole,
-    chipH: cardH - (rows === 1 ? 4 : 18),
+    // With several shards, clients queue along the lower edge of the card.
+    chipH: cardH - footH - (rows === 1 ? 4 : 12),
+    footH,
+    lineH: 0,
     lane: 10,
     clientStep: DOT.step,
     clientH: DOT.size,

@@ -13,6 +13,11 @@ const MEANINGS = [
   ['.down .power', 'This node is down. Click to restart it from its disk.'],
   ['.power', 'This node is up. Click to crash it.'],
   ['.link', 'The link in this direction has a fault. Select it for details.'],
+  ['.wall', 'A network partition. No message between nodes crosses this wall.'],
+  [
+    '.chip.timing-out',
+    'No heartbeat arrives. Soon after the ring is empty, this follower asks for votes.',
+  ],
   ['.head', 'A node. Select it to inject a fault.'],
   [
     '.chip.leader',
@@ -42,8 +47,8 @@ const MEANINGS = [
   ['.dot, .arc', 'A message from one node to another.'],
   ['.leaderless', 'Grey: these keys had no working leader, but no write outage was measured then.'],
   ['.lengths', 'How long these keys were unavailable for writes.'],
+  ['.readable', 'A gap: a split, a merge or a change of the leader paused writes.'],
   ['.shut', 'Red: a write outage. No write to these keys was acknowledged.'],
-  ['.readable', 'Pale red: a split, a merge or a change of the leader paused writes.'],
   ['.owners', 'Who led these keys from here on.'],
   ['.marks', 'An event. Select its symbol to see what caused it.'],
   ['.bands', 'Time runs to the right, and the colour says which shard had these keys.'],

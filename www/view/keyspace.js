@@ -5,7 +5,7 @@ import { createSvg, Keyed, setAttribute, setBox, setName, setPosition, setText }
 import { count, hue } from '../format.js';
 import { hasKeys, partOf } from './scale.js';
 
-/** @import { Selection, Shard, View } from '../types.d.ts' */
+/** @import { Interruption, Shard, State, View } from '../types.d.ts' */
 /** @import { Geometry } from './geometry.js' */
 
 /** The full height stands for at least this many requests, so that a single one does not look like a peak. */
@@ -48,10 +48,9 @@ export class KeySpace {
   /**
    * @param {View} view
    * @param {Geometry} geometry
-   * @param {Selection} selection
-   * @param {boolean} isDetailed whether everything is shown
+   * @param {State} state
    */
-  update(view, geometry, selection, isDetailed) {
+  update(view, geometry, { selection, isDetailed, interruptions }) {
     if (!hasKeys(view)) return;
     const { heat } = view.keySpace;
     const part = (/** @type {number} */ key) => partOf(view, key);
@@ -63,7 +62,12 @@ export class KeySpace {
     this.ranges.update(view.shards, (drawn, shard) => {
       const from = geometry.key(part(shard.first));
       const box = { ...geometry.bar, x: from, w: geometry.key(part(shard.last + 1)) - from };
-      drawn.draw(shard, box, geometry.heatH, view.shards.length === 1, isDetailed);
+      const isPaused = isOnlyPaused(shard, interruptions, view.timeNs);
+      drawn.draw(shard, box, geometry.heatH, {
+        alone: view.shards.length === 1,
+        isDetailed,
+        isPaused,
+      });
       drawn.drawHeat(barsOf(view, shard, geometry, high / most));
       const chosen = selection.kind === 'shard' && selection.id === shard.id;
       setAttribute(drawn.element, 'aria-pressed', String(chosen));
@@ -96,6 +100,21 @@ export class KeySpace {
       drawn.draw(geometry.flow(...ends, leader - 1, place, all));
     });
   }
+}
+
+/**
+ * Whether a shard takes no writes, but only for the short pause of a split, a merge or a change of its leader.
+ * @param {Shard} shard
+ * @param {Interruption[]} interruptions
+ * @param {number} nowNs
+ */
+function isOnlyPaused({ first, last, availability }, interruptions, nowNs) {
+  if (availability === 'writable') return false;
+  const current = interruptions.filter(
+    (one) =>
+      one.first <= last && first <= one.last && one.fromNs <= nowNs && nowNs <= (one.toNs ?? nowNs),
+  );
+  return current.length > 0 && current.every(({ kind }) => kind === 'pause');
 }
 
 /**
@@ -194,10 +213,9 @@ class Range {
    * @param {Shard} shard
    * @param {import('./geometry.js').Box} box
    * @param {number} high of the heat above it
-   * @param {boolean} alone
-   * @param {boolean} isDetailed whether everything is shown
+   * @param {{ alone: boolean, isDetailed: boolean, isPaused: boolean }} how
    */
-  draw(shard, box, high, alone, isDetailed) {
+  draw(shard, box, high, { alone, isDetailed, isPaused }) {
     const { name, first, last, availability } = shard;
     const { x, y, w, h } = box;
     // Only wide ranges show their load, which changes all the time.
@@ -213,6 +231,8 @@ class Range {
       availability,
       alone,
       isDetailed,
+      isPaused,
+      shard.handover,
       shard.starvedBy,
       ...details,
     ].join();
@@ -231,7 +251,7 @@ class Range {
     };
     write(this.name, name);
     setPosition(this.name, x + 12, middle);
-    const shut = availability === 'unavailable';
+    const shut = availability === 'unavailable' && !isPaused;
     const rate = count(shard.opsPerSecond);
     const epoch = `epoch ${shard.version}.${shard.confVer} · ${rate} requests/s`;
     const left = x + 12 + name.length * LETTER + 10;
@@ -247,6 +267,7 @@ class Range {
     room -= reserved;
     if (shard.handover === 'frozen') write(this.rate, 'frozen for a merge', 'frozen', '✕');
     else if (shut) write(this.rate, 'unavailable for writes', 'unavailable', '✕');
+    else if (isPaused) write(this.rate, 'writes wait briefly', 'paused', '‖');
     else if (waits) write(this.rate, waits, 'no requests');
     else
       write(

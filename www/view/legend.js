@@ -17,6 +17,15 @@ const ROLES = [
   ['tombstone', 'destroyed: its id is never used again'],
 ];
 
+/** @type {[block: string, cell: string, words: string][]} */
+const CELLS = [
+  ['cells', 'shade-3', 'has a value; equal values have the same shade'],
+  ['cells', 'shade-0', 'has no value'],
+  ['', 'written', 'this replica has just applied a write to it'],
+  ['cells unknown', 'shade-0', 'all alike: only the range is shown, as for a sleeping replica'],
+  ['', 'outline', 'not here yet, or deleted'],
+];
+
 /** @type {[keyof typeof VOTE_DOTS, string][]} */
 const VOTES = [
   ['counted', 'granted, and the candidate knows'],
@@ -64,6 +73,8 @@ export function fillLegend() {
     html`
       <h3>Replicas</h3>
       ${ROLES.map(([role, words]) => html`<p>${drawRole(role)}${words}</p>`)}
+      <h3>A replica's keys: a cell each, or several in a large key space</h3>
+      ${CELLS.map(([look, cell, words]) => html`<p><svg width="26" height="18" class="block hue-0 ${look}" aria-hidden="true"><path class=${cell} d="M8 4h10v10H8z"></path></svg>${words}</p>`)}
       <h3>A candidate's votes</h3>
       ${VOTES.map(([vote, words]) => html`<p><span class="glyph" aria-hidden="true">${VOTE_DOTS[vote]}</span>${words}</p>`)}
       <h3>Messages: the letter is the kind, the colour the shard</h3>

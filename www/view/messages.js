@@ -75,7 +75,7 @@ export class Messages {
       }
       const isChosen = kind === 'message' && id === chosen;
       if (showsWidths) dot.remove();
-      else dot.draw(this.dotRoot, state.drawnNs, state.reducedMotion, isChosen);
+      else dot.draw(this.dotRoot, state, isChosen);
       dot.arc.dotCount += 1;
       dot.arc.chosen ||= isChosen;
     }
@@ -101,13 +101,13 @@ export class Messages {
     const refit = geometry !== this.fitted;
     this.fitted = geometry;
     if (refit || back) this.#clear();
-    const rows = new Map(view.shards.map((shard, row) => [shard.id, row]));
     const now = new Set();
     for (const message of view.messages) {
       now.add(message.id);
       const known = this.dots.get(message.id);
+      const row = Math.max(0, geometry.rowOf(message.shard));
       if (known) known.message = message;
-      else if (isRowVisible(rows.get(message.shard ?? 0) ?? 0)) this.#add(message, rows, geometry);
+      else if (isRowVisible(row)) this.#add(message, row, geometry);
     }
     for (const [id, dot] of this.dots) {
       if (!now.has(id)) dot.end(view.timeNs, showsWidths);
@@ -128,11 +128,11 @@ export class Messages {
 
   /**
    * @param {Message} message
-   * @param {Map<number, number>} rows
+   * @param {number} row
    * @param {Geometry} geometry
    */
-  #add(message, rows, geometry) {
-    const curve = curveOf(message, rows, geometry);
+  #add(message, row, geometry) {
+    const curve = curveOf(message, row, geometry);
     if (!curve) return;
     const key = `${message.shard}:${message.from}>${message.to}`;
     let arc = this.arcs.get(key);
@@ -148,16 +148,27 @@ export class Messages {
 /**
  * The curve of a message between two nodes; `null` for those of clients and placement, which are not drawn.
  * @param {Message} message
- * @param {Map<number, number>} rows
+ * @param {number} row
  * @param {Geometry} geometry
  * @returns {Curve | null}
  */
-function curveOf({ from, to, shard }, rows, geometry) {
+function curveOf({ from, to }, row, geometry) {
   const node = (/** @type {string} */ name) =>
     /^n\d+$/.test(name) ? Number(name.slice(1)) - 1 : -1;
   const [a, b] = [node(from), node(to)];
   const isDrawn = Math.min(a, b) >= 0 && Math.max(a, b) < geometry.size.nodes;
-  return isDrawn ? geometry.hop(a, b, rows.get(shard ?? 0) ?? 0) : null;
+  return isDrawn ? geometry.hop(a, b, row) : null;
+}
+
+/**
+ * How much of its way a message is drawn to have travelled, 0 to 1.
+ * @param {Message} message
+ * @param {State} state
+ */
+export function progressOf({ sentNs, dueNs }, { drawnNs, reducedMotion }) {
+  if (reducedMotion) return STILL_AT;
+  const part = dueNs === null ? 0.12 : (drawnNs - sentNs) / Math.max(1, dueNs - sentNs);
+  return Math.min(1, Math.max(0, part));
 }
 
 class Arc {
@@ -270,17 +281,12 @@ class Dot {
 
   /**
    * @param {SVGGElement} root
-   * @param {number} drawnNs
-   * @param {boolean} reducedMotion
+   * @param {State} state
    * @param {boolean} chosen
    */
-  draw(root, drawnNs, reducedMotion, chosen) {
-    const { sentNs, dueNs, shard, reply, ok } = this.message;
-    const part = dueNs === null ? 0.12 : (drawnNs - sentNs) / Math.max(1, dueNs - sentNs);
-    const { x, y } = along(
-      this.arc.curve,
-      reducedMotion ? STILL_AT : Math.min(1, Math.max(0, part)),
-    );
+  draw(root, state, chosen) {
+    const { shard, reply, ok } = this.message;
+    const { x, y } = along(this.arc.curve, progressOf(this.message, state));
     if (!this.element) {
       this.element = this.#make();
       root.append(this.element);

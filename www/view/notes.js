@@ -67,7 +67,7 @@ function nextPhaseNotes(view, geometry) {
   const next = nextPhaseOf(view);
   if (!next || view.phase.running > 0) return [];
   const { y, h } = geometry.bar;
-  const row = view.shards.findIndex(({ id }) => id === next.shard);
+  const row = Math.max(0, geometry.rowOf(next.shard));
   const look = `next ${hue(next.shard)}`;
   if (next.key !== null) {
     const x = geometry.key(partOf(view, next.key));
@@ -76,11 +76,17 @@ function nextPhaseNotes(view, geometry) {
     return [{ look, d: `M${x} ${y}V${Math.min(y + h + 22, geometry.top)}`, text, at }];
   }
   const copies = view.replicas.some((r) => r.shard === next.shard && next.nodes.includes(r.node));
-  return next.nodes.map((node) => {
-    const { x, y: top } = geometry.chip(node - 1, Math.max(0, row));
-    const { chipW: w, chipH: tall } = geometry;
+  // The user may have moved the shard already.
+  const { voters = [] } = view.shards.find(({ id }) => id === next.shard) ?? {};
+  const newcomers = next.nodes.filter((node) => !voters.includes(node));
+  return newcomers.map((node) => {
+    const { x, y: top } = geometry.chip(node - 1, row);
+    const [w, tall] = [geometry.chipW, geometry.heightOf(row)];
     const text = copies ? 'next: a voter' : 'next: a learner';
     const box = `M${x + 1} ${top + 1}h${w - 2}v${tall - 2}h${2 - w}z`;
+    // On a phone, the space above a chip belongs to another node.
+    if (copies && geometry.turned)
+      return { look, d: box, text, at: [x - 14, top + tall / 2 + 4], anchor: 'end' };
     const at = /** @type {[number, number]} */ (
       copies ? [x + w / 2, top - 7] : [x + w / 2, top + tall / 2 + 4]
     );
@@ -95,16 +101,17 @@ function nextPhaseNotes(view, geometry) {
  * @returns {Note[]}
  */
 function queueLabels(view, geometry) {
-  return view.nodes.flatMap(({ id, name }) => {
+  return geometry.size.order.flatMap((id, position, order) => {
     const { length } = queueAt(view, id);
-    const isFree = id < view.nodes.length && queueAt(view, id + 1).length === 0;
+    const neighbour = order[position + 1];
+    const isFree = neighbour !== undefined && queueAt(view, neighbour).length === 0;
     if (length === 0 || !isFree) return [];
     const { x, y, w, h } = geometry.client(
       id - 1,
       Math.min(length, geometry.dotsInLine) - 1,
       length,
     );
-    const text = `${length === 1 ? 'a client' : 'clients'} at ${name}`;
+    const text = `${length === 1 ? 'a client' : 'clients'} at ${view.nodes[id - 1]?.name}`;
     return [{ d: '', text, at: /** @type {[number, number]} */ ([x + w + 6, y + h / 2 + 4]) }];
   });
 }
@@ -116,16 +123,18 @@ function queueLabels(view, geometry) {
  * @returns {Note[]}
  */
 function waitingNotes(view, geometry) {
-  const queues = view.nodes.map(({ id }) => queueAt(view, id));
+  const { order } = geometry.size;
+  const nodeAt = (/** @type {number} */ position) => (order.at(position) ?? 1) - 1;
+  const queues = order.map((id) => queueAt(view, id));
   const at = queues.findIndex(({ length }) => length > 2);
-  const x = geometry.card(Math.max(0, at)).x + geometry.card(0).w + 2;
+  const x = geometry.card(nodeAt(at)).x + geometry.card(0).w + 2;
   const step = geometry.clientStep;
   const y = geometry.nodesBottom + 12;
   /** The width from `left` to the next clients at or after a node, or else to the edge. */
   const roomFrom = (/** @type {number} */ left, /** @type {number} */ node) => {
     const next = queues.findIndex(({ length }, i) => i >= node && length > 0);
-    const last = geometry.card(view.nodes.length - 1);
-    return (next < 0 ? last.x + last.w : geometry.card(next).x) - left;
+    const last = geometry.card(nodeAt(-1));
+    return (next < 0 ? last.x + last.w : geometry.card(nodeAt(next)).x) - left;
   };
   const queue = queues[at];
   if (!queue) return [];
@@ -137,7 +146,7 @@ function waitingNotes(view, geometry) {
     };
   };
   const arrived = queue.filter(({ queuePosition }) => queuePosition !== null).length;
-  const node = view.nodes[at];
+  const node = view.nodes[nodeAt(at)];
   const latency = Math.max(
     ...view.shards.filter((s) => s.leader === node?.id).map((s) => s.latencyNs),
   );
@@ -163,23 +172,36 @@ function waitingNotes(view, geometry) {
 }
 
 /**
- * Points at the switch of the last node: few users find it by themselves.
+ * Points at the switch of a leader: few users find it by themselves.
  * @param {View} view
  * @param {Geometry} geometry
  * @returns {Note[]}
  */
 function switchNote(view, geometry) {
+  const leader = view.nodes.find(({ id }) => id === view.shards[0]?.leader);
   if (
+    !leader ||
+    geometry.pinsNodes ||
+    view.phase.running > 0 ||
     view.incidents.length > 0 ||
     view.scenario ||
     !geometry.roomy ||
     geometry.top - geometry.bar.y - geometry.bar.h < 36
   )
     return [];
-  const { x, y } = geometry.power(view.nodes.length - 1);
+  const { x, y } = geometry.power(leader.id - 1);
+  const side = x < geometry.width / 2 ? 1 : -1;
   const [top, tip] = [geometry.top - 18, y - 13];
-  const d = `M${x - 9} ${top}Q${x} ${top} ${x} ${tip}M${x - 4} ${tip - 6}l4 6 4-6`;
+  const d = `M${x + 9 * side} ${top}Q${x} ${top} ${x} ${tip}M${x - 4} ${tip - 6}l4 6 4-6`;
   const isLast = view.phase.completed === 4;
-  const text = isLast ? 'or switch one off here' : 'Switch any node off and see what happens';
-  return [{ look: 'invitation', d, text, at: [x - 14, top + 4], anchor: 'end' }];
+  const text = isLast ? 'or switch it off here' : `Switch ${leader.name} off and see what happens`;
+  return [
+    {
+      look: 'invitation',
+      d,
+      text,
+      at: [x + 14 * side, top + 4],
+      anchor: side > 0 ? 'start' : 'end',
+    },
+  ];
 }

@@ -119,7 +119,7 @@ class Pill {
     // There is no room for longer numbers.
     const whole = attempts > 1 && attempts < 100 ? `${wants}, try ${attempts}` : wants;
     const name = `client ${id}`;
-    const what = [whole, wants].find((words) => fits(name + words, box.w)) ?? '';
+    const what = [whole, wants, ` ${pending}`].find((words) => fits(name + words, box.w)) ?? '';
     setText(this.name, geometry.hasDots ? String(id) : name);
     setText(this.what, geometry.hasDots ? '' : what);
     setName(this.element, '', name, ...(what ? [] : [whole.trim()]));

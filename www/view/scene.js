@@ -1,9 +1,10 @@
 // The scene: the cluster as one SVG, with a layer each for the keys, the nodes, their replicas, the messages between
 // them and the queued clients. Owns its size, its scrolling, and what a click selects or toggles.
 
-import { createSvg } from '../dom.js';
+import { createSvg, renderSvg } from '../dom.js';
 import { hue } from '../format.js';
 import { selectionFor } from '../selection.js';
+import { Blocks } from './blocks.js';
 import { Cards } from './cards.js';
 import { Chips } from './chips.js';
 import { Geometry } from './geometry.js';
@@ -11,11 +12,15 @@ import { showsLogs } from './headline.js';
 import { KeySpace } from './keyspace.js';
 import { Messages } from './messages.js';
 import { Notes } from './notes.js';
+import { placesOf } from './places.js';
 import { Queues } from './queues.js';
+import { cellFinder, rowsOf } from './rows.js';
 import { hasKeys, keyAt, partOf } from './scale.js';
+import { Snapshots } from './snapshots.js';
+import { drawWalls } from './walls.js';
 
 /** @import { Store } from '../state.js' */
-/** @import { State, View } from '../types.d.ts' */
+/** @import { SceneDetails, State, View } from '../types.d.ts' */
 
 const HUES = 8;
 /** Lecture view scales up a scene that is larger than this, so that its text reaches 20 px on a projector. */
@@ -38,6 +43,10 @@ export class Scene {
       layer,
     );
     const [queues, notes] = ['lines', 'notes'].map(layer);
+    const [blocks, snapshots] = [layer('blocks'), layer('snapshots')];
+    // The chips say the same in words.
+    for (const pictures of [blocks, snapshots]) pictures.setAttribute('aria-hidden', 'true');
+    this.walls = layer('walls');
     this.surface = createSvg(
       'svg',
       { role: 'group', 'aria-label': 'Keys, nodes, replicas, messages and clients' },
@@ -46,12 +55,15 @@ export class Scene {
         cards,
         arcs,
         chips,
+        blocks,
         dots,
+        snapshots,
         cover,
         flows,
         keys,
         links,
         heads,
+        this.walls,
         queues,
         notes,
       ]),
@@ -68,6 +80,8 @@ export class Scene {
     this.keys = new KeySpace(g(keys), g(flows));
     this.cards = new Cards(g(cards), g(links), g(heads));
     this.chips = new Chips(g(chips));
+    this.blocks = new Blocks(blocks);
+    this.snapshots = new Snapshots(snapshots);
     this.queues = new Queues(g(queues));
     this.notes = new Notes(g(notes));
     this.messages = new Messages(g(arcs), g(dots));
@@ -86,6 +100,8 @@ export class Scene {
       store.changed();
     });
     this.shape = '';
+    /** The run that was drawn last. */
+    this.runId = 0;
     /** Cached, because reading it from the DOM forces a layout. */
     this.scroll = { x: 0, y: 0 };
     /** In the units of the picture: pixels of the page, divided by `zoom`. */
@@ -93,6 +109,12 @@ export class Scene {
     this.zoom = 1;
     this.stageSize = { width: 0, height: 0 };
     new ResizeObserver(([entry]) => this.#resize(entry)).observe(this.stage);
+    // A clicked switch must not take the focus: Space would then flip it back instead of pausing.
+    this.surface.addEventListener('mousedown', (event) => {
+      if (!(event.target instanceof Element) || !event.target.closest('[data-power]')) return;
+      event.preventDefault();
+      /** @type {HTMLElement | null} */ (document.activeElement)?.blur();
+    });
     this.surface.addEventListener('click', (event) => {
       const target = event.target instanceof Element ? event.target : null;
       const power = target?.closest('[data-power]')?.getAttribute('data-power');
@@ -105,46 +127,72 @@ export class Scene {
 
   /** @param {State} state */
   update(state) {
-    const { view, isDetailed, isLecture } = state;
+    const { view, sceneDetails, selection, isDetailed, isLecture } = state;
     this.#zoom(isLecture);
     if (!view || this.size.width === 0 || (state.still && state.playing)) return;
-    const geometry = this.#fit(view);
+    const geometry = this.#fit(view, sceneDetails);
     const still = !state.playing;
     this.root.classList.toggle('paused', still);
     this.root.classList.toggle('arrows', isDetailed && (still || state.reducedMotion));
     this.root.classList.toggle('fast', state.playing && state.speed > CLIENTS_GLIDE);
-    this.root.classList.toggle('faster', state.playing && state.speed > GLIDE);
+    const isFaster = state.playing && state.speed > GLIDE;
+    this.root.classList.toggle('faster', isFaster);
     const isRowVisible = this.#isRowVisible(geometry);
     const detail = isDetailed ? 'numbers' : showsLogs(state) ? 'log' : 'task';
-    const seen = [view, geometry, state.selection, state.playing, detail];
+    const seen = [view, geometry, selection, state.playing, detail];
     // Between two views, only messages move.
     if (seen.some((item, i) => item !== this.seen[i])) {
       this.seen = seen;
-      this.keys.update(view, geometry, state.selection, isDetailed);
-      this.cards.update(view, geometry, state.selection, isDetailed);
-      this.chips.update(view, geometry, state.selection, isRowVisible, detail);
-      this.queues.update(view, geometry, state.selection);
+      this.keys.update(view, geometry, state);
+      const { sides = [], unabsorbed = [] } = sceneDetails ?? {};
+      this.cards.update(view, geometry, selection, isDetailed, sides);
+      renderSvg(drawWalls(view, sides, geometry), this.walls);
+      const replicas = [...view.replicas, ...unabsorbed];
+      const places = placesOf(replicas, geometry, cellFinder(view, sceneDetails));
+      this.chips.update(view, places, geometry, { selection, isRowVisible, detail });
+      const animates =
+        state.runId === this.runId && !(isFaster || state.reducedMotion || state.still);
+      this.runId = state.runId;
+      this.blocks.update(
+        view,
+        sceneDetails,
+        places.filter(({ row }) => isRowVisible(row)),
+        animates,
+      );
+      this.queues.update(view, geometry, selection);
       this.notes.update(view, geometry, state);
     }
     this.messages.update(state, view, geometry, isRowVisible);
+    this.snapshots.update(state, view, geometry);
   }
 
   /**
    * @param {View} view
+   * @param {SceneDetails | null} details
    * @returns {Geometry}
    */
-  #fit(view) {
+  #fit(view, details) {
     const { width, height } = this.size;
-    const counts = [view.nodes.length, view.shards.length, view.clients.length];
     const keyed = hasKeys(view);
-    const shape = [width, height, keyed, ...counts].join();
+    // The nodes on each side of a partition move together.
+    const bySide = details?.sides.flatMap(({ nodes }) => nodes) ?? [];
+    const size = {
+      width,
+      height,
+      keyed,
+      nodes: view.nodes.length,
+      order: bySide.length > 0 ? bySide : view.nodes.map((_, i) => i + 1),
+      rows: rowsOf(view, details),
+      hasSleeping: view.sleepingRanges.length > 0,
+      clients: view.clients.length,
+    };
+    const shape = JSON.stringify(size);
     if (this.geometry && shape === this.shape) return this.geometry;
-    const [nodes = 0, shards = 0, clients = 0] = counts;
     // Replicas glide when a shard is added or removed, but not when the window is resized.
     const resized = this.geometry?.size.width !== width || this.geometry?.size.height !== height;
     this.root.classList.toggle('no-ease', resized);
     this.shape = shape;
-    this.geometry = new Geometry({ width, height, nodes, shards, clients, keyed });
+    this.geometry = new Geometry(size);
     const { top, nodesBottom, turned, pinsNodes } = this.geometry;
     const [wide, tall] = [Math.round(this.geometry.width), Math.round(this.geometry.height)];
     this.surface.setAttribute('viewBox', `0 0 ${wide} ${tall}`);
@@ -230,7 +278,7 @@ export class Scene {
       if (box) return onPage(box);
     }
     const shard = kind === 'place' ? id : (view.replicas.find((r) => r.id === id)?.shard ?? 0);
-    const row = view.shards.findIndex((s) => s.id === shard);
+    const row = geometry.rowOf(shard);
     if ((kind === 'replica' || kind === 'place') && row >= 0)
       return onPage(geometry.chip(node - 1, row), false);
     return onPage(geometry.card(Math.max(0, node - 1)));

@@ -1,0 +1,164 @@
+// The scene draws the keys that each replica holds, and shows how they are cut, carried, merged and deleted.
+
+import { OUTCOMES } from '../../www/view/outcomes.js';
+import { expectAccessible } from './axe.js';
+import { button, expect, open, openTab, runPhases, test } from './scope.js';
+
+/** @import { Page } from '@playwright/test' */
+
+/**
+ * Keeps the engine's last view, and notes which keys slide. The view counts a replica's values without the cells.
+ * @param {Page} page
+ */
+function observe(page) {
+  return page.addInitScript(() => {
+    globalThis.Worker = class extends Worker {
+      constructor(/** @type {ConstructorParameters<typeof Worker>} */ ...args) {
+        super(...args);
+        this.addEventListener('message', ({ data }) => {
+          if (data.value?.view) Reflect.set(globalThis, 'lastView', data.value.view);
+        });
+      }
+    };
+    const slid = /** @type {(string | null)[]} */ ([]);
+    const { animate } = Element.prototype;
+    Element.prototype.animate = function (...args) {
+      slid.push(this.getAttribute('data-node'));
+      return animate.apply(this, args);
+    };
+    Reflect.set(globalThis, 'slid', slid);
+  });
+}
+
+/**
+ * The drawn ranges, such as `n1 shard_a 1–200`.
+ * @param {Page} page
+ */
+function drawnKeys(page) {
+  return page
+    .getByTestId('keys')
+    .evaluateAll((all) =>
+      all.map(({ dataset: d }) => `${d.node} ${d.shard} ${d.first}–${d.last}`).sort(),
+    );
+}
+
+/** Runs in the page, and lists what is wrong with the drawn keys. */
+function mistakes() {
+  /** @type {import('../../www/types.d.ts').View} */
+  const { replicas, shards, keySpace } = Reflect.get(globalThis, 'lastView');
+  const wrong = [];
+  const blocks = /** @type {SVGElement[]} */ ([...document.querySelectorAll('[data-testid=keys]')]);
+  const cells = (/** @type {Element} */ block, /** @type {string} */ paths) =>
+    [...block.querySelectorAll(paths)].flatMap((path) => path.getAttribute('d')?.match(/M/g) ?? [])
+      .length;
+  for (const { node, shard, range, keys, role, sleeps } of replicas) {
+    const name = shards.find(({ id }) => id === shard)?.name;
+    const label = `${name} on n${node}`;
+    // Rows that are scrolled out of sight are not drawn.
+    const chip = document.querySelector(`.chip[aria-label^="${label},"]`);
+    if (chip instanceof SVGElement && chip.style.display === 'none') continue;
+    const block = blocks.find(({ dataset: d }) => d.node === `n${node}` && d.shard === name);
+    const drawn = block ? `${block.dataset.first},${block.dataset.last}` : 'null';
+    if (drawn !== String(range)) wrong.push(`${label}: ${drawn} instead of ${range}`);
+    if (!block || !range || keySpace.last > 200) continue;
+    if (cells(block, '.cells path') !== range[1] - range[0] + 1) wrong.push(`${label}: cells`);
+    const hasValues = role !== 'asleep' && !sleeps && shards.length <= 16;
+    if (hasValues && cells(block, '.cells :not(.shade-0)') !== keys) wrong.push(`${label}: values`);
+  }
+  return wrong;
+}
+
+for (const scenario of Object.keys(OUTCOMES)) {
+  const tag = ['', 'merge', 'crash-in-split'].includes(scenario) ? [] : '@nightly';
+  test(`at each stop of ${scenario || 'the story'}, the drawn keys are those of the replicas`, {
+    tag,
+  }, async ({ page }) => {
+    await observe(page);
+    await page.emulateMedia({ reducedMotion: 'reduce' });
+    await open(page, `?speed=100${scenario && `#scenario=${scenario}`}`);
+    if (!scenario) await runPhases(page, 4);
+    await button(page, 'Play').waitFor();
+    let stops = 0;
+    for (const previous = button(page, 'Previous sentence'); ; stops += 1) {
+      await expect(page.locator('#headline')).not.toHaveAttribute('aria-busy');
+      await expect.poll(() => page.evaluate(mistakes)).toEqual([]);
+      if (await previous.isDisabled()) break;
+      await previous.click();
+    }
+    expect(stops).toBeGreaterThan(1);
+    // With reduced motion, nothing slides.
+    expect(await page.evaluate('slid')).toEqual([]);
+  });
+}
+
+test('a split cuts the keys in place, first on the leader', async ({ page }) => {
+  await observe(page);
+  await open(page, '?speed=1/100');
+  const cellsOn = (/** @type {string} */ node) =>
+    page.locator(`[data-node=${node}][data-shard=shard_a] .cells`).boundingBox();
+  const [n1, n2] = [await cellsOn('n1'), await cellsOn('n2')];
+  await expect(page.locator('[data-node=n1] .written')).toHaveAttribute('d', /^M/);
+  for (let i = 0; i < 2; i += 1) await button(page, 'Next sentence').click();
+  await page.locator('#headline[data-caption=apply-split]:not([aria-busy])').waitFor();
+  expect(await drawnKeys(page)).toEqual([
+    'n1 shard_a 1–100',
+    'n1 shard_b 101–200',
+    'n2 shard_a 1–200',
+    'n3 shard_a 1–200',
+  ]);
+  expect(await page.evaluate('slid[0]')).toBe('n1');
+  await expect(page.locator('.seam-mark:not(:empty)')).toHaveCount(1);
+  expect(await cellsOn('n1')).toMatchObject({ x: n1?.x, y: n1?.y });
+  expect(await cellsOn('n2')).toEqual(n2);
+});
+
+test('a snapshot in flight carries the keys that its learner still lacks', async ({ page }) => {
+  await open(page, '?speed=1/50');
+  await runPhases(page, 3);
+  await page.getByRole('link', { name: /has sent n\d a snapshot/ }).click();
+  await expect(page.locator('#headline')).toHaveAttribute('data-caption', 'snapshot');
+  const learners = page.locator('[data-node=n4], [data-node=n5]');
+  const pattern = await learners.first().locator('.cells').innerHTML();
+  await page
+    .locator('#cursor')
+    .fill(String(Number(await page.getByTestId('time').getAttribute('data-ns')) - 1e6));
+  await expect(learners).toHaveCount(0);
+  const copies = page.locator('.snapshot-copy .cells');
+  expect(await copies.evaluateAll((all) => all.map((copy) => copy.innerHTML))).toContain(pattern);
+});
+
+test('in a merge, nodes keep the keys of the right shard until they absorb them', async ({
+  page,
+}) => {
+  await open(page, '#scenario=merge&at=149.444086ms');
+  expect(await drawnKeys(page)).toEqual([
+    'n1 shard_a 1–200',
+    'n2 shard_a 1–100',
+    'n2 shard_b 101–200',
+    'n3 shard_a 1–100',
+    'n3 shard_b 101–200',
+  ]);
+  await expectAccessible(page);
+});
+
+test('a partition is one wall, and the followers behind it time out', async ({ page }) => {
+  await open(page);
+  await expect(page.locator('.timing-out')).toHaveCount(0);
+  await openTab(page, 'Script');
+  await page
+    .getByRole('textbox', { name: 'Script' })
+    .fill('separate groups=n1,n4,n5/n2,n3\nwait 1 s');
+  await button(page, 'Run it now').click();
+  await expect(page.locator('.wall text')).toHaveText(['← no majority', 'majority →']);
+  await expect(page.locator('.link')).toHaveCount(0);
+  const leftToRight = () =>
+    page.locator('.head .name, .wall path').evaluateAll((all) =>
+      all
+        .sort((a, b) => a.getBoundingClientRect().x - b.getBoundingClientRect().x)
+        .map((part) => part.textContent || '|')
+        .join(' '),
+    );
+  await expect.poll(leftToRight).toBe('n1 n4 n5 | n2 n3');
+  await expect(page.locator('.timing-out')).toHaveText([/no heartbeat/, /no heartbeat/]);
+  await expectAccessible(page);
+});
