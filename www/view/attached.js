@@ -49,6 +49,7 @@ export function attachToApplication() {
   const tagline = document.querySelector('.tagline');
   const [title, about] = isRecorded() ? RECORDED : SIMULATION;
   if (tagline) setText(tagline, title);
+  document.title = `ShardScope: ${title}`;
   setText(byId('help-about'), about);
   if (!hasFilm()) return;
   for (const id of FILMED) buttonById(id).hidden = true;
