@@ -34,7 +34,11 @@ fn is_shown(id: &str, sentence: &str, view: &View) -> bool {
         "room" => is_named(&nodes(view, &[Uninitialized])),
         "snapshot" => is_named(&nodes(view, &[Learner])),
         "add-learner" => nodes(view, &[Uninitialized, Learner]) == [4, 5],
-        "caught-up" => nodes(view, &[Learner]) == [4, 5],
+        "caught-up" => {
+            let logs = |role| view.replicas.iter().filter(move |r| r.shard == 2 && r.role == role);
+            let last = logs(Leader).next().expect("shard_b has a leader").last_log;
+            nodes(view, &[Learner]) == [4, 5] && logs(Learner).all(|r| last - r.last_log < 10)
+        }
         "promote" => voters == [1, 2, 3, 4, 5],
         "leave-joint" => child.voters.len() == 5 && !child.is_joint,
         "transfer" => child.handover == Some(Handover::Transfer) && is_named(&[4, 5]),
