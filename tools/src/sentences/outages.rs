@@ -113,7 +113,7 @@ impl<'a> Outages<'a> {
         {
             self.expect(say.contains(&span(*longest_ns)), || say.clone());
             // Any other wording claims a measured outage.
-            if !say.contains("had no working leader") {
+            if !say.contains("had no working leader") && !say.contains("were held up by a merge") {
                 self.check_past(keys, *times as usize, *longest_ns, &say);
             }
         }
