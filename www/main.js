@@ -222,6 +222,8 @@ async function main() {
   const dialogs = new Dialogs(store, session, addressBar, captions, loop);
   wirePlayback(store, session, dialogs);
   const leave = () => {
+    const explanation = /** @type {HTMLDialogElement} */ (byId('explain-dialog'));
+    if (explanation.open) return explanation.close();
     if (lecture && store.state.isLecture) return lecture.toggle();
     if (store.state.view) store.set(selectionFor(store.state.view, 'none:0'));
     return undefined;

@@ -2,34 +2,21 @@
 // stops. Actions run one at a time, so that each sees the effect of the earlier ones, however quickly the user triggers
 // them.
 
+import { hasShownEffect } from './effect.js';
+import { FIGURES_NS } from './engine/stops.js';
 import { clock, sentenceOf } from './format.js';
 import { NEWEST_CAPTION } from './state.js';
 
 /** @import { Caller } from './engine/client.js' */
 /** @import { Store } from './state.js' */
-/** @import { Answer, Call, Calls, Command, Incident, SeekTarget, Report, State, View } from './types.d.ts' */
+/** @import { Answer, Call, Calls, Command, PlaybackEnd, SeekTarget, Report, State } from './types.d.ts' */
 
-/** How long the run plays after a fault, in virtual time: after the recovery, and at most if there is none. */
-const [EFFECT_SHOWN_NS, RECOVERY_MAX_NS] = [1e9, 12e9];
 /** The run plays until the user pauses it. */
 const ENDLESS = Number.POSITIVE_INFINITY;
 
-/**
- * Whether the run has played long enough to show the effect of all commands since `fromNs`.
- * @param {View} view
- * @param {number} fromNs
- */
-function hasShownEffect({ timeNs, incidents }, fromNs) {
-  const isShown = (/** @type {Incident} */ { atNs, affectedKeys, recoveredAfterNs }) => {
-    const isRecovering = affectedKeys && recoveredAfterNs === null;
-    const shownNs = isRecovering ? RECOVERY_MAX_NS : EFFECT_SHOWN_NS;
-    return timeNs > atNs + (recoveredAfterNs ?? 0) + shownNs;
-  };
-  return (
-    timeNs > fromNs + EFFECT_SHOWN_NS &&
-    incidents.every((fault) => fault.atNs < fromNs || isShown(fault))
-  );
-}
+/** The commands that show nothing until time passes. */
+/** @type {Command['type'][]} */
+const REQUESTS = ['split', 'merge', 'move', 'transfer_leader', 'elect', 'read', 'write', 'delete'];
 
 export class Session {
   /**
@@ -49,7 +36,7 @@ export class Session {
     this.targetPhase = 0;
     /**
      * The run pauses once the effect of all commands since this time has been shown: `ENDLESS` if the user has pressed Play, -1 if the run
-     * plays to the end of a phase.
+     * plays to the end of a phase or to an answer.
      */
     this.effectFromNs = -1;
     this.isPolling = false;
@@ -214,6 +201,25 @@ export class Session {
     });
   }
 
+  /**
+   * Submits a command. If the run is paused and the command takes time, such as a split or a read, the run plays up to
+   * its result. A fault shows at once, so that the user can combine several at one moment.
+   * @param {Command} command
+   */
+  submitAndAnswer(command) {
+    return this.#inThisRun(async () => {
+      if (!(await this.#submit(command))) return;
+      const { view, commentary, playing } = this.store.state;
+      if (playing || !REQUESTS.includes(command.type)) return;
+      await (commentary ? this.#play(-1, 'answer') : this.#play(view?.timeNs ?? 0));
+    });
+  }
+
+  /** Plays until the effect of the earlier commands has been shown. */
+  playEffect() {
+    return this.#inTurn(() => this.#play(this.store.state.view?.timeNs ?? 0));
+  }
+
   pause() {
     return this.#inTurn(() => this.#pause());
   }
@@ -348,7 +354,8 @@ export class Session {
     const { view } = this.store.state;
     if (!view) return;
     const { completed, running } = view.phase;
-    if (this.effectFromNs >= 0 && hasShownEffect(view, this.effectFromNs)) await this.#pause();
+    if (this.effectFromNs >= 0 && hasShownEffect(this.store.state, this.effectFromNs))
+      await this.#pause();
     if (completed >= this.targetPhase) this.targetPhase = 0;
     else if (running === 0) await this.#playToTarget();
   }
@@ -360,8 +367,27 @@ export class Session {
   async #playToTarget() {
     const { view, playing } = this.store.state;
     const isRunning = view?.phase.running !== 0;
-    if (!isRunning && !(await this.#submit({ type: 'next_phase' }))) this.targetPhase = 0;
+    if (!isRunning && !(await this.#startPhase())) this.targetPhase = 0;
     else if (!playing || this.effectFromNs !== ENDLESS) await this.#play(-1);
+  }
+
+  /**
+   * Starts the next phase. After a step back through the story, it starts where it did or would have, so that the
+   * story repeats itself on the same branch.
+   * @returns {Promise<boolean>} whether it runs
+   */
+  async #startPhase() {
+    const { view, marks, headNs, phaseEndNs } = this.store.state;
+    const { eventSeq = 0, timeNs = 0 } = view ?? {};
+    const next = marks.find(
+      ({ seq, name, rank }) => seq > eventSeq && (rank > 0 || name === 'phase_started'),
+    );
+    if (next?.name === 'phase_started')
+      return this.#show(this.client.call('seek', next.timeNs + 1, true));
+    const endsAtFirstView = headNs === (phaseEndNs[1] ?? 0) + FIGURES_NS;
+    if (!next && endsAtFirstView && timeNs < headNs)
+      await this.#show(this.client.call('seek', headNs, false));
+    return this.#submit({ type: 'next_phase' });
   }
 
   /**
@@ -428,12 +454,15 @@ export class Session {
     return this.#inTurn(replace);
   }
 
-  /** @param {number} effectFromNs see the field */
-  async #play(effectFromNs) {
+  /**
+   * @param {number} effectFromNs see the field
+   * @param {PlaybackEnd} [end]
+   */
+  async #play(effectFromNs, end = effectFromNs < 0 ? 'phaseEnd' : 'pause') {
     this.effectFromNs = effectFromNs;
-    if (effectFromNs >= 0) this.targetPhase = 0;
+    if (end !== 'phaseEnd') this.targetPhase = 0;
     this.store.set({ caption: NEWEST_CAPTION });
-    this.store.receive(await this.client.call('play', effectFromNs < 0));
+    this.store.receive(await this.client.call('play', end));
   }
 
   async #pause() {

@@ -1,46 +1,46 @@
 // The state of the page. Only `set` and `receive` change it.
 
 import { updatedSelection } from './selection.js';
-import { captionsOf } from './view/headline.js';
+import { shownCaptions } from './view/headline.js';
 
-/** @import { Caption, EventView, Mark, Report, RunState, State, View, Violation } from './types.d.ts' */
+/** @import { Caption, MarkedEvent, Mark, Report, RunState, State, View, Violation } from './types.d.ts' */
 
 /** Largest number of events in the list. Nobody scrolls through more. */
 const EVENTS_MAX = 2000;
 /** Largest number of marks on the timeline. More would overlap on any screen. */
 const MARKS_MAX = 300;
+/** Largest number of captions that the user can go back to. */
+const CAPTIONS_MAX = 500;
 
 /** The headline is the newest caption. */
 export const NEWEST_CAPTION = { id: '', newestId: '' };
 
-/** The glyph and rank of a major event on the timeline, by its name and text. If two marks overlap, the one with the higher rank is shown. */
-/** @type {[RegExp, string, number][]} */
-const GLYPHS = [
-  [/^violation/, '!', 9],
-  [/^phase_completed/, '', 8],
-  [/^node_crashed/, '✕', 7],
-  [/^split_applied/, '✂', 6],
-  [/^merge_applied/, '⋈', 6],
-  [/^merge_cancelled/, '↺', 6],
-  [/^link_(cut|held|slowed|spoiled)|^node_paused|^disk_(held|filled)|^apply_held/, '⌁', 6],
-  [/^links?_(healed|released)|^node_(re|sta)|^disk_(rel|freed)|^apply_rel/, '↑', 5],
-  [/^role_changed.* leads /, 'L', 4],
-  [/^membership_applied/, '+', 3],
-  [/^snapshot_installed/, 'S', 2],
-  [/^replica_destroyed/, '†', 2],
+/** How the timeline marks events, by their names. If two marks overlap, the one with the higher rank is shown. */
+/** @type {[names: string[], glyph: string, rank: number, isFault?: boolean][]} */
+const LOOKS = [
+  [['violation'], '!', 5, true],
+  [['phase_completed'], '', 4],
+  [['node_crashed'], '✕', 3, true],
+  [['split_applied'], '✂', 2],
+  [['merge_applied'], '⋈', 2],
+  [['merge_cancelled'], '↺', 2],
+  [['link_cut', 'link_held', 'link_slowed', 'link_spoiled'], '⌁', 2, true],
+  [['node_paused', 'disk_held', 'disk_filled', 'apply_held'], '⌁', 2, true],
+  [['link_healed', 'links_healed', 'link_released', 'node_started', 'node_resumed'], '↑', 1],
+  [['node_reconnected', 'disk_released', 'disk_freed', 'apply_released'], '↑', 1],
 ];
 
 /**
- * @param {EventView & { problem?: string }} event
+ * @param {MarkedEvent & { problem?: string }} event
  * @returns {Mark}
  */
 function toMark(event) {
-  const found = GLYPHS.find(([name]) => name.test(`${event.name} ${event.text}`));
-  const glyph = found?.[1] === '' ? (/\d/.exec(event.text)?.[0] ?? '·') : (found?.[1] ?? '');
-  const { seq, timeNs, text, name, node, shard, problem = '' } = event;
+  const { name, node, milestone } = event;
+  const [, sign = '', rank = 0, isFault = false] =
+    LOOKS.find(([names]) => names.includes(name)) ?? [];
   const who = name === 'node_crashed' ? ` n${node}` : '';
-  const rank = found?.[2] ?? 0;
-  return { seq, timeNs, glyph: glyph + who, text, rank, name, node, shard, problem };
+  const glyph = milestone?.kind === 'phaseCompleted' ? String(milestone.phase) : sign + who;
+  return { problem: '', ...event, glyph, rank, isFault };
 }
 
 /**
@@ -51,7 +51,7 @@ export function violationEvent({ id, name, text: problem, event }) {
   const text = id
     ? `✗ ${id} ${name} does not hold: ${problem} (${event.text})`
     : '✗ the test fails here';
-  return { ...event, name: 'violation', text, major: true, problem };
+  return { ...event, name: 'violation', text, major: true, milestone: null, problem };
 }
 
 /**
@@ -67,15 +67,16 @@ function insert(list, item) {
 
 /**
  * Merges captions into those seen so far, sorted by time. If a caption changes, its newest text wins. The exception is
- * the engine's statement after a fault: it changes constantly, and only its first text describes the moment that the
+ * the engine's statement about the present: it changes constantly, and only the first text describes the moment that the
  * caption links to.
  * @param {Caption[]} seen
  * @param {Caption[]} captions
  */
 function withCaptions(seen, captions) {
-  const first = seen.filter(({ statement }) => statement !== null);
-  const all = new Map([...seen, ...captions, ...first].map((caption) => [caption.id, caption]));
-  return [...all.values()].sort((a, b) => (a.shownNs ?? 0) - (b.shownNs ?? 0));
+  const all = new Map(seen.map((caption) => [caption.id, caption]));
+  for (const caption of captions)
+    if (!caption.statement || !all.has(caption.id)) all.set(caption.id, caption);
+  return [...all.values()].sort((a, b) => (a.shownNs ?? 0) - (b.shownNs ?? 0)).slice(-CAPTIONS_MAX);
 }
 
 /**
@@ -94,6 +95,7 @@ function emptyRun() {
   return {
     view: null,
     sceneDetails: null,
+    commentary: null,
     events: [],
     playing: false,
     isLagging: false,
@@ -174,14 +176,13 @@ export class Store {
       this.#mark(report.events);
     }
     if (view?.safety.violation) this.#markViolation(view.safety.violation);
-    if (report.view) state.sceneDetails = report.sceneDetails;
+    if (report.view)
+      [state.sceneDetails, state.commentary] = [report.sceneDetails, report.commentary];
     state.interruptions = report.interruptions ?? state.interruptions;
     if (report.branches) state.branches = report.branches;
     const { playing, isLagging, headNs, isRunningScript, scriptError, commandCount } = report;
     if (scriptError) state.problem = scriptError;
-    // Before its first caption, the headline of a scenario is its title.
-    if (report.view?.captions.some(({ shownNs }) => shownNs !== null))
-      state.seenCaptions = withCaptions(state.seenCaptions, captionsOf({ view }));
+    state.seenCaptions = withCaptions(state.seenCaptions, shownCaptions(report));
     this.set({ view, playing, isLagging, headNs, isRunningScript, commandCount, seekingNs: 0 });
     this.acted = acted;
   }
@@ -196,7 +197,7 @@ export class Store {
 
   /**
    * Shows another branch, including its part after this moment.
-   * @param {EventView[]} marks
+   * @param {MarkedEvent[]} marks
    */
   #showBranch(marks) {
     Object.assign(this.state, {
@@ -220,14 +221,14 @@ export class Store {
     state.caption = NEWEST_CAPTION;
   }
 
-  /** @param {EventView[]} events */
+  /** @param {MarkedEvent[]} events */
   #mark(events) {
     const { state } = this;
     const known = state.marks.at(-1)?.seq ?? 0;
     const marks = events.filter((event) => event.major && event.seq > known).map(toMark);
     if (marks.length > 0) state.marks = [...state.marks, ...marks].slice(-MARKS_MAX);
-    for (const { name, text, timeNs } of marks) {
-      if (name === 'phase_completed') state.phaseEndNs[Number(/\d/.exec(text))] = timeNs;
+    for (const { milestone, timeNs } of marks) {
+      if (milestone?.kind === 'phaseCompleted') state.phaseEndNs[milestone.phase] = timeNs;
     }
   }
 

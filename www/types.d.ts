@@ -4,16 +4,19 @@
 import type { EngineHost, QUERIES } from './engine/host.js';
 import type {
   Branch,
-  Caption,
   Cause,
+  Commentary,
   Comparison,
   Engine,
-  EventView,
   Interruption,
+  MarkedEvent,
+  Milestone,
   ReplayOutcome,
   SceneDetails,
+  StepCaption,
   Versions,
   View,
+  Caption as ViewCaption,
 } from './engine/view.d.ts';
 
 export type * from './engine/view.d.ts';
@@ -36,9 +39,51 @@ export interface EngineModule {
   };
 }
 
+/** The calls that show a run at any of its moments. Every source has them: see engine/source.js. */
+export type Playback = Pick<
+  Engine,
+  | (typeof QUERIES.playback)[number]
+  | 'advance'
+  | 'branches'
+  | 'eventsSince'
+  | 'head'
+  | 'interruptions'
+  | 'marks'
+  | 'planSeek'
+  | 'position'
+  | 'restart'
+  | 'start'
+  | 'versions'
+  | 'view'
+>;
+/** The calls that change a run or replay it. They need its code, which a film lacks. */
+export type Simulator = Pick<
+  Engine,
+  | (typeof QUERIES.simulator)[number]
+  | 'beforeLastCommand'
+  | 'branchWithoutRest'
+  | 'continueWithSeed'
+  | 'experiments'
+  | 'openRecording'
+  | 'recording'
+  | 'removeBranch'
+  | 'renameBranch'
+  | 'reopen'
+  | 'replayPlan'
+  | 'runScript'
+  | 'startReplay'
+  | 'startScript'
+  | 'submit'
+>;
+
+/** A caption of the view, or a step that the narrator has told. */
+export type Caption = ViewCaption & Partial<Pick<StepCaption, 'topic' | 'shard'>>;
+/** What ends playback: the user, the end of a phase, or the answer to a command. */
+export type PlaybackEnd = 'pause' | 'phaseEnd' | 'answer';
+
 /** The calls that the page can make to the worker. */
-export type Calls = Omit<EngineHost, 'query' | 'cancelSeek' | 'fillGaps' | 'guard'> &
-  Pick<Engine, (typeof QUERIES)[number]>;
+export type Calls = Omit<EngineHost, 'answer' | 'cancelSeek' | 'fillGaps' | 'guard'> &
+  Pick<Engine, (typeof QUERIES)[keyof typeof QUERIES][number]>;
 /** The answer to a call. */
 export type Answer<Name extends keyof Calls> = Awaited<ReturnType<Calls[Name]>>;
 /** Makes a call. Rejects with an `Error` whose message the page shows. */
@@ -97,13 +142,14 @@ export interface Report {
   runId: number;
   /** `null` if it has not changed. */
   view: View | null;
-  /** Comes with each view of the simulated sharded cluster. */
+  /** These two come with each view of the simulated sharded cluster. */
   sceneDetails: SceneDetails | null;
-  events: EventView[];
+  commentary: Commentary | null;
+  events: MarkedEvent[];
   /** The interruptions of the whole branch; `null` if the view has not changed. */
   interruptions: Interruption[] | null;
   /** All marks of a branch that the page has not seen yet. */
-  marks: EventView[] | null;
+  marks: MarkedEvent[] | null;
   /** `null` while the run plays. */
   branches: Branch[] | null;
   playing: boolean;
@@ -150,6 +196,8 @@ export interface Mark {
   seq: number;
   timeNs: number;
   glyph: string;
+  milestone: Milestone | null;
+  isFault: boolean;
   text: string;
   rank: number;
   name: string;
@@ -173,8 +221,10 @@ export interface RunState {
   view: View | null;
   /** What the scene draws besides the view; `null` for real processes and for other applications. */
   sceneDetails: SceneDetails | null;
+  /** What the narrator has told; `null` likewise. */
+  commentary: Commentary | null;
   /** Newest last. */
-  events: EventView[];
+  events: MarkedEvent[];
   playing: boolean;
   /** Whether the machine is too slow for the chosen speed. */
   isLagging: boolean;

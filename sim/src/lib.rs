@@ -60,6 +60,7 @@ mod cluster;
 mod deprecated;
 mod engine;
 mod medium;
+mod narrator;
 mod observer;
 mod options;
 mod phase;
@@ -119,6 +120,7 @@ pub use deprecated::*;
 pub use self::{
     checker::LinearizabilityChecker,
     engine::{ReplayPlan, Session},
+    narrator::Commentary,
     observer::{
         CheckerSummary, ClientSnapshot, ClusterHistory, ClusterSnapshot, Narration, SceneDetails,
     },

@@ -14,6 +14,7 @@ use crate::cluster::Cluster;
 use crate::command::Command;
 use crate::error::{CommandError, Error};
 use crate::moment::{Moment, RunOutcome};
+use crate::narrator::{Commentary, Narrator};
 use crate::observer::{Narration, Observer, SceneDetails, Violation, shard_without_quorum};
 use crate::options::Options;
 use crate::scenario::Phases;
@@ -29,6 +30,7 @@ use shardscope_core::runtime::{Owner, Time};
 use shardscope_core::trace::Digest;
 use shardscope_engine::cluster::{EVENTS_MAX, Recording, RunLog, SimulatedCluster};
 use shardscope_engine::difference::RunSummary;
+use shardscope_engine::session::Session;
 use shardscope_engine::statements::add_own_captions;
 
 /// Maximum number of timers that one [`Simulation::step`] fires while none records an event. An idle cluster
@@ -44,6 +46,7 @@ pub struct Simulation {
     cluster: Cluster,
     observer: Observer,
     phases: Phases,
+    narrator: Narrator,
     log: RunLog,
 }
 
@@ -118,7 +121,8 @@ impl Simulation {
         let phases = Phases::new(options).map_err(Error::Options)?;
         let observer = Observer::new(&cluster, checked);
         let log = RunLog::start(cluster.runtime.clone(), cluster.trace.clone());
-        let mut simulation = Self { cluster, observer, phases, log };
+        let narrator = Narrator::new(&cluster);
+        let mut simulation = Self { cluster, observer, phases, narrator, log };
         simulation.observe();
         Ok(simulation)
     }
@@ -129,7 +133,7 @@ impl Simulation {
     /// [`CommandError`] says why the command is refused. Nothing has changed then, and the command
     /// is not recorded.
     pub fn submit(&mut self, command: Command) -> Result<(), CommandError> {
-        let Self { cluster, phases, observer, log } = self;
+        let Self { cluster, phases, observer, narrator, log } = self;
         log.submit(command, |command| {
             match command {
                 Command::NextPhase => phases.start(phases.next_phase(), cluster, observer),
@@ -137,6 +141,7 @@ impl Simulation {
                 command => cluster.apply(command),
             }?;
             phases.moved_by_command |= matches!(command, Command::Move { .. });
+            narrator.note_command(command, cluster);
             Ok(())
         })?;
         self.observe();
@@ -228,7 +233,7 @@ impl Simulation {
     }
 
     fn observe(&mut self) {
-        observe(&self.cluster, &mut self.observer, &mut self.phases);
+        observe(&self.cluster, &mut self.observer, &mut self.phases, &mut self.narrator);
     }
 
     /// Virtual time now.
@@ -315,6 +320,16 @@ impl Simulation {
     #[doc(hidden)]
     pub fn scene_details(&self) -> SceneDetails {
         SceneDetails::read(&self.cluster, &self.observer.history)
+    }
+
+    /// What the narrator has told about the run of a session.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn commentary(session: &Session<Self>) -> Commentary {
+        let (run, authored_until) = (session.run(), Time::from_nanos(session.authored_until_ns()));
+        let this = run.simulation();
+        let awaited_phase = this.phases.running_since().filter(|_| run.script_awaits_phase());
+        this.narrator.commentary(this.time(), authored_until, awaited_phase, || session.view(false))
     }
 
     /// The events after number `seq` that the trace still keeps, oldest first. Returns at most
@@ -436,13 +451,25 @@ impl Simulation {
     }
 }
 
-fn observe(cluster: &Cluster, observer: &mut Observer, phases: &mut Phases) {
+fn observe(
+    cluster: &Cluster,
+    observer: &mut Observer,
+    phases: &mut Phases,
+    narrator: &mut Narrator,
+) {
+    let mut read_events = |observer: &mut Observer, phases: &mut Phases| {
+        observer.observe(cluster, |event| {
+            phases.note(event);
+            narrator.note(event, cluster);
+        });
+        narrator.update(cluster, &observer.history);
+    };
     cluster.runtime.enter(Owner::WORLD, || {
-        observer.observe(cluster, |event| phases.note(event));
+        read_events(observer, phases);
         let seen = cluster.trace.seq();
         phases.progress(cluster, observer);
         if cluster.trace.seq() > seen {
-            observer.observe(cluster, |event| phases.note(event));
+            read_events(observer, phases);
         }
     });
 }

@@ -31,6 +31,7 @@ mod hot_shards;
 mod leaks;
 mod lease_reads;
 mod merges;
+mod narrator;
 mod old_paths;
 mod outages;
 mod outcomes;

@@ -59,7 +59,7 @@ impl Figure {
             Self::Rate => view.shards.iter().map(|shard| u64::from(shard.ops_per_second)).sum(),
             Self::Latency { client } => {
                 let client = view.clients.iter().find(|c| c.id == client).expect("it is shown");
-                client.latency_ns / 1_000_000
+                (client.latency_ns + 500_000) / 1_000_000
             }
         }
     }

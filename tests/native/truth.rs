@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use shardscope_runtime::time_text::span;
 use shardscope_sim::view::{Interruption, InterruptionKind, Obstacle, Outage, Statement, View};
 use shardscope_sim::{
     Event, EventKind, Options, Recording, ReplayComparison, ReplayOutcome, ReplayPlan,
@@ -374,4 +375,29 @@ fn a_shard_is_shown_while_its_only_replica_cannot_start() {
     let run =
         run(7, "load on; wait 1 s; hold_disk n1; wait 20 ms; lose_disk n2; lose_disk n3; wait 4 s");
     assert_eq!(run.view().shards.len(), 1);
+}
+
+#[test]
+fn a_frozen_shard_is_not_said_to_have_lacked_a_leader() {
+    let script = "wait 100 ms; merge shard_a shard_b; when merge_proposed crash n3; wait 3 s";
+    let (say, _) =
+        headline(&run_with(&Options { initial_shards: 2, ..Options::seeded(7) }, script).view());
+    assert!(say.starts_with("Keys 101–200 were held up by a merge for"), "{say}");
+}
+
+/// A write that begins late measures only the end of the time in which the page has shown the keys as unavailable.
+#[test]
+fn the_headline_names_the_longest_time_in_which_keys_were_unavailable() {
+    let run = run(7, "wait 100 ms; crash n1; wait 1 s; write 7 1; wait 4 s");
+    let (say, _) = headline(&run.view());
+    let [measured, inferred] = run.interruptions()[..] else { panic!("{:?}", run.interruptions()) };
+    let [measured, inferred] = [measured, inferred].map(|one| span(one.lasted_ns(0)));
+    assert!(say.contains(&format!("could not be written for {measured}")), "{say}");
+    assert!(say.ends_with(&format!("were unavailable for {inferred} in all.")), "{say}");
+}
+
+#[test]
+fn a_short_phase_has_the_throughput_that_the_scene_showed() {
+    let shown: u32 = run(7, "phase 3").view().shards.iter().map(|shard| shard.ops_per_second).sum();
+    assert_eq!(run(7, "phase 4").view().phase.costs[2].operations_per_second, u64::from(shown));
 }

@@ -154,6 +154,20 @@ export async function select(page, pick) {
   await page.locator(`[data-pick="${pick}"]`).click();
 }
 
+/**
+ * Goes to the next stop, and returns its id.
+ * @param {Page} page
+ * @param {() => Promise<unknown>} press
+ */
+export async function nextStop(page, press) {
+  const headline = page.locator('#headline');
+  const before = (await headline.getAttribute('data-caption')) ?? '';
+  await press();
+  await page.locator(`#headline:not([data-caption="${before}"], [aria-busy])`).waitFor();
+  await button(page, 'Play').waitFor();
+  return (await headline.getAttribute('data-caption')) ?? '';
+}
+
 /** A phone, a laptop and a frame. */
 const USUAL_SIZES = ['375x553', '375x667', '1280x600', '600x360'];
 

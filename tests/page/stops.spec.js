@@ -1,7 +1,7 @@
 // Each stop of the story shows what its sentence says, with its evidence and its code, on a phone and with a clicker.
 
 import { expectAccessible } from './axe.js';
-import { button, expect, open, placement, reachPhase, runPhases, test } from './scope.js';
+import { button, expect, nextStop, open, placement, reachPhase, runPhases, test } from './scope.js';
 
 /** @import { Page } from '@playwright/test' */
 
@@ -31,6 +31,7 @@ const PICTURES = {
   async 'propose-split'(page) {
     await expect(page.locator('.chip.leader .entry.split.open')).toHaveCount(1);
     await expect(page.locator('.entry.split')).toHaveCount(1);
+    await expect(evidence(page)).toContainText('key: 101, child: shard_b, epoch: v1');
     await expect(chips(page, 'b')).toHaveCount(0);
   },
   async 'apply-split'(page, sentence) {
@@ -48,8 +49,12 @@ const PICTURES = {
     expect(evidence(page)).toHaveText(
       /^Client \d:shard_a 1–200 v1→ EpochNotMatch→ shard_a 1–100 v2/,
     ),
-  'two-shards': (page) =>
-    expect.poll(() => placement(page)).toEqual({ shard_a: 'L F F – –', shard_b: 'L F F – –' }),
+  async 'two-shards'(page) {
+    await expect
+      .poll(() => placement(page))
+      .toEqual({ shard_a: 'L F F – –', shard_b: 'L F F – –' });
+    await expect(evidence(page)).toHaveText(/^No request failed.* \d\d\sms\.$/);
+  },
   async room(page, sentence) {
     await expect(chips(page, 'b', nodeIn(sentence))).toHaveClass(/uninitialized/);
     await expect(evidence(page)).toContainText(`${nodeIn(sentence)}: no keys yet`);
@@ -85,20 +90,6 @@ const PICTURES = {
     expect(rates.reduce((sum, rate) => sum + Number.parseInt(rate, 10), 0)).toBe(now);
   },
 };
-
-/**
- * Goes to the next stop, and returns its id.
- * @param {Page} page
- * @param {() => Promise<unknown>} press
- */
-async function nextStop(page, press) {
-  const headline = page.locator('#headline');
-  const before = (await headline.getAttribute('data-caption')) ?? '';
-  await press();
-  await page.locator(`#headline:not([data-caption="${before}"], [aria-busy])`).waitFor();
-  await button(page, 'Play').waitFor();
-  return (await headline.getAttribute('data-caption')) ?? '';
-}
 
 const VIEWS = /** @type {const} */ ([
   ['a clicker', 1280, 720, 'light', []],
@@ -137,10 +128,10 @@ for (const [device, width, height, colorScheme, tag] of VIEWS) {
     }
     // With some seeds, phase 2 ends before a client is refused.
     expect(new Set([...seen, 'stale-route'])).toEqual(new Set(Object.keys(PICTURES)));
-    // The story ends here: one more click breaks nothing.
-    await page.keyboard.press('PageDown');
-    await page.keyboard.press('PageUp');
-    await expect(page.locator('#headline')).toHaveAttribute('data-caption', 'destroy');
+    // One more click breaks something, and a click back returns to the moment before.
+    await nextStop(page, press);
+    await expect(button(page, 'Restart n1')).toBeVisible();
+    expect(await nextStop(page, () => page.keyboard.press('PageUp'))).toBe('won-back');
     await expect(page.getByRole('button', { name: /^Restart/ })).toHaveCount(0);
   });
 }

@@ -7,12 +7,13 @@
 use serde::{Deserialize, Serialize};
 use shardscope_engine::calls::prelude::*;
 use shardscope_sim::view::{
-    AvailabilityChange, EventView, Interruption, MessageDiagram, OperationsView, ScenarioView, View,
+    AvailabilityChange, Interruption, MarkedEvent, MessageDiagram, OperationsView, ScenarioView,
+    View,
 };
 use shardscope_sim::{
-    CommandReference, OPENRAFT_VERSION, Options, Question, Recording, ReplayPlan, SCENARIOS,
-    SOURCE_DIGEST, Scenario, SceneDetails, Script, ScriptFile, SeekPlan, Session, TestAssertions,
-    Timeline, VERSION,
+    CommandReference, Commentary, OPENRAFT_VERSION, Options, Question, Recording, ReplayPlan,
+    SCENARIOS, SOURCE_DIGEST, Scenario, SceneDetails, Script, ScriptFile, SeekPlan, Session,
+    Simulation, TestAssertions, Timeline, VERSION,
 };
 use wasm_bindgen::prelude::*;
 use web_sys::WorkerGlobalScope;
@@ -159,8 +160,18 @@ shardscope_engine::declare_calls! {
         }
 
         /// The listed events after number `seq`. If there are more than a thousand, the newest thousand.
-        fn eventsSince(&mut self, seq: u64) -> Vec<EventView> {
-            self.simulation().event_views_since(seq)
+        fn eventsSince(&mut self, seq: u64) -> Vec<MarkedEvent> {
+            self.simulation().log().marked_events_since(seq)
+        }
+
+        /// The listed events of the whole current branch, including those after this moment.
+        fn marks(&mut self) -> Vec<MarkedEvent> {
+            self.0.marked_events()
+        }
+
+        /// The steps of elections, splits, moves, merges and requests outside the four phases.
+        fn commentary(&mut self) -> Commentary {
+            Simulation::commentary(&self.0)
         }
 
         /// The messages between nodes from one time to another.

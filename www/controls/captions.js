@@ -3,7 +3,7 @@
 
 import { byId } from '../dom.js';
 import { captionsOf, ENDING, isStop, momentOf } from '../view/headline.js';
-import { seenCaptions } from '../view/story.js';
+import { continuationOf, nextAction, seenCaptions } from '../view/story.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
@@ -53,12 +53,16 @@ export class CaptionSteps {
   #move(by) {
     const { captions, index } = seenCaptions(this.store.state);
     const nowNs = this.store.state.view?.timeNs ?? 0;
-    // A caption about a fault can reappear after later captions. Skip those that lie in the past.
+    // A caption about the state can be the headline again after later ones. Those then lie behind it.
+    const later = captions.slice(index + 1);
     const isAhead = (/** @type {Caption} */ other) => momentOf(other, captions) >= nowNs;
-    const next = by < 0 ? captions[index - 1] : captions.slice(index + 1).find(isAhead);
+    const next =
+      by < 0 ? (later.findLast((it) => !isAhead(it)) ?? captions[index - 1]) : later.find(isAhead);
     if (next) return this.show(next.id);
     if (by < 0) return undefined;
-    return captions[index]?.id === ENDING ? this.show(ENDING) : this.#playToNext();
+    const last = captions[index];
+    const lacksFigures = last?.id === ENDING && momentOf(last, captions) > nowNs;
+    return lacksFigures ? this.show(ENDING) : this.#playToNext();
   }
 
   /**
@@ -82,18 +86,22 @@ export class CaptionSteps {
     if (id !== newestId) store.set({ caption: { id, newestId } });
   }
 
-  /** Plays the running phase or script, or else the next phase, up to its next caption. */
+  /** Continues the run up to its next caption. */
   async #playToNext() {
     const { store, session } = this;
-    const { view, isRunningScript, seenCaptions: seen } = store.state;
-    if (!view) return;
-    const isStory = !view.scenario && (view.phase.next !== null || view.phase.running > 0);
-    if (!isStory && !isRunningScript) return;
+    const { seenCaptions: seen } = store.state;
+    const continuation = continuationOf(store.state);
+    const { command } = nextAction(store.state);
+    // A crash has its sentence at once. A repair takes time to show.
+    if (continuation === 'command' && command)
+      await (command.type === 'crash' ? session.submit(command) : session.submitAndShow(command));
+    if (continuation === 'command' || !continuation) return;
     /** @type {Promise<Caption | undefined>} */
     const reached = new Promise((end) => {
       this.playing = { from: seen.at(-1)?.id ?? '', hasBegun: false, end };
     });
-    await (isStory ? session.nextPhase() : session.play());
+    if (continuation === 'phase') await session.nextPhase();
+    else await (continuation === 'script' ? session.play() : session.playEffect());
     // If playback has not started by now, it never will.
     if (this.playing) this.playing.hasBegun = true;
     store.changed();

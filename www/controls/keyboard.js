@@ -12,7 +12,7 @@ const ACROSS_WEIGHT = 6;
 /** Elements that handle keys themselves. */
 const OWN_KEYS = 'input, textarea, select, [contenteditable]';
 /** Shortcuts are disabled while one of these is open. */
-const DIALOGS = 'dialog[open], :popover-open';
+const DIALOGS = 'dialog:modal, :popover-open';
 
 function scrolls() {
   const { scrollHeight, clientHeight } = document.documentElement;

@@ -48,7 +48,6 @@ export function wirePlayback(store, session, dialogs) {
   buttonById('step-back').addEventListener('click', () => session.step(-1));
   buttonById('reset').addEventListener('click', () => session.restart());
   const cursor = /** @type {HTMLInputElement} */ (byId('cursor'));
-  cursor.addEventListener('input', () => session.seek(Number(cursor.value)));
   // The browser's own steps are too small, and stop at the edges of the visible timeline. Here, an arrow key moves by 1
   // % of the visible span, and Home and End go to the ends of the run.
   cursor.addEventListener('keydown', (event) => {

@@ -39,7 +39,7 @@ export class Tools {
   }
 
   /** @param {State} state */
-  update({ view, selection, commands }) {
+  update({ view, selection, commands, isDetailed }) {
     if (!view) return;
     const all = buttonsFor(view, selection).filter(({ command }) =>
       commands.includes(command.type),
@@ -58,7 +58,9 @@ export class Tools {
     );
     setAttribute(this.root, 'aria-label', `Commands for ${nameOf(view, selection)}`);
     this.#placeKey(view, selection);
-    this.#placeTools(view, selection);
+    setAttribute(this.root, 'data-subject', nameOf(view, selection));
+    if (isDetailed) [this.placed, this.root.style.transform] = ['', ''];
+    else this.#placeTools(view, selection);
   }
 
   /**
@@ -68,7 +70,7 @@ export class Tools {
   #submit(id) {
     const { view, selection } = this.store.state;
     const button = view && buttonsFor(view, selection).find((other) => other.id === id);
-    if (button) this.session.submit(button.command);
+    if (button) this.session.submitAndAnswer(button.command);
   }
 
   /**

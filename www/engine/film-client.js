@@ -2,7 +2,7 @@
 // no worker.
 
 import { Film } from './film.js';
-import { answerCall, EngineHost } from './host.js';
+import { EngineHost } from './host.js';
 
 /** @import { Calls } from '../types.d.ts' */
 /** @import { Caller } from './client.js' */
@@ -37,7 +37,7 @@ export class FilmClient {
   async call(name, ...args) {
     const { host } = this;
     const given = name === 'load' ? [{ film: await readFilm() }] : args;
-    const answer = await host.guard(() => answerCall(host, name, given));
+    const answer = await host.guard(() => host.answer(name, given));
     return /** @type {Awaited<ReturnType<Calls[Name]>>} */ (answer);
   }
 

@@ -1,22 +1,15 @@
-// Stands in for the engine when a run has a film, and answers those calls that a film can answer. remote.js adds the
-// calls that need a running process. Used by module.js.
+// Plays a run from its film. remote.js adds the calls that need a running process.
 
-/** @import { Engine, EventView, Experiment, Position, SeekTarget, StopConditions } from '../types.d.ts' */
+/** @import { Engine, MarkedEvent, Playback, Position, SeekTarget, StopConditions } from '../types.d.ts' */
 /** @import { Film, Frame } from './film.js' */
-
-/** The error message for calls that a film cannot answer. */
-const ONLY_FILM =
-  'This file only shows what happened. To change the run, start the test with SHOW and its seed.';
 
 /**
  * A position in a film.
  * @typedef {{ film: Film, at: number, timeNs: number }} Place
  */
 
+/** @implements {Playback} */
 export class FilmEngine {
-  /** The error message for calls that this engine does not support. */
-  why = ONLY_FILM;
-
   /** @param {Film} film of one frame or more, except in `RemoteEngine` */
   constructor(film) {
     /** The position on screen: a frame, and a time between it and the next frame. */
@@ -24,8 +17,6 @@ export class FilmEngine {
     this.place = { film, at: 0, timeNs: 0 };
     /** Whether the next target may lie in the past. */
     this.isSeeking = false;
-    /** The time that a rerun has reached while it catches up with the moment on screen. */
-    this.reachedNs = 0;
   }
 
   versions() {
@@ -45,52 +36,18 @@ export class FilmEngine {
     return [];
   }
 
-  hasPhases() {
-    return false;
-  }
-
   start() {
     this.place = { ...this.place, at: 0, timeNs: 0 };
+    return null;
   }
 
   restart() {
-    this.start();
-  }
-
-  /** @returns {string} */
-  save() {
-    return '';
-  }
-
-  /** @returns {string} */
-  recording() {
-    return '';
-  }
-
-  /** @returns {string} */
-  recordingWith() {
-    return '';
-  }
-
-  resume() {}
-
-  addKeyframe() {
-    return 0;
-  }
-
-  evictKeyframe() {
-    return null;
+    return this.start();
   }
 
   planSeek() {
     this.isSeeking = true;
     return { keyframe: null, tree: '' };
-  }
-
-  /** @returns {SeekTarget[]} */
-  opening() {
-    const block = document.getElementById('film');
-    return [{ to: 'time', at: Number(block?.getAttribute('data-opens-at-ns')) }];
   }
 
   /** @returns {SeekTarget} */
@@ -138,7 +95,7 @@ export class FilmEngine {
   /**
    * @param {SeekTarget} target
    * @param {StopConditions} stops
-   * @param {number} [_sliceMs] a film is always fast enough
+   * @param {number | null} [_sliceMs] a film is always fast enough
    * @returns {Position}
    */
   advance(target, stops, _sliceMs) {
@@ -206,7 +163,7 @@ export class FilmEngine {
 
   /**
    * @param {number} seq
-   * @returns {EventView[]}
+   * @returns {MarkedEvent[]}
    */
   eventsSince(seq) {
     return this.place.film.events(seq, this.frame[4]);
@@ -216,20 +173,20 @@ export class FilmEngine {
     return this.place.film.interruptions;
   }
 
-  timeline() {
+  marks() {
     const { film } = this.place;
     const { marks, frames } = film;
     const violation = film.view(frames.length - 1)?.safety?.violation;
-    if (!violation) return { marks };
+    if (!violation) return marks;
     // The film extends to the failure, so the timeline can mark it in advance.
     const { event } = violation;
     const [name, text] = ['violation', '✗ the test fails here'];
-    const failure = { ...event, name, text, major: true, problem: violation.text };
+    const failure = { ...event, name, text, major: true, milestone: null, problem: violation.text };
     const [before, after] = [
       marks.filter(({ seq }) => seq < event.seq),
       marks.filter(({ seq }) => seq > event.seq),
     ];
-    return { marks: [...before, failure, ...after] };
+    return [...before, failure, ...after];
   }
 
   /** @returns {ReturnType<Engine['branches']>} */
@@ -273,34 +230,6 @@ export class FilmEngine {
   operations(spanNs) {
     const { film, timeNs } = this.place;
     return film.operationsOf(timeNs, spanNs);
-  }
-
-  /**
-   * Advances the run towards the moment on screen. Returns whether it has arrived.
-   * @param {number} _sliceMs
-   * @returns {boolean}
-   */
-  catchUp(_sliceMs) {
-    throw new Error(ONLY_FILM);
-  }
-
-  /**
-   * @param {string} _recording
-   * @returns {Promise<{ recording: string, plan: string, experiments: Experiment[], branch: number }>}
-   */
-  async readRecording(_recording) {
-    throw new Error(ONLY_FILM);
-  }
-
-  /**
-   * @param {string} _recording
-   * @param {string} _plan
-   * @param {SeekTarget} _from
-   * @param {number} _seedOffset
-   * @returns {Promise<ReturnType<Engine['outcomeFromHere']>>}
-   */
-  async outcomeFrom(_recording, _plan, _from, _seedOffset) {
-    throw new Error(ONLY_FILM);
   }
 }
 
@@ -377,22 +306,4 @@ function isThere(last, target) {
       );
     }
   }
-}
-
-/**
- * Wraps a film as an engine. Unsupported calls throw an error that says why.
- * @param {FilmEngine} film
- * @returns {Engine & FilmEngine & { free(): void }}
- */
-export function asEngine(film) {
-  const engine = new Proxy(film, {
-    get(target, name) {
-      const value = Reflect.get(target, name);
-      if (value !== undefined) return typeof value === 'function' ? value.bind(target) : value;
-      return () => {
-        throw new Error(target.why);
-      };
-    },
-  });
-  return /** @type {Engine & FilmEngine & { free(): void }} */ (/** @type {unknown} */ (engine));
 }

@@ -1,7 +1,7 @@
 // A film of a run: what the page draws at each moment. Rust writes it (crates/engine/src/cluster/film.rs). It lets the
 // page go back in time without rerunning anything. Used by film-engine.js.
 
-/** @import { Activity, Cause, EventView, Interruption, Message, MessageDiagram, Operation, Operations, SentMessage, View } from '../types.d.ts' */
+/** @import { Activity, Cause, MarkedEvent, Interruption, Message, MessageDiagram, Operation, Operations, SentMessage, View } from '../types.d.ts' */
 
 /** Timers fired, time, commands, steps and the last event, and then the number of the view. */
 /** @typedef {[number, number, number, number, number, { $: number }]} Frame */
@@ -10,7 +10,7 @@
  * @typedef {{
  *   values: unknown[],
  *   frames: Frame[],
- *   marks: EventView[],
+ *   marks: MarkedEvent[],
  *   causes: [number, Cause[]][],
  *   interruptions: Interruption[],
  *   messages: [number, SentMessage][],
@@ -37,7 +37,7 @@ export class Film {
     this.built = [];
     /** @type {Frame[]} */
     this.frames = [];
-    /** @type {EventView[]} */
+    /** @type {MarkedEvent[]} */
     this.marks = [];
     /** @type {Map<number, Cause[]>} */
     this.causes = new Map();

@@ -1,69 +1,57 @@
 // The calls that the page can make to the worker: the methods of `EngineHost`, and the methods of the engine in `QUERIES`. types.d.ts
 // derives the types of client.js from both. Used by worker.js.
 
-import { isFilmed } from './filmed.js';
 import { send } from './messages.js';
 import { loadEngine } from './module.js';
 import { Player } from './player.js';
 import { Reporter } from './reporter.js';
 import { Run } from './run.js';
+import { required } from './source.js';
 
-/** @import { Command, Engine, SeekTarget, Report } from '../types.d.ts' */
+/** @import { Command, PlaybackEnd, SeekTarget, Report } from '../types.d.ts' */
 /** @import { EngineSource } from './module.js' */
 
-/** The engine's methods that the page calls directly. None of them changes the run. */
-export const QUERIES = /** @type {const} */ ([
-  'causesOf',
-  'changePlan',
-  'commandReference',
-  'commands',
-  'compareReplays',
-  'compareWithBranch',
-  'compareWithSummary',
-  'completeScript',
-  'continueCauseSearch',
-  'continueDecisionSearch',
-  'countSlowerReplays',
-  'countermeasures',
-  'exportRecording',
-  'incidentReport',
-  'measureWithSeed',
-  'messageDiagram',
-  'operations',
-  'outcomeWithSeed',
-  'replayStatistics',
-  'rustTest',
-  'save',
-  'scenarios',
-  'script',
-  'scriptTitle',
-  'settings',
-  'startCauseSearch',
-  'startDecisionSearch',
-  'summarizeReplays',
-  'summary',
-  'summaryWithSeed',
-  'testAssertions',
-]);
-
-/**
- * Answers a call of the page.
- * @param {EngineHost} host
- * @param {string} name
- * @param {unknown[]} args
- */
-export function answerCall(host, name, args) {
-  const query = QUERIES.find((query) => query === name);
-  if (query) return host.query(query, args);
-  const methods = /** @type {Record<string, (...args: unknown[]) => unknown>} */ (
-    /** @type {unknown} */ (host)
-  );
-  return methods[name]?.(...args);
-}
+/** The methods that the page calls directly, by the part of a source that has them. None of them changes the run. */
+export const QUERIES = /** @type {const} */ ({
+  playback: [
+    'causesOf',
+    'commandReference',
+    'commands',
+    'messageDiagram',
+    'operations',
+    'scenarios',
+  ],
+  simulator: [
+    'changePlan',
+    'compareReplays',
+    'compareWithBranch',
+    'compareWithSummary',
+    'completeScript',
+    'continueCauseSearch',
+    'continueDecisionSearch',
+    'countSlowerReplays',
+    'countermeasures',
+    'exportRecording',
+    'incidentReport',
+    'measureWithSeed',
+    'outcomeWithSeed',
+    'replayStatistics',
+    'save',
+    'script',
+    'scriptTitle',
+    'settings',
+    'startCauseSearch',
+    'startDecisionSearch',
+    'summarizeReplays',
+    'summary',
+    'summaryWithSeed',
+  ],
+  wasm: ['rustTest', 'testAssertions'],
+});
 
 export class EngineHost {
-  /** @type {Awaited<ReturnType<typeof loadEngine>> | null} */
-  #module = null;
+  /** @type {import('./source.js').Source | null} */
+  #loaded = null;
   /** The current run, and the objects that hold its state. They are replaced together. */
   /** @type {{ run: Run, player: Player, reporter: Reporter } | null} */
   #current = null;
@@ -73,8 +61,8 @@ export class EngineHost {
    * @param {EngineSource} source
    */
   async load(source) {
-    this.#module = await loadEngine(source);
-    return this.#module.engine.versions();
+    this.#loaded = await loadEngine(source);
+    return this.#loaded.playback.versions();
   }
 
   /**
@@ -85,9 +73,11 @@ export class EngineHost {
    * @param {SeekTarget | null} at the moment to go to
    */
   async start(seed, scenario, shards, at) {
-    const { run, reporter } = this.#begin((engine) => engine.start({ seed, scenario, shards }));
+    const { run, reporter } = this.#begin(() =>
+      this.#source.playback.start({ seed, scenario, shards }),
+    );
     run.showFirstView();
-    for (const target of at ? [at] : run.opening) await run.seek(target);
+    for (const target of at ? [at] : (this.#source.opening?.() ?? [])) await run.seek(target);
     return reporter.reportBranch();
   }
 
@@ -100,7 +90,7 @@ export class EngineHost {
    */
   async startScript(seed, shards, script, at) {
     const options = { seed, scenario: null, shards };
-    const { run, reporter } = this.#begin((engine) => engine.startScript(options, script));
+    const { run, reporter } = this.#begin(() => this.#simulator.startScript(options, script));
     if (at) await run.seek(at);
     return reporter.reportBranch();
   }
@@ -113,7 +103,7 @@ export class EngineHost {
   async reopen(saved, steps) {
     /** @type {SeekTarget[]} */
     const targets = [];
-    const { run, reporter } = this.#begin((engine) => targets.push(engine.reopen(saved)));
+    const { run, reporter } = this.#begin(() => targets.push(this.#simulator.reopen(saved)));
     for (const target of targets) await run.seek(target);
     if (steps > run.position.steps) await run.seek({ to: 'steps', at: steps });
     return reporter.reportBranch();
@@ -121,7 +111,7 @@ export class EngineHost {
 
   /** Starts the same run again. */
   async restart() {
-    const { run } = this.#begin((engine) => engine.restart(null));
+    const { run } = this.#begin(() => this.#source.playback.restart(null));
     run.showFirstView();
     return this.#now.reporter.reportBranch();
   }
@@ -132,10 +122,10 @@ export class EngineHost {
    * @param {boolean} fromStart
    */
   async runScript(text, fromStart) {
-    if (fromStart) this.#begin((engine) => engine.restart(text));
+    if (fromStart) this.#begin(() => this.#source.playback.restart(text));
     else {
       await this.#now.run.catchUp();
-      this.#now.run.engine.runScript(text);
+      this.#simulator.runScript(text);
     }
     const { run, player, reporter } = this.#now;
     run.isChanged = true;
@@ -153,8 +143,8 @@ export class EngineHost {
     const before = this.#current;
     before?.run.keep();
     try {
-      const { run, reporter } = this.#begin((engine) => engine.openRecording(recording));
-      await run.seek(run.engine.head(null));
+      const { run, reporter } = this.#begin(() => this.#simulator.openRecording(recording));
+      await run.seek(run.playback.head(null));
       const { divergedNs } = run.position;
       if (at) await run.seek(at);
       return { report: reporter.reportBranch(), divergedNs };
@@ -176,7 +166,7 @@ export class EngineHost {
    * @param {string} seed
    */
   async openReplay(plan, seed) {
-    const { run, reporter } = this.#begin((engine) => engine.startReplay(plan, seed));
+    const { run, reporter } = this.#begin(() => this.#simulator.startReplay(plan, seed));
     await run.finishReplay();
     return reporter.reportBranch();
   }
@@ -192,7 +182,7 @@ export class EngineHost {
     const { run, reporter } = this.#now;
     await run.seek({ to: 'steps', at: steps }, branch);
     await run.catchUp();
-    run.engine.continueWithSeed(plan, seedOffset);
+    this.#simulator.continueWithSeed(plan, seedOffset);
     run.isChanged = true;
     run.refresh();
     await run.finishReplay();
@@ -201,11 +191,10 @@ export class EngineHost {
 
   /** The data that a replay of this run with another seed needs. */
   replaySource() {
-    const { engine } = this.#now.run;
-    const plan = engine.replayPlan();
-    const experiments = engine.experiments(plan);
-    const branch = engine.branches().find(({ current }) => current)?.id ?? 0;
-    return { recording: engine.recording(true), plan, experiments, branch };
+    const plan = this.#simulator.replayPlan();
+    const experiments = this.#simulator.experiments(plan);
+    const branch = this.#source.playback.branches().find(({ current }) => current)?.id ?? 0;
+    return { recording: this.recording(), plan, experiments, branch };
   }
 
   /**
@@ -213,10 +202,10 @@ export class EngineHost {
    * @param {string} recording
    */
   async readRecording(recording) {
-    const { engine } = this.#module ?? {};
-    if (engine && isFilmed(engine)) return engine.readRecording(recording);
-    const { run } = this.#begin((engine) => engine.openRecording(recording));
-    await run.seek(run.engine.head(null));
+    const { process } = this.#source;
+    if (process) return process.readRecording(recording);
+    const { run } = this.#begin(() => this.#simulator.openRecording(recording));
+    await run.seek(run.playback.head(null));
     return this.replaySource();
   }
 
@@ -228,17 +217,18 @@ export class EngineHost {
    * @param {number} seedOffset
    */
   async outcomeFrom(recording, plan, from, seedOffset) {
-    const { engine } = this.#module ?? {};
-    if (engine && isFilmed(engine)) return engine.outcomeFrom(recording, plan, from, seedOffset);
-    if (!this.#current?.run.replayOrigin) this.#begin((engine) => engine.openRecording(recording));
+    const { process } = this.#source;
+    if (process) return process.outcomeFrom(recording, plan, from, seedOffset);
+    if (!this.#current?.run.replayOrigin)
+      this.#begin(() => this.#simulator.openRecording(recording));
     const { run } = this.#now;
     await run.seekReplayOrigin(from);
-    return run.engine.outcomeFromHere(plan, seedOffset);
+    return required(this.#source, 'wasm').engine.outcomeFromHere(plan, seedOffset);
   }
 
-  /** @param {boolean} untilPhaseEnd whether to pause when a phase is complete */
-  play(untilPhaseEnd) {
-    this.#now.player.play(untilPhaseEnd);
+  /** @param {PlaybackEnd} end */
+  play(end) {
+    this.#now.player.play(end);
     return this.#now.reporter.report();
   }
 
@@ -294,7 +284,7 @@ export class EngineHost {
     const { run } = this.#now;
     const at = Math.max(0, Math.round(timeNs));
     const isThere = goesOn || at < run.position.headNs;
-    return this.#seek(isThere ? { to: 'time', at } : run.engine.head(null));
+    return this.#seek(isThere ? { to: 'time', at } : run.playback.head(null));
   }
 
   /**
@@ -303,7 +293,7 @@ export class EngineHost {
    */
   async explain(event) {
     const report = await this.#seek({ to: 'event', at: event });
-    return { report, causes: this.#now.run.engine.causesOf(event) };
+    return { report, causes: this.#now.run.playback.causesOf(event) };
   }
 
   /**
@@ -312,7 +302,7 @@ export class EngineHost {
    */
   async openBranch(branch) {
     const { run, reporter } = this.#now;
-    await run.seek(run.engine.head(branch), branch);
+    await run.seek(run.playback.head(branch), branch);
     return reporter.reportBranch();
   }
 
@@ -321,36 +311,36 @@ export class EngineHost {
    * @param {string} name
    */
   renameBranch(branch, name) {
-    this.#now.run.engine.renameBranch(branch, name);
+    this.#simulator.renameBranch(branch, name);
     return this.#now.reporter.report();
   }
 
   /** @param {number} branch */
   removeBranch(branch) {
-    this.#now.run.engine.removeBranch(branch);
+    this.#simulator.removeBranch(branch);
     return this.#now.reporter.report();
   }
 
   /** Seeks the moment before the user's last command, and starts a branch without the command. */
   async undo() {
     const { run, reporter } = this.#now;
-    const target = run.engine.beforeLastCommand();
+    const target = this.#simulator.beforeLastCommand();
     if (!target) throw new Error('There is no command to undo.');
     await run.seek(target);
     await run.catchUp();
-    run.engine.branchWithoutRest();
+    this.#simulator.branchWithoutRest();
     run.refresh();
     return reporter.reportBranch();
   }
 
   /** The recording of the whole branch. */
   recording() {
-    return this.#now.run.engine.recording(true);
+    return this.#simulator.recording(true);
   }
 
   /** The recording up to this moment. */
   recordingToHere() {
-    return this.#now.run.engine.recording(false);
+    return this.#simulator.recording(false);
   }
 
   /** The recording of the whole branch; '' if the user has not changed the run, so that its options reproduce it. */
@@ -359,14 +349,19 @@ export class EngineHost {
   }
 
   /**
-   * Answers one of the `QUERIES`.
-   * @param {typeof QUERIES[number]} name
+   * Answers a call of the page.
+   * @param {string} name
    * @param {unknown[]} args
+   * @returns {unknown}
    */
-  query(name, args) {
-    if (!this.#module) throw new Error('The engine has not been loaded yet.');
-    const method = /** @type {(...args: unknown[]) => unknown} */ (this.#module.engine[name]);
-    return method.apply(this.#module.engine, args);
+  answer(name, args) {
+    const isIn = (/** @type {readonly string[]} */ names) => names.includes(name);
+    /** @type {object} */
+    let owner = this;
+    if (isIn(QUERIES.playback)) owner = this.#source.playback;
+    if (isIn(QUERIES.simulator)) owner = this.#simulator;
+    if (isIn(QUERIES.wasm)) owner = required(this.#source, 'wasm').engine;
+    return Reflect.get(owner, name).apply(owner, args);
   }
 
   cancelSeek() {
@@ -380,7 +375,7 @@ export class EngineHost {
   async fillGaps(isInterrupted) {
     if (!this.#current || this.#current.player.isPlaying) return;
     const { run } = this.#current;
-    await run.keyframing.fillGaps(run.position, isInterrupted);
+    await run.keyframing?.fillGaps(run.position, isInterrupted);
   }
 
   /**
@@ -396,7 +391,12 @@ export class EngineHost {
       if (error instanceof WebAssembly.RuntimeError) {
         this.#current?.player.pause();
         const { seed = '', recording = '' } = this.#current?.run ?? {};
-        send({ type: 'panic', text: this.#module?.lastPanic() || error.message, seed, recording });
+        send({
+          type: 'panic',
+          text: this.#loaded?.wasm?.lastPanic() || error.message,
+          seed,
+          recording,
+        });
       }
       throw error;
     }
@@ -407,12 +407,19 @@ export class EngineHost {
     return this.#current;
   }
 
-  /** @param {(engine: Engine) => void} start see `Run` */
+  get #source() {
+    if (!this.#loaded) throw new Error('The engine has not been loaded yet.');
+    return this.#loaded;
+  }
+
+  get #simulator() {
+    return required(this.#source, 'simulator');
+  }
+
+  /** @param {() => void} start see `Run` */
   #begin(start) {
-    if (!this.#module) throw new Error('The engine has not been loaded yet.');
-    const { engine, createKeyframes } = this.#module;
     const showsLogs = this.#current?.run.showsLogs ?? false;
-    const run = new Run(engine, createKeyframes(), showsLogs, start);
+    const run = new Run(this.#source, showsLogs, start);
     this.#current?.player.pause();
     const player = new Player(run, (work) => this.guard(work));
     this.#current = { run, player, reporter: new Reporter(run, player) };

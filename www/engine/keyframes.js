@@ -209,18 +209,3 @@ function hasPage({ pieces }, page, hashes) {
   const at = 2 * (page - piece.from);
   return hashes[2 * page] === piece.hashes[at] && hashes[2 * page + 1] === piece.hashes[at + 1];
 }
-
-/** Replaces `Keyframes` when the run has a film, which is enough to go back in time. */
-export class NoKeyframes {
-  bytes = 0;
-
-  take() {}
-
-  restore() {}
-
-  drop() {}
-
-  pack() {}
-
-  unpack() {}
-}

@@ -1,6 +1,5 @@
 // Decides when to take a keyframe. keyframes.js stores them. Used by run.js.
 
-import { isFilmed } from './filmed.js';
 import { KEYFRAMES_BYTES_MAX } from './keyframes.js';
 import { yieldToMessages } from './messages.js';
 import { NO_STOPS } from './stops.js';
@@ -83,8 +82,7 @@ export class Keyframing {
    * @param {() => boolean} isInterrupted whether a new call is waiting
    */
   async fillGaps({ timeNs, headNs }, isInterrupted) {
-    // A film needs no keyframes.
-    if (timeNs < headNs || isFilmed(this.engine)) return;
+    if (timeNs < headNs) return;
     if (this.filled.headNs !== headNs)
       this.filled = { headNs, toNs: Math.max(0, headNs - IDLE_BACK_NS) };
     if (headNs - this.filled.toNs < IDLE_APART_NS) return;

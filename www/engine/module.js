@@ -1,10 +1,10 @@
-// Loads the engine's WebAssembly module. Used by host.js.
+// Loads the source of the run, usually the engine's WebAssembly module. Used by host.js.
 
 import { sentenceOf } from '../format.js';
 import { OWN_APPLICATION } from './embedded.js';
-import { Keyframes, NoKeyframes } from './keyframes.js';
+import { Keyframes } from './keyframes.js';
 
-/** @import { Engine, EngineModule } from '../types.d.ts' */
+/** @import { EngineModule } from '../types.d.ts' */
 /** @import { Film } from './film.js' */
 
 /**
@@ -24,16 +24,13 @@ const REFERENCES = 2048;
 
 /**
  * @param {EngineSource} source
- * @returns {Promise<{ engine: Engine, lastPanic(): string, createKeyframes(): Keyframes }>}
+ * @returns {Promise<import('./source.js').Source>}
  * @throws {Error} if the module cannot be loaded
  */
 export async function loadEngine(source) {
-  if (source === OWN_APPLICATION || (typeof source === 'object' && 'film' in source)) {
-    const { openFilmed } = await import('./remote.js');
-    const none = /** @type {Keyframes} */ (/** @type {unknown} */ (new NoKeyframes()));
-    const engine = openFilmed(typeof source === 'object' ? source.film : null);
-    return { engine, lastPanic: () => '', createKeyframes: () => none };
-  }
+  if (source === OWN_APPLICATION) return (await import('./remote.js')).openProcess();
+  if (typeof source === 'object' && 'film' in source)
+    return (await import('./remote.js')).openFilm(source.film);
   try {
     const isAddress = typeof source === 'string';
     /** @type {EngineModule} */
@@ -43,13 +40,14 @@ export async function loadEngine(source) {
     const options = isAddress ? undefined : { module_or_path: await unzip(source) };
     const exports = await bindings.default(options);
     reserveReferences(exports);
-    return {
+    const wasm = {
       engine: new bindings.Engine(),
       lastPanic: bindings.lastPanic,
       /** An empty set of keyframes of the engine's memory. */
       createKeyframes: () =>
         new Keyframes(exports.memory, exports.__wbindgen_externrefs, bindings.pageHashes),
     };
+    return { playback: wasm.engine, simulator: wasm.engine, wasm };
   } catch (error) {
     throw new Error(`The engine could not be loaded: ${sentenceOf(error)}.`);
   }

@@ -1,6 +1,9 @@
 // Chooses the speed of virtual time if the user has not. After an event, playback is slow enough to follow individual
 // messages; it speeds up while nothing happens. Used by loop.js.
 
+import { isCatchingUp, shownCaptions } from '../view/headline.js';
+import { flightsOf } from '../view/snapshots.js';
+
 /** @import { State, View } from '../types.d.ts' */
 
 /** The speeds that the user can choose, by label, in virtual seconds per real second. */
@@ -43,8 +46,9 @@ export class Pacing {
     this.eventUntilS = 0;
     /** The sequence number of the last major event. */
     this.seq = 0;
-    /** The number of captions shown so far. */
-    this.captions = 0;
+    /** The ids of the captions in the last frame. All statements count as one, because they change constantly. */
+    /** @type {string[]} */
+    this.captions = [];
   }
 
   /**
@@ -56,16 +60,17 @@ export class Pacing {
     const { view, runId } = state;
     if (state.chosenSpeed > 0 || !view) return state.chosenSpeed || EVENT_SPEED;
     if (runId !== this.runId) Object.assign(this, new Pacing(), { runId });
-    const captions = view.captions.filter(({ shownNs }) => shownNs !== null);
-    // Each new caption adds its own reading time.
-    for (const { text } of captions.slice(this.captions))
-      this.readUntilS = Math.max(nowS, this.readUntilS) + START_S + text.split(' ').length * WORD_S;
-    this.captions = captions.length;
+    const captions = shownCaptions(state);
+    const ids = captions.map(({ id, phase, statement }) => (statement && phase === 0 ? '' : id));
+    const words = captions.at(-1)?.text.split(' ').length;
+    if (words && !this.captions.includes(ids.at(-1) ?? ''))
+      this.readUntilS = Math.max(nowS, this.readUntilS) + START_S + words * WORD_S;
+    this.captions = ids;
     if (this.#hasNewEvent(state)) this.eventUntilS = nowS + EVENT_S;
     // If the user has paused, assume that they have read the caption.
     if (!state.playing) this.readUntilS = 0;
     if (nowS < this.readUntilS) return 0;
-    return Math.min(this.#speedAfterReading(state, view, nowS), ...snapshotSpeeds(state, view));
+    return Math.min(this.#speedAfterReading(state, view, nowS), ...snapshotSpeeds(state));
   }
 
   /**
@@ -81,6 +86,8 @@ export class Pacing {
     const isWaiting =
       view.phase.running > 0 ||
       state.isRunningScript ||
+      state.commentary?.owesAnswer ||
+      isCatchingUp(state) ||
       view.shards.some((shard) => shard.availability !== 'writable');
     return Math.min(EVENT_SPEED * 2 ** (quietS / DOUBLE_S), isWaiting ? WAITING_SPEED : IDLE_SPEED);
   }
@@ -96,11 +103,9 @@ export class Pacing {
 /**
  * For each snapshot in flight, the speed at which it travels for `SNAPSHOT_S`.
  * @param {State} state
- * @param {View} view
  */
-function snapshotSpeeds({ sceneDetails }, { messages }) {
-  return (sceneDetails?.snapshots ?? []).flatMap(({ message }) => {
-    const { sentNs = 0, dueNs = null } = messages.find(({ id }) => id === message) ?? {};
-    return dueNs !== null && dueNs > sentNs ? [(dueNs - sentNs) / 1e9 / SNAPSHOT_S] : [];
-  });
+function snapshotSpeeds(state) {
+  return flightsOf(state).flatMap(({ message: { sentNs, dueNs } }) =>
+    dueNs !== null && dueNs > sentNs ? [(dueNs - sentNs) / 1e9 / SNAPSHOT_S] : [],
+  );
 }

@@ -32,6 +32,7 @@ export class Player {
     this.guard = guard;
     this.isPlaying = false;
     this.stopsAtPhaseEnd = false;
+    this.stopsAtAnswer = false;
     this.stopsAtEvents = false;
     /** Whether the run has stopped at an event since the last poll. */
     this.hasUnseenEvent = false;
@@ -54,17 +55,16 @@ export class Player {
     this.scriptError = '';
   }
 
-  /**
-   * @param {boolean} untilPhaseEnd whether to stop when a phase is complete
-   */
-  play(untilPhaseEnd) {
+  /** @param {import('../types.d.ts').PlaybackEnd} end */
+  play(end) {
     if (!this.isPlaying) {
       this.lastSliceMs = performance.now();
       this.owedNs = 0;
       this.playedFromNs = this.run.position.timeNs;
     }
     this.isPlaying = true;
-    this.stopsAtPhaseEnd = untilPhaseEnd;
+    this.stopsAtPhaseEnd = end === 'phaseEnd';
+    this.stopsAtAnswer = end === 'answer';
     this.endNs = 0;
   }
 
@@ -110,7 +110,7 @@ export class Player {
     const stops = {
       atPhaseEnd: this.stopsAtPhaseEnd,
       atFindings: true,
-      atEvents: this.stopsAtEvents,
+      atEvents: this.stopsAtEvents || this.stopsAtAnswer,
     };
     try {
       run.advance({ to: 'time', at: Math.floor(dueNs) }, stops, SLICE_MS);
@@ -128,7 +128,7 @@ export class Player {
     this.owedNs =
       stop === 'targetReached' || stop === 'paused' ? Math.max(0, dueNs - this.reachedNs) : 0;
     this.#stopIfDone();
-    run.keyframing.takeIfDue(this.speed > FULL_SPEED, run.lastCommandMs);
+    run.keyframing?.takeIfDue(this.speed > FULL_SPEED, run.lastCommandMs);
   }
 
   #stopIfDone() {
@@ -139,12 +139,13 @@ export class Player {
     const isFirstPhase = timeNs === this.run.hotShardNs && !this.stopsAtPhaseEnd;
     if (stop === 'scriptEnd' && (isOldScript || isFirstPhase)) return;
     if (['phaseEnd', 'violation', 'scriptEnd'].includes(stop)) this.isPlaying = false;
+    if (this.stopsAtAnswer && !this.run.commentary()?.owesAnswer) this.isPlaying = false;
     if (stop === 'phaseEnd' && this.run.view().phase.completed === LAST_PHASE) {
       this.isPlaying = true;
       this.stopsAtPhaseEnd = false;
       this.endNs = timeNs + FIGURES_NS;
     }
-    if (this.endNs > 0 && timeNs >= this.endNs) this.isPlaying = false;
+    if (this.endNs > 0 && timeNs >= this.endNs) this.pause();
   }
 
   /** Advances the run between polls while the page is visible. */

@@ -5,21 +5,21 @@
 import { clock } from '../format.js';
 import { isRecorded } from './embedded.js';
 import { Film } from './film.js';
-import { asEngine, FilmEngine } from './film-engine.js';
+import { FilmEngine } from './film-engine.js';
 import { NO_STOPS } from './stops.js';
 
-/** @import { Command, Engine, Position, SeekTarget, StopConditions } from '../types.d.ts' */
+/** @import { Engine, Position, SeekTarget, Simulator, StopConditions } from '../types.d.ts' */
 /** @import { FilmPart } from './film.js' */
 /** @import { Place } from './film-engine.js' */
 
+const ONLY_FILM =
+  'This file only shows what happened. To change the run, start the test with SHOW and its seed.';
+const ONLY_SHARDED =
+  'This works only with the sharded cluster of ShardScope, not with an application of your own.';
 const RECORDED = 'This is a recording, so it cannot be changed.';
 
 /** The calls that do not involve the film, and are forwarded unchanged. */
 const CALLS = /** @type {const} */ ([
-  'versions',
-  'commands',
-  'commandReference',
-  'scenarios',
   'scriptTitle',
   'changePlan',
   'experiments',
@@ -32,12 +32,10 @@ const CALLS = /** @type {const} */ ([
   'countSlowerReplays',
   'compareReplays',
   'replayStatistics',
-  'outcomeFrom',
   'continueCauseSearch',
   'continueDecisionSearch',
   'startCauseSearch',
   'settings',
-  'opening',
   'save',
   'renameBranch',
   'removeBranch',
@@ -47,13 +45,9 @@ const CALLS = /** @type {const} */ ([
   'script',
   'completeScript',
   'replayPlan',
-  'page',
 ]);
 
 export class RemoteEngine extends FilmEngine {
-  why =
-    'This works only with the sharded cluster of ShardScope, not with an application of your own.';
-
   constructor() {
     super(new Film());
     /** The film of the run in the process, and the id that the process gave it. */
@@ -71,10 +65,33 @@ export class RemoteEngine extends FilmEngine {
     this.goal = null;
     this.isThere = false;
     this.recordingRead = '';
-    for (const name of CALLS)
-      Object.assign(this, {
-        [name]: (/** @type {unknown[]} */ ...args) => this.ask(name, ...args),
-      });
+    /** The time that a rerun has reached while it catches up with the moment on screen. */
+    this.reachedNs = 0;
+    Object.assign(
+      this,
+      methods(['versions', 'commands', 'commandReference', 'scenarios'], this.ask.bind(this)),
+    );
+  }
+
+  /** @returns {Simulator} */
+  simulator() {
+    return {
+      ...methods(CALLS, this.ask.bind(this)),
+      ...methods(['startScript', 'openRecording', 'reopen', 'startReplay'], this.#begin.bind(this)),
+      ...methods(
+        ['submit', 'runScript', 'branchWithoutRest', 'continueWithSeed'],
+        this.#change.bind(this),
+      ),
+      beforeLastCommand: () => {
+        const [fired, timeNs, commands, steps, event] = this.frame;
+        return this.ask('lastCommandBefore', { fired, timeNs, commands, steps, event });
+      },
+      compareWithBranch: (branch) => this.ask('compareBranches', this.branch, branch),
+      startDecisionSearch: (question) =>
+        this.ask('startDecisionSearchIn', this.recordingRead, question),
+      // The report has no link, because the page's address works only while the test runs.
+      incidentReport: (findings) => this.ask('incidentReport', findings, null),
+    };
   }
 
   /**
@@ -143,32 +160,12 @@ export class RemoteEngine extends FilmEngine {
 
   /** @param {unknown[]} args */
   start(...args) {
-    this.#begin('start', ...args);
-  }
-
-  /** @param {unknown[]} args */
-  startScript(...args) {
-    this.#begin('startScript', ...args);
+    return this.#begin('start', ...args);
   }
 
   /** @param {unknown[]} args */
   restart(...args) {
-    this.#begin('restart', ...args);
-  }
-
-  /** @param {string} recording */
-  openRecording(recording) {
-    this.#begin('openRecording', recording);
-  }
-
-  /** @param {string} saved */
-  reopen(saved) {
-    return this.#begin('reopen', saved);
-  }
-
-  /** @param {unknown[]} args */
-  startReplay(...args) {
-    this.#begin('startReplay', ...args);
+    return this.#begin('restart', ...args);
   }
 
   /** Whether the process is at the moment on screen. */
@@ -236,6 +233,7 @@ export class RemoteEngine extends FilmEngine {
   }
 
   /**
+   * Advances the process towards the moment on screen. Returns whether it has arrived.
    * @param {number} sliceMs
    * @returns {boolean}
    */
@@ -280,30 +278,6 @@ export class RemoteEngine extends FilmEngine {
     );
   }
 
-  /** @param {Command} command */
-  submit(command) {
-    this.#change('submit', command);
-  }
-
-  /** @param {string} script */
-  runScript(script) {
-    this.#change('runScript', script);
-  }
-
-  branchWithoutRest() {
-    this.#change('branchWithoutRest');
-  }
-
-  /** @param {unknown[]} args */
-  continueWithSeed(...args) {
-    this.#change('continueWithSeed', ...args);
-  }
-
-  beforeLastCommand() {
-    const [fired, timeNs, commands, steps, event] = this.frame;
-    return this.ask('lastCommandBefore', { fired, timeNs, commands, steps, event });
-  }
-
   /** @param {number} event */
   causesOf(event) {
     const known = this.place.film.causes.get(event);
@@ -318,43 +292,59 @@ export class RemoteEngine extends FilmEngine {
     return branches.map((branch) => ({ ...branch, current: branch.id === this.branch }));
   }
 
-  /** @param {number} branch */
-  compareWithBranch(branch) {
-    return this.ask('compareBranches', this.branch, branch);
-  }
-
-  /** @param {string} recording */
-  async readRecording(recording) {
+  /**
+   * @param {string} recording
+   * @returns {{ recording: string, plan: string, experiments: ReturnType<Engine['experiments']>, branch: number }}
+   */
+  readRecording(recording) {
     this.recordingRead = recording;
     return this.ask('readRecording', recording);
   }
 
-  /** @param {Parameters<Engine['startDecisionSearch']>[0]} question */
-  startDecisionSearch(question) {
-    return this.ask('startDecisionSearchIn', this.recordingRead, question);
-  }
-
   /**
-   * The report has no link, because the page's address works only while the test runs.
-   * @param {Parameters<Engine['incidentReport']>[0]} findings
+   * @param {[recording: string, plan: string, from: SeekTarget, seedOffset: number]} args
+   * @returns {ReturnType<Engine['outcomeFromHere']>}
    */
-  incidentReport(findings) {
-    return this.ask('incidentReport', findings, null);
-  }
-
-  /** A film needs no recording: the text is only read after the engine panics in this tab. */
-  recordingWith() {
-    return '';
+  outcomeFrom(...args) {
+    return this.ask('outcomeFrom', ...args);
   }
 }
 
 /**
- * The engine of a film, or that of the process that serves this page.
- * @param {Film | null} film
+ * Methods that pass their name and arguments to `call`. The process declares them as the wasm module does.
+ * @template {keyof Engine} Name
+ * @param {readonly Name[]} names
+ * @param {(name: string, ...args: unknown[]) => unknown} call
  */
-export function openFilmed(film) {
-  if (!film) return asEngine(new RemoteEngine());
-  const engine = new FilmEngine(film);
-  if (isRecorded()) engine.why = RECORDED;
-  return asEngine(engine);
+function methods(names, call) {
+  return /** @type {Pick<Engine, Name>} */ (
+    Object.fromEntries(names.map((name) => [name, call.bind(null, name)]))
+  );
+}
+
+/**
+ * The process that serves this page.
+ * @returns {import('./source.js').Source}
+ */
+export function openProcess() {
+  const process = new RemoteEngine();
+  const opening = () => process.ask('opening');
+  return {
+    playback: process,
+    simulator: process.simulator(),
+    process,
+    opening,
+    refusal: ONLY_SHARDED,
+  };
+}
+
+/**
+ * A film that is embedded in this page.
+ * @param {Film} film
+ * @returns {import('./source.js').Source}
+ */
+export function openFilm(film) {
+  const at = Number(document.getElementById('film')?.getAttribute('data-opens-at-ns'));
+  const refusal = isRecorded() ? RECORDED : ONLY_FILM;
+  return { playback: new FilmEngine(film), opening: () => [{ to: 'time', at }], refusal };
 }

@@ -20,13 +20,12 @@ export class Reporter {
 
   /** @returns {Report} */
   report() {
-    const { engine } = this.run;
     const view = this.run.view();
     const isNew = view !== this.sent;
     const sentSeq = this.sent?.eventSeq ?? 0;
     // The page keeps only the latest events, so after a seek back it may lack the earlier ones.
     const since = view.eventSeq < sentSeq ? 0 : sentSeq;
-    const events = view.eventSeq > since ? engine.eventsSince(since) : [];
+    const events = view.eventSeq > since ? this.run.playback.eventsSince(since) : [];
     return this.#report(isNew ? view : null, events, null);
   }
 
@@ -36,8 +35,8 @@ export class Reporter {
    */
   reportBranch() {
     const view = this.run.view();
-    const { marks } = this.run.engine.timeline();
-    return this.#report(view, this.run.engine.eventsSince(0), marks);
+    const marks = this.run.playback.marks();
+    return this.#report(view, this.run.playback.eventsSince(0), marks);
   }
 
   /**
@@ -55,10 +54,11 @@ export class Reporter {
       runId: run.id,
       view,
       sceneDetails: view && run.sceneDetails(),
+      commentary: view && run.commentary(),
       events,
-      interruptions: view && run.engine.interruptions(),
+      interruptions: view && run.playback.interruptions(),
       marks,
-      branches: player.isPlaying ? null : run.engine.branches(),
+      branches: player.isPlaying ? null : run.playback.branches(),
       playing: player.isPlaying,
       isLagging: player.isLagging,
       headNs: run.position.headNs,

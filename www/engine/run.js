@@ -1,13 +1,13 @@
 // The run that the engine simulates: its position, its view, and seeking. Each run has its own `Run`. Used by host.js, player.js and
 // reporter.js.
 
-import { isFilmed } from './filmed.js';
 import { Keyframing } from './keyframing.js';
 import { send, yieldToMessages } from './messages.js';
+import { required } from './source.js';
 import { FIGURES_NS, NO_STOPS } from './stops.js';
 
-/** @import { Command, Engine, SeekTarget, StopConditions, View } from '../types.d.ts' */
-/** @import { Keyframes } from './keyframes.js' */
+/** @import { Command, SeekTarget, StopConditions, View } from '../types.d.ts' */
+/** @import { Source } from './source.js' */
 
 /** How long a seek works before it handles messages from the page. */
 const SEEK_SLICE_MS = 100;
@@ -28,27 +28,29 @@ let lastRunId = 0;
 
 export class Run {
   /**
-   * @param {Engine} engine holds one run at a time
-   * @param {Keyframes} keyframes an empty set
+   * @param {Source} source holds one run at a time
    * @param {boolean} showsLogs whether the view contains the logs
-   * @param {(engine: Engine) => void} start starts this run in the engine
+   * @param {() => void} start starts this run in the engine
    * @throws {Error} if `start` does; the engine then keeps the previous run
    */
-  constructor(engine, keyframes, showsLogs, start) {
-    start(engine);
+  constructor(source, showsLogs, start) {
+    const { playback, wasm } = source;
+    start();
     lastRunId += 1;
     this.id = lastRunId;
-    this.engine = engine;
-    this.keyframes = keyframes;
-    this.keyframing = new Keyframing(engine, keyframes);
+    this.source = source;
+    this.playback = playback;
+    /** A film needs no keyframes. */
+    this.keyframing = wasm && new Keyframing(wasm.engine, wasm.createKeyframes());
+    this.keyframes = this.keyframing?.keyframes;
     this.showsLogs = showsLogs;
-    this.position = engine.position();
+    this.position = playback.position();
     /** The view at this position; null until it is needed. */
     /** @type {View | null} */
     this.cachedView = null;
     this.seed = this.view().seed;
     /** The recording up to the last command, to reproduce a panic. It includes a command that is being applied. */
-    this.recording = engine.recording(false);
+    this.recording = wasm?.engine.recording(false) ?? '';
     this.lastCommandMs = 0;
     /** Whether the user has given a command or run a script since the start. */
     this.isChanged = false;
@@ -59,17 +61,20 @@ export class Run {
     /** The moment of the keyframe `REPLAY_ORIGIN`. */
     /** @type {SeekTarget | null} */
     this.replayOrigin = null;
-    this.keyframing.take();
+    this.keyframing?.take();
   }
 
   view() {
-    this.cachedView ??= this.engine.view(this.showsLogs);
+    this.cachedView ??= this.playback.view(this.showsLogs);
     return this.cachedView;
   }
 
-  /** A film has only views. */
   sceneDetails() {
-    return isFilmed(this.engine) ? null : this.engine.sceneDetails();
+    return this.source.wasm?.engine.sceneDetails() ?? null;
+  }
+
+  commentary() {
+    return this.source.wasm?.engine.commentary() ?? null;
   }
 
   /** @param {boolean} on */
@@ -85,21 +90,13 @@ export class Run {
    * @param {number} sliceMs
    */
   advance(target, stops, sliceMs) {
-    this.#moveTo(this.engine.advance(target, stops, sliceMs));
+    this.#moveTo(this.playback.advance(target, stops, sliceMs));
     return this.position;
   }
 
   /** Reads the position after a call that may have changed it. */
   refresh() {
-    this.#moveTo(this.engine.position());
-  }
-
-  /**
-   * For a run with a film: the target to advance to first, such as its failure, and the one to open at. Empty for other
-   * runs.
-   */
-  get opening() {
-    return isFilmed(this.engine) ? this.engine.opening() : [];
+    this.#moveTo(this.playback.position());
   }
 
   /**
@@ -107,10 +104,10 @@ export class Run {
    * @throws {Error} as `seek`
    */
   async catchUp() {
-    const { engine } = this;
-    if (!isFilmed(engine)) return;
+    const { process } = this.source;
+    if (!process) return;
     await this.#whileSeeking(async () => {
-      while (!engine.catchUp(SEEK_SLICE_MS)) await this.#yield(engine.reachedNs);
+      while (!process.catchUp(SEEK_SLICE_MS)) await this.#yield(process.reachedNs);
     });
     this.refresh();
   }
@@ -118,9 +115,9 @@ export class Run {
   /** @param {Command} command */
   submit(command) {
     const before = this.recording;
-    this.recording = this.engine.recordingWith(command);
+    this.recording = this.source.wasm?.engine.recordingWith(command) ?? '';
     try {
-      this.engine.submit(command);
+      required(this.source, 'simulator').submit(command);
     } catch (error) {
       if (!(error instanceof WebAssembly.RuntimeError)) this.recording = before;
       throw error;
@@ -134,18 +131,19 @@ export class Run {
   /** Runs to the first view: after the first of the four phases, or else after the first elections of several shards. */
   showFirstView() {
     const forever = Number.POSITIVE_INFINITY;
-    if (!this.engine.hasPhases()) {
+    const { engine } = this.source.wasm ?? {};
+    if (!engine?.hasPhases()) {
       const { scenario, shards } = this.view();
       if (!scenario && shards.length > 1)
         this.advance({ to: 'time', at: FIRST_LEADERS_NS }, NO_STOPS, forever);
       return;
     }
-    this.engine.runScript('phase 1');
+    engine.runScript('phase 1');
     this.advance({ to: 'time', at: END_NS }, { ...NO_STOPS, atPhaseEnd: true }, forever);
     this.hotShardNs = this.position.timeNs;
     this.advance({ to: 'time', at: this.position.timeNs + FIGURES_NS }, NO_STOPS, forever);
     this.cachedView = null;
-    this.keyframing.take();
+    this.keyframing?.take();
   }
 
   /**
@@ -156,15 +154,15 @@ export class Run {
    */
   seek(target, branch = null) {
     return this.#whileSeeking(async () => {
-      const { keyframe, tree } = this.engine.planSeek(branch, target);
+      const { keyframe, tree } = this.playback.planSeek(branch, target);
       if (keyframe !== null) {
-        this.keyframes.restore(keyframe);
-        this.engine.resume(tree);
+        this.keyframes?.restore(keyframe);
+        this.source.wasm?.engine.resume(tree);
         this.refresh();
       }
       if (target.to === 'steps' && target.at > this.position.steps + 2 * STEPS_BEFORE) {
         await this.#advanceTo({ to: 'steps', at: target.at - STEPS_BEFORE });
-        this.keyframing.take();
+        this.keyframing?.take();
       }
       await this.#advanceTo(target);
     });
@@ -192,14 +190,14 @@ export class Run {
     if (this.replayOrigin) this.#restore(REPLAY_ORIGIN);
     if (JSON.stringify(this.replayOrigin) === JSON.stringify(target)) return;
     await this.seek(target);
-    this.keyframes.take(REPLAY_ORIGIN);
-    this.keyframes.unpack(REPLAY_ORIGIN);
+    this.keyframes?.take(REPLAY_ORIGIN);
+    this.keyframes?.unpack(REPLAY_ORIGIN);
     this.replayOrigin = target;
   }
 
   /** Saves this run while the engine tries to open another one. */
   keep() {
-    this.keyframes.take(BEFORE_NEXT_RUN);
+    this.keyframes?.take(BEFORE_NEXT_RUN);
   }
 
   /** Returns to this run after `keep`. */
@@ -209,12 +207,12 @@ export class Run {
   }
 
   dropKept() {
-    this.keyframes.drop(BEFORE_NEXT_RUN);
+    this.keyframes?.drop(BEFORE_NEXT_RUN);
   }
 
   /** @param {number} keyframe */
   #restore(keyframe) {
-    this.keyframes.restore(keyframe);
+    this.keyframes?.restore(keyframe);
     this.refresh();
   }
 
@@ -245,7 +243,7 @@ export class Run {
    */
   async #advanceTo(target, stops = NO_STOPS) {
     while (this.advance(target, stops, SEEK_SLICE_MS).stop === 'paused') {
-      this.keyframing.takeIfDue(true, this.lastCommandMs);
+      this.keyframing?.takeIfDue(true, this.lastCommandMs);
       await this.#yield(this.position.timeNs);
     }
   }

@@ -76,7 +76,11 @@ export declare class Engine {
   /** What the scene draws besides the view. */
   sceneDetails(): SceneDetails;
   /** The listed events after number `seq`. If there are more than a thousand, the newest thousand. */
-  eventsSince(seq: number): Array<EventView>;
+  eventsSince(seq: number): Array<MarkedEvent>;
+  /** The listed events of the whole current branch, including those after this moment. */
+  marks(): Array<MarkedEvent>;
+  /** The steps of elections, splits, moves, merges and requests outside the four phases. */
+  commentary(): Commentary;
   /** The messages between nodes from one time to another. */
   messageDiagram(fromNs: number, toNs: number): MessageDiagram;
   /** The clients' operations in the last `spanNs` nanoseconds. */
@@ -406,6 +410,16 @@ export type CommandReference = {
   /** What the line does. */
   does: string, };
 
+export type Commentary = {
+  /** The latest steps, oldest first. */
+  steps: Array<StepCaption>,
+  /** Whether the last step is the headline. Otherwise the view's newest caption is. */
+  hasHeadline: boolean,
+  /** Whether a command still lacks the step that says how it ended, or why it is stuck. */
+  owesAnswer: boolean,
+  /** The newest split entry that a leader has proposed. */
+  splitEntry: SplitEntry | null, };
+
 export type ComparedEvent = {
   /** When it happened in each run. */
   atNs: [number | null, number | null],
@@ -688,6 +702,24 @@ export type LogEntry = {
   /** Its content, as the application prints it; empty if the page does not show it. */
   text?: string, };
 
+export type MarkedEvent = {
+  /** What it means for the timeline, if its name does not say that. */
+  milestone: Milestone | null,
+  /** Its sequence number. */
+  seq: number,
+  /** When it happened. */
+  timeNs: number,
+  /** Its stable name, such as `split_applied`. */
+  name: string,
+  /** Its text, on one line. */
+  text: string,
+  /** Whether it is a major event, which the page lists even when the simulation runs fast. */
+  major: boolean,
+  /** The node that it happened on. */
+  node: number | null,
+  /** The shard that it is about. */
+  shard: number | null, };
+
 export type MeasuredReplay = {
   /** Its outcome. It has no events, except for the refusal of a command. */
   outcome: ReplayOutcome,
@@ -745,6 +777,10 @@ export type MessageHistory = {
   events: Array<EventView>, };
 
 export type MessageKind = "vote" | "pre_vote" | "append" | "heartbeat" | "snapshot" | "transfer" | "write" | "read" | "read_index" | "placement";
+
+export type Milestone = { "kind": "elected" } | { "kind": "phaseCompleted",
+  /** The phase, from 1 to 4. */
+  phase: number, };
 
 export type MissingVoter = {
   /** Its node. */
@@ -934,7 +970,7 @@ export type PhaseCost = {
   roundTripNs: number,
   /** Client operations that completed between its start and the start of the next phase, or now. */
   operations: number,
-  /** Client operations in the last second of that period. */
+  /** Client operations in the second before the end of that period. */
   operationsPerSecond: number,
   /** Median latency of these operations, including retries. */
   latencyNs: number,
@@ -1223,7 +1259,11 @@ export type SceneDetails = {
   /** The replicas of merged shards that their own node has not absorbed yet. The view leaves them out. */
   unabsorbed: Array<Replica>,
   /** The groups of nodes between which all links are cut; empty without a partition. */
-  sides: Array<PartitionSide>, };
+  sides: Array<PartitionSide>,
+  /** The nodes that are far from all others. */
+  farNodes: Array<number>,
+  /** The extra time that a message takes to or from there. */
+  farLatencyNs: number, };
 
 export type SeekPlan = {
   /** The keyframe to restore first; `None` if advancing the run is enough. */
@@ -1332,6 +1372,16 @@ export type SnapshotKeys = {
   /** Its data. */
   block: KeyBlock, };
 
+export type SplitEntry = {
+  /** The version of the shard for which it was proposed. */
+  version: number,
+  /** The first key of the new shard. */
+  key: number,
+  /** The name of the new shard. */
+  child: string,
+  /** Each node, and the id of its replica of the new shard. */
+  replicas: Array<[number, number]>, };
+
 export type Statement = { "kind": "allDown" } | { "kind": "notWritable",
   /** The keys: first and last of each range. */
   keys: Array<[number, number]>,
@@ -1364,12 +1414,34 @@ export type Statement = { "kind": "allDown" } | { "kind": "notWritable",
   /** The number of keys. */
   keys: number, };
 
+export type StepCaption = {
+  /** The kind of step. If the four phases or the merge scenario have the same step, this is the id of their caption. */
+  topic: string,
+  /** The shard that it is about. */
+  shard: number | null,
+  /** Stable name, for links. */
+  id: string,
+  /** The phase, from 1 to 4; 0 in a built-in scenario. */
+  phase: number,
+  /** One sentence for a general audience; `**…**` marks important words. */
+  text: string,
+  /** More details. */
+  details: string,
+  /** The OpenRaft call behind it. */
+  call: string,
+  /** TiKV's term. */
+  tikv: string,
+  /** When its event happened; `None` if it has not. */
+  shownNs: number | null,
+  /** Its content as data, if the engine derived the sentence from the current state. */
+  statement: Statement | null, };
+
 export type StopConditions = {
   /** The end of a phase. */
   atPhaseEnd: boolean,
   /** A violation, and the end of the script. */
   atFindings: boolean,
-  /** Every major event. */
+  /** Every major event, and every other one that the page tells in a sentence. */
   atEvents: boolean, };
 
 export type StopReason = "targetReached" | "paused" | "phaseEnd" | "violation" | "event" | "scriptEnd";

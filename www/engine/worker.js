@@ -2,7 +2,7 @@
 // is idle.
 
 import { sentenceOf } from '../format.js';
-import { answerCall, EngineHost } from './host.js';
+import { EngineHost } from './host.js';
 import { send } from './messages.js';
 
 /** @import { ToWorker } from '../types.d.ts' */
@@ -28,7 +28,7 @@ addEventListener('message', (/** @type {MessageEvent<ToWorker>} */ { data }) => 
 /** @param {Extract<ToWorker, { type: 'call' }>} call */
 async function answer({ id, name, args }) {
   try {
-    const value = await host.guard(() => answerCall(host, name, args));
+    const value = await host.guard(() => host.answer(name, args));
     send({ type: 'answer', id, value });
     clearTimeout(idleTimer);
     idleTimer = setTimeout(whenIdle, IDLE_MS);

@@ -3,11 +3,11 @@
 import { byId, watchSize } from '../dom.js';
 import { clock, plural, span } from '../format.js';
 import { html, nothing, render, repeat, svg } from '../vendor/lit-html.js';
-import { scaleOf } from './timeline.js';
+import { scaleOf } from './time-scale.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Branch, Outcome, State } from '../types.d.ts' */
-/** @import { Scale } from './timeline.js' */
+/** @import { Scale } from './time-scale.js' */
 
 const HEIGHT = 8;
 

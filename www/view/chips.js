@@ -49,7 +49,7 @@ const RIM_WIDTH = 7;
 /** Smaller changes of the rim are invisible. */
 const RIM_STEP_PERMILLE = 10;
 /** Once less of its election timeout is left, a follower shows it running. Regular heartbeats keep it above that. */
-const TIMING_OUT_PERMILLE = 750;
+const TIMING_OUT_PERMILLE = 800;
 
 export class Chips {
   /** @param {SVGGElement} root */
@@ -206,13 +206,14 @@ class Chip {
     const role = isRemoved(replica, view) ? 'removed' : isStarting ? 'starting' : word;
     const term = roomy ? `term ${replica.term}` : `t${replica.term}`;
     // In a single group, a replica's id is just its node's id.
-    const ids = hasKeys(view) ? [`r${replica.id}`] : [];
+    const ids = hasKeys() ? [`r${replica.id}`] : [];
     const id = [...ids, ...(replica.role === 'tombstone' ? [] : [term])].join(' · ');
     const isNamed = view.shards.length > SHARDS_UNNAMED_MAX;
     const room = chipH > 50 ? 3 : chipH > (turned ? 29 : 33) ? 2 : 1;
-    const lines = turned || chipW > ROLE_WIDTH ? room : 1;
+    const lines = geometry.isBare ? 0 : turned || chipW > ROLE_WIDTH ? room : 1;
     const cell = lines > 2 ? 16 : 13;
-    const entries = detail === 'log' ? entriesOf(replica, view, chipW - x - 6, cell) : [];
+    const entries =
+      detail === 'log' && lines > 0 ? entriesOf(replica, view, chipW - x - 6, cell) : [];
     const hasLog = entries.length > 0;
     const task = fit(tasksOf(replica, view));
     const index = progress(replica, view, roomy);
@@ -261,7 +262,7 @@ function shardOf({ shard }, { shards }) {
  * @param {View} view
  */
 function silenceOf({ role, node, electionLeftPermille, leaderHeardNs }, view) {
-  if (!hasKeys(view)) return '';
+  if (!hasKeys()) return '';
   const isLate = role === 'follower' && (electionLeftPermille ?? 1000) < TIMING_OUT_PERMILLE;
   const isShown = isLate && leaderHeardNs !== null && view.nodes[node - 1]?.status === 'up';
   return isShown ? `${(leaderHeardNs / 1e9).toFixed(1)} s` : '';
@@ -350,8 +351,7 @@ function tasksOf(replica, view) {
   if (role === 'leader' && shard.handover === 'frozen') return ['frozen for a merge', 'frozen'];
   if (role === 'leader' && shard.handover === 'transfer') return ['handing over'];
   if (role === 'leader' && shard.availability !== 'writable') return ['no writes now', 'no writes'];
-  if (!hasKeys(view) || !range)
-    return [role === 'leader' ? 'serves requests' : 'stores the log', ''];
+  if (!hasKeys() || !range) return [role === 'leader' ? 'serves requests' : 'stores the log', ''];
   return [`keys ${range.join('–')}`, range.join('–')];
 }
 

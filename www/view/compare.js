@@ -146,7 +146,7 @@ export class Compare {
     const { view } = this.store.state;
     const ranges = (difference?.ranges ?? []).map(({ first, last, unwritableNs }) => ({
       cells: [
-        view && hasKeys(view) ? `${first}–${last}` : 'the group',
+        view && hasKeys() ? `${first}–${last}` : 'the group',
         ...unwritableNs.map((ns, i) =>
           ns > 0 ? span(ns) : hasMore(difference, i) ? 'not yet' : 'never',
         ),

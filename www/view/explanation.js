@@ -1,15 +1,18 @@
 // The dialog that explains the headline: its details, the Rust code that has just run, and the names that OpenRaft and TiKV use. The code
-// is loaded when it is first needed.
+// is loaded when it is first needed. In a wide window, the dialog stands beside the scene.
 
 import { buttonById, byId } from '../dom.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
 import { stopOf } from './headline.js';
+import { highlight } from './highlight.js';
 import { drawNames, emphasize, seenCaptions } from './story.js';
 
 /** @import { CaptionSteps } from '../controls/captions.js' */
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
 /** @import { Excerpt, State } from '../types.d.ts' */
+
+const IS_WIDE = matchMedia('(min-width: 1200px)');
 
 export class Explanation {
   /**
@@ -28,12 +31,16 @@ export class Explanation {
     const button = buttonById('explain');
     button.disabled = false;
     button.addEventListener('click', () => {
+      if (this.dialog.open) return this.dialog.close();
       session.pause();
       // After a failure, opening the dialog tries again.
       this.loading = null;
-      this.dialog.showModal();
-      store.set({});
+      this.dialog.setAttribute('closedby', IS_WIDE.matches ? 'none' : 'any');
+      if (IS_WIDE.matches) this.dialog.show();
+      else this.dialog.showModal();
+      return store.set({});
     });
+    IS_WIDE.addEventListener('change', () => this.dialog.close());
   }
 
   /**
@@ -77,7 +84,7 @@ export class Explanation {
 /** @param {Excerpt} excerpt */
 function drawExcerpt({ file, name, code }) {
   const line = (/** @type {string} */ text) =>
-    html`<span class=${text.trimStart().startsWith('//') ? 'soft' : nothing}>${`${text}\n`}</span>`;
+    html`<span class="line" .style=${`--indent: ${text.length - text.trimStart().length}ch`}>${highlight(text)}${'\n'}</span>`;
   return html`<h3>The code that ran: <code>${name}()</code> <span class="soft">in ${file}</span></h3>
     <pre tabindex="0" role="region" aria-label="Rust code"><code>${code.split('\n').map(line)}</code></pre>`;
 }

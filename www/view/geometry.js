@@ -9,10 +9,10 @@ import { COLUMNS, linesOf } from './rows.js';
 /** @typedef {{ from: Point, bend: Point, to: Point }} Curve */
 /**
  * What there is to draw. `order` has the ids of the nodes from left to right. `hasSleeping` means that some shards have
- * no row.
+ * no row. The last `far` nodes are drawn at a distance.
  * @typedef {{
  *   width: number, height: number, nodes: number, order: number[], rows: import('./rows.js').Row[], hasSleeping: boolean,
- *   clients: number, keyed: boolean,
+ *   clients: number, far: number, keyed: boolean,
  * }} Size
  */
 
@@ -41,6 +41,8 @@ const DOT_LINES_MAX = 6;
 const NARROW = 120;
 /** From this width on, chips have room for whole words. */
 const ROOMY_FROM = 760;
+/** The fraction of the width that separates far nodes from the others. */
+const DISTANCE = 0.1;
 /** The maximum empty space above the scene. */
 const FREE = 56;
 /** The phone layout: minimum and comfortable heights, and widths. */
@@ -54,6 +56,8 @@ const TURNED = {
   name: 44,
   power: 50,
   column: 116,
+  bareColumn: 44,
+  distance: 20,
   strip: 8,
 };
 /** Below the first width, nodes become rows. A short scene keeps them as columns down to the second width. */
@@ -111,10 +115,15 @@ export class Geometry {
     this.clientH = layout.clientH;
     /** How many client dots fit side by side; 0 if each client has a line of text. */
     this.dotsInLine = layout.dotsInLine;
-    const { name, power, column } = TURNED;
+    const { name, power, column, bareColumn } = TURNED;
+    /** The additional gap before the far nodes. */
+    this.distance = size.far === 0 ? 0 : turned ? TURNED.distance : width * DISTANCE;
+    const share = (width - name - power) / this.rows;
+    /** Whether chips have no text, so that all shards fit on a phone. */
+    this.isBare = turned && this.rows > 2 && bareColumn <= share && share < column;
     this.colW = turned
-      ? Math.max(column, (width - name - power) / this.rows)
-      : (width - this.gap * (nodes - 1)) / nodes;
+      ? Math.max(this.isBare ? 0 : column, share)
+      : (width - this.distance - this.gap * (nodes - 1)) / nodes;
     this.width = turned ? Math.max(width, name + power + this.colW * this.rows) : width;
     /** The margin between a card and its chips. */
     this.margin = this.colW < NARROW ? 3 : 7;
@@ -167,12 +176,13 @@ export class Geometry {
    */
   card(node) {
     const position = this.size.order.indexOf(node + 1);
+    const apart = position >= this.size.nodes - this.size.far ? this.distance : 0;
     if (this.turned) {
-      const y = this.top + position * (this.cardH + this.gap);
+      const y = this.top + position * (this.cardH + this.gap) + apart;
       return { x: 0.5, y, w: this.width - 1, h: this.cardH };
     }
     return {
-      x: position * (this.colW + this.gap) + 0.5,
+      x: position * (this.colW + this.gap) + apart + 0.5,
       y: this.top,
       w: this.colW - 1,
       h: this.cardH,
@@ -424,7 +434,9 @@ function between(a, b, whole, low, high) {
  * @param {number} rows how many shards there are, side by side
  * @returns {Layout}
  */
-function inRows({ width, height, nodes, keyed }, rows) {
+function inRows({ width, height: available, nodes, keyed, far }, rows) {
+  const distance = far > 0 ? TURNED.distance : 0;
+  const height = available - distance;
   const top3 = keyed ? [TURNED.heat, TURNED.bar, TURNED.flow] : [NONE, NONE, NONE];
   const parts = [...top3, TURNED.gap, TURNED.row];
   const count = [1, 1, 1, nodes, nodes];
@@ -438,7 +450,7 @@ function inRows({ width, height, nodes, keyed }, rows) {
   const fitting = Math.floor((height - top - 1) / nodes - gap);
   const cardH = Math.min(TURNED.rowMost, Math.max(row, fitting));
   const footH = keyed ? TURNED.strip : 0;
-  const whole = top + nodes * (cardH + gap);
+  const whole = top + nodes * (cardH + gap) + distance;
   return {
     heatH: heat,
     bar: { x: 0, y: heat, w: width, h: bar },

@@ -11,6 +11,7 @@ export const [FIRST_VIEW, ENDING] = ['hot', 'won-back'];
 const ABOUT_LOGS = [
   'commit',
   'propose-split',
+  'split-lost',
   'apply-split',
   'split',
   'child-leads',
@@ -26,43 +27,68 @@ const ABOUT_LOGS = [
 ];
 
 /**
- * The captions whose events have happened, in that order. Each describes its own moment, and the newest one the present.
- * @param {Pick<State, 'view'>} state
+ * The captions whose events have happened. Each describes its own moment, and the last one is the headline.
+ * @param {Pick<State, 'view' | 'commentary'>} state
  * @returns {Caption[]}
  */
-export function captionsOf({ view }) {
-  if (!view) return [];
-  const shown = view.captions.filter(({ shownNs }) => shownNs !== null);
-  shown.sort((a, b) => (a.shownNs ?? 0) - (b.shownNs ?? 0));
-  return shown.length === 0 && view.scenario ? [openingOf(view.scenario)] : shown;
+export function shownCaptions({ view, commentary }) {
+  const own = view?.captions.filter(({ shownNs }) => shownNs !== null) ?? [];
+  own.sort((a, b) => (a.shownNs ?? 0) - (b.shownNs ?? 0));
+  const { steps = [], hasHeadline = false } = commentary ?? {};
+  return hasHeadline ? [...own, ...steps] : [...steps, ...own];
+}
+
+/**
+ * The shown captions; before the first one, the title of a scenario.
+ * @param {State} state
+ */
+export function captionsOf(state) {
+  const shown = shownCaptions(state);
+  return shown.length === 0 && state.view?.scenario ? [openingOf(state.view.scenario)] : shown;
+}
+
+/**
+ * The engine's statement about the present, even if a step is the headline.
+ * @param {State} state
+ */
+export function statementOf({ view }) {
+  return shownCaptions({ view, commentary: null }).at(-1)?.statement;
+}
+
+/**
+ * Whether a node is back after a fault, but still lacks entries.
+ * @param {State} state
+ */
+export function isCatchingUp(state) {
+  const statement = statementOf(state);
+  return statement?.kind === 'over' && statement.isBehind;
 }
 
 /**
  * The caption that is the headline: the newest, unless the user went back to an earlier one and nothing new has happened since.
  * @param {State} state
- * @param {Caption[]} captions
  */
-export function headlineIndex({ caption }, captions) {
-  const index = captions.findIndex(({ id }) => id === caption.id);
-  return index < 0 || captions.at(-1)?.id !== caption.newestId ? captions.length - 1 : index;
+export function headlineOf(state) {
+  const captions = captionsOf(state);
+  const [{ id, newestId }, newest] = [state.caption, captions.at(-1)];
+  return captions.find((caption) => caption.id === id && newest?.id === newestId) ?? newest;
 }
 
 /**
- * The id of the headline if it is a caption of the four phases or of the merge scenario; otherwise ''.
+ * The kind of step that the headline describes; '' if it is no such stop.
  * @param {State} state
  */
 export function stopOf(state) {
-  const captions = captionsOf(state);
-  const headline = captions[headlineIndex(state, captions)];
-  return headline && isStop(headline) ? headline.id : '';
+  const headline = headlineOf(state);
+  return headline && isStop(headline) ? (headline.topic ?? headline.id) : '';
 }
 
 /**
- * Whether a caption describes one moment, with its evidence and its code.
+ * Whether a caption describes one moment: a step of the four phases, of the merge scenario or of the narrator.
  * @param {Caption} caption
  */
-export function isStop({ id, phase, statement }) {
-  return (phase > 0 || id.startsWith('merge-')) && !statement;
+export function isStop({ id, phase, topic, statement }) {
+  return (phase > 0 || topic !== undefined || id.startsWith('merge-')) && !statement;
 }
 
 /**
@@ -75,7 +101,7 @@ export function showsLogs(state) {
 
 /**
  * The time at which the scene shows what a caption says: just after its event. The first view and the ending come one
- * second after their phase, to show the figures of that second, or at the next caption if that is earlier.
+ * second after their phase, to show the figures of that second, or just before the next caption if that is earlier.
  * @param {Caption} caption
  * @param {Caption[]} captions all that are known
  */
@@ -83,7 +109,8 @@ export function momentOf(caption, captions) {
   const shownNs = caption.shownNs ?? 0;
   if (caption.phase === 0 || ![FIRST_VIEW, ENDING].includes(caption.id)) return shownNs + 1;
   const next = captions.find((other) => (other.shownNs ?? 0) > shownNs);
-  return Math.min(shownNs + FIGURES_NS, next?.shownNs ?? Number.POSITIVE_INFINITY);
+  // The next caption may be that of a command at the very end of that second.
+  return Math.min(shownNs + FIGURES_NS, (next?.shownNs ?? Number.POSITIVE_INFINITY) - 1);
 }
 
 /**

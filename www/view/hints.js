@@ -45,7 +45,10 @@ const MEANINGS = [
   ],
   ['.dot.reply', 'A reply from one node to another.'],
   ['.dot, .arc', 'A message from one node to another.'],
-  ['.leaderless', 'Grey: these keys had no working leader, but no write outage was measured then.'],
+  [
+    '.leaderless',
+    'Grey: these keys were frozen or had no working leader, but no write outage was measured then.',
+  ],
   ['.lengths', 'How long these keys were unavailable for writes.'],
   ['.readable', 'A gap: a split, a merge or a change of the leader paused writes.'],
   ['.shut', 'Red: a write outage. No write to these keys was acknowledged.'],

@@ -29,11 +29,10 @@ const VOTE_WORDS = {
 
 /**
  * A fact that applies only to an application with key ranges.
- * @param {View} view
  * @param {Fact} fact
  * @returns {Fact[]}
  */
-const ofKeys = (view, fact) => (hasKeys(view) ? [fact] : []);
+const ofKeys = (fact) => (hasKeys() ? [fact] : []);
 
 /** Describes each kind of selection; `undefined` if it no longer exists. */
 /** @type {Record<Selection['kind'], (view: View, selection: Selection, interruptions: State['interruptions']) => Description | undefined>} */
@@ -54,7 +53,7 @@ const DESCRIPTIONS = {
       facts: [
         ['state', node.starts > 1 ? `${state}, started ${node.starts} times` : state],
         ['holds', replicas.join(', ') || 'nothing'],
-        ...ofKeys(view, ['keys', count(held.reduce((sum, r) => sum + r.keys, 0))]),
+        ...ofKeys(['keys', count(held.reduce((sum, r) => sum + r.keys, 0))]),
         [
           'serves',
           node.status === 'up'
@@ -73,10 +72,7 @@ const DESCRIPTIONS = {
     /** @type {Fact[]} */
     const facts = [
       ['role', `${roleWord(r.role)} in term ${r.term}`],
-      ...ofKeys(view, [
-        'range',
-        `${range(r.range)} @ ${r.epoch.join('.')} · ${count(r.keys)} keys`,
-      ]),
+      ...ofKeys(['range', `${range(r.range)} @ ${r.epoch.join('.')} · ${count(r.keys)} keys`]),
       ['log', `applied ${r.applied} · committed ${r.committed} · last ${r.lastLog}`],
       ['snapshot', r.snapshot > 0 ? `up to entry ${r.snapshot}` : 'none'],
       ['leader', r.role === 'leader' ? 'itself' : leader],
@@ -92,7 +88,7 @@ const DESCRIPTIONS = {
       facts.push(['followers', followers.join(' · ')]);
     }
     return {
-      title: `${shardName(view, r.shard)} on ${nodeName(r.node)}${hasKeys(view) ? ` · r${r.id}` : ''}`,
+      title: `${shardName(view, r.shard)} on ${nodeName(r.node)}${hasKeys() ? ` · r${r.id}` : ''}`,
       facts,
     };
   },

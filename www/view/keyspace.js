@@ -51,7 +51,7 @@ export class KeySpace {
    * @param {State} state
    */
   update(view, geometry, { selection, isDetailed, interruptions }) {
-    if (!hasKeys(view)) return;
+    if (!hasKeys()) return;
     const { heat } = view.keySpace;
     const part = (/** @type {number} */ key) => partOf(view, key);
     const most = Math.max(HEAT_MIN, ...heat);

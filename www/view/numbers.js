@@ -35,7 +35,7 @@ const TABLES = [
         };
       }),
     'no phase is complete yet',
-    '* From the start of the phase until the next phase, a fault or now; at most the last second of that time.',
+    '* In the last second before the next phase, a fault or now. For a short phase, that second begins before the phase.',
   ],
   [
     'Shards',
@@ -88,13 +88,11 @@ export class Numbers {
     const { view, tab } = state;
     if (!view || tab !== 'numbers') return;
     const draw = () =>
-      (hasKeys(view) ? TABLES : TABLES.slice(1)).map(
-        ([caption, heads, rows, placeholder, note]) => {
-          const isGroup = caption === 'Shards' && !hasKeys(view);
-          const [name, first] = isGroup ? ['The group', ''] : [caption, heads[0] ?? ''];
-          return table(name, [first, ...heads.slice(1)], rows(view, state), placeholder, note);
-        },
-      );
+      (hasKeys() ? TABLES : TABLES.slice(1)).map(([caption, heads, rows, placeholder, note]) => {
+        const isGroup = caption === 'Shards' && !hasKeys();
+        const [name, first] = isGroup ? ['The group', ''] : [caption, heads[0] ?? ''];
+        return table(name, [first, ...heads.slice(1)], rows(view, state), placeholder, note);
+      });
     render(guard([view], draw), this.root);
   }
 }

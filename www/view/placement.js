@@ -46,7 +46,7 @@ export class Placement {
       const selectedNode = row.shard === shard ? selection.node : 0;
       return guard([row.cells.join(), selectedNode], () => this.#drawRow(row, selectedNode));
     };
-    const corner = hasKeys(view)
+    const corner = hasKeys()
       ? html`<th scope="col">
           <button type="button" class=${view.placementDown ? 'bad' : ''} @click=${() => this.#select('placement:0')}>placement</button>
         </th>`

@@ -99,7 +99,7 @@ class Pill {
    */
   draw(client, view, geometry, box, chosen) {
     const { id, pending, queuePosition, attempts } = client;
-    const isKeyed = hasKeys(view);
+    const isKeyed = hasKeys();
     const key = Number(/\d+/.exec(pending)?.[0] ?? 0);
     const shard = view.shards.find(({ first, last }) => !isKeyed || (key >= first && key <= last));
     const waiting = queuePosition === null ? 'coming' : 'waits';

@@ -1,17 +1,16 @@
 // The scales of the diagrams. Keys are to scale, except that sleeping shards are condensed: a thousand of them would
 // leave no room for the one that is awake. Time axes have ticks at round values.
 
+import { isOwnApplication } from '../engine/embedded.js';
+
 /** @import { View } from '../types.d.ts' */
 
 /** The maximum fraction of the bar that sleeping shards take while others are awake. */
 const ASLEEP_MAX = 0.5;
 
-/**
- * Whether the application has ranges of keys. Otherwise it is a single group.
- * @param {Pick<View, 'keySpace'>} view
- */
-export function hasKeys({ keySpace }) {
-  return keySpace.heat.length > 0;
+/** Whether the cluster has ranges of keys. A user's application is a single group. */
+export function hasKeys() {
+  return !isOwnApplication();
 }
 
 /**

@@ -17,7 +17,7 @@ import { Queues } from './queues.js';
 import { cellFinder, rowsOf } from './rows.js';
 import { hasKeys, keyAt, partOf } from './scale.js';
 import { Snapshots } from './snapshots.js';
-import { drawWalls } from './walls.js';
+import { drawDistance, drawWalls } from './walls.js';
 
 /** @import { Store } from '../state.js' */
 /** @import { SceneDetails, State, View } from '../types.d.ts' */
@@ -144,9 +144,12 @@ export class Scene {
     if (seen.some((item, i) => item !== this.seen[i])) {
       this.seen = seen;
       this.keys.update(view, geometry, state);
-      const { sides = [], unabsorbed = [] } = sceneDetails ?? {};
+      const { sides = [], unabsorbed = [], farLatencyNs = 0 } = sceneDetails ?? {};
       this.cards.update(view, geometry, selection, isDetailed, sides);
-      renderSvg(drawWalls(view, sides, geometry), this.walls);
+      renderSvg(
+        [drawWalls(view, sides, geometry), drawDistance(farLatencyNs, geometry)],
+        this.walls,
+      );
       const replicas = [...view.replicas, ...unabsorbed];
       const places = placesOf(replicas, geometry, cellFinder(view, sceneDetails));
       this.chips.update(view, places, geometry, { selection, isRowVisible, detail });
@@ -173,15 +176,18 @@ export class Scene {
    */
   #fit(view, details) {
     const { width, height } = this.size;
-    const keyed = hasKeys(view);
+    const keyed = hasKeys();
     // The nodes on each side of a partition move together.
     const bySide = details?.sides.flatMap(({ nodes }) => nodes) ?? [];
+    const farNodes = bySide.length === 0 && details?.farLatencyNs ? details.farNodes : [];
+    const near = view.nodes.map((_, i) => i + 1).filter((id) => !farNodes.includes(id));
     const size = {
       width,
       height,
       keyed,
       nodes: view.nodes.length,
-      order: bySide.length > 0 ? bySide : view.nodes.map((_, i) => i + 1),
+      order: bySide.length > 0 ? bySide : [...new Set([...near, ...farNodes])],
+      far: near.length > 0 ? view.nodes.length - near.length : 0,
       rows: rowsOf(view, details),
       hasSleeping: view.sleepingRanges.length > 0,
       clients: view.clients.length,

@@ -22,7 +22,7 @@ const MARGIN = 4;
  * @param {State} state
  * @returns {Flight[]}
  */
-function flightsOf({ view, sceneDetails }) {
+export function flightsOf({ view, sceneDetails }) {
   return (sceneDetails?.snapshots ?? []).flatMap((keys) => {
     const message = view?.messages.find(({ id }) => id === keys.message);
     return message ? [{ keys, message }] : [];

@@ -2,18 +2,18 @@
 // verdict. See headline.js for the text of the captions.
 
 import { buttonById, byId, setAttribute, setReason, setText } from '../dom.js';
+import { awaitsRecovery } from '../effect.js';
 import { hasFilm, isOwnApplication, isRecorded } from '../engine/embedded.js';
 import { hue, plural, span } from '../format.js';
 import { html, nothing, render, repeat } from '../vendor/lit-html.js';
-import { captionsOf, headlineIndex, momentOf } from './headline.js';
+import { headlineOf, momentOf, statementOf } from './headline.js';
 import { remediesFor } from './remedy.js';
 import { failureAhead } from './violation.js';
 
 /** A phase that takes more virtual time than this is waiting for something. The last three need a tenth of a second. */
 const PHASE_NS = 2e9;
 /**
- * A longer headline gets a smaller font, so that the button below it does not move. Only user scripts have such long
- * ones.
+ * A longer headline gets a smaller font, so that the button below it does not move.
  */
 const LONG = 85;
 
@@ -82,8 +82,10 @@ export class Story {
     const { id, text, details } = headline;
     setReason(this.previousCaption, index > 0 ? '' : 'This is the first sentence');
     const isLast = index === captions.length - 1;
-    const goesOn = view.phase.running > 0 || nextPhaseOf(view) || state.isRunningScript;
-    setReason(this.nextCaption, isLast && !goesOn ? 'This is the last sentence' : '');
+    setReason(
+      this.nextCaption,
+      isLast && !continuationOf(state) ? 'This is the last sentence' : '',
+    );
     render(emphasize(details, view), this.more);
     setAttribute(this.headline, 'data-caption', id);
     const words = emphasize(text, view);
@@ -188,8 +190,7 @@ export class Story {
  * @returns {{ captions: Caption[], index: number, headline: Caption | undefined }}
  */
 export function seenCaptions(state) {
-  const captions = captionsOf(state);
-  const headline = captions[headlineIndex(state, captions)];
+  const headline = headlineOf(state);
   const index = state.seenCaptions.findIndex(({ id }) => id === headline?.id);
   return { captions: state.seenCaptions, index, headline };
 }
@@ -207,13 +208,42 @@ function sectionOf(captions, index) {
 }
 
 /**
- * The next phase; `null` if there is none, or if the user has already split the shard that it would split.
+ * The next phase; `null` if there is none, or if the user has already split or moved the shard that it would change.
  * @param {View} view
  */
 export function nextPhaseOf({ phase: { next }, shards }) {
-  const key = next?.key ?? 0;
-  const isSplit = shards.some(({ id, last }) => id === next?.shard && last < key);
-  return isSplit ? null : next;
+  const shard = shards.find(({ id }) => id === next?.shard);
+  if (!next || !shard) return next;
+  const isDone =
+    next.key === null
+      ? shard.voters.every((node) => next.nodes.includes(node))
+      : shard.last < next.key;
+  return isDone ? null : next;
+}
+
+/** @param {State} state */
+function lacksQuorum(state) {
+  const statement = statementOf(state);
+  return statement?.kind === 'notWritable' && statement.obstacle.kind === 'noQuorum';
+}
+
+/**
+ * What leads to the sentence after the newest one: the rest of a script or a phase, the effect of a command or a fault,
+ * the next phase, or the main button's command. That breaks something only once. '' if the story is over.
+ * @param {State} state
+ * @returns {'script' | 'phase' | 'effect' | 'command' | ''}
+ */
+export function continuationOf(state) {
+  const { view, commentary, isRunningScript } = state;
+  if (!view) return '';
+  if (view.phase.running > 0 && !view.scenario) return 'phase';
+  if (isRunningScript) return 'script';
+  const isRecovering = view.incidents.some((fault) => awaitsRecovery(fault, view.timeNs));
+  if (commentary && (commentary.owesAnswer || (isRecovering && !lacksQuorum(state))))
+    return 'effect';
+  const { command } = nextAction(state);
+  if (!command) return nextPhaseOf(view) ? 'phase' : '';
+  return commentary && (command.type !== 'crash' || view.incidents.length === 0) ? 'command' : '';
 }
 
 /**
@@ -239,11 +269,11 @@ export function nextAction(state) {
       : 'See what happens next';
     return { label: failure ? 'See it fail' : 'Keep playing', about, busy: false, plays: true };
   }
-  if (scenario) {
+  const remedies = remediesFor(view);
+  if (scenario && !(headlineOf(state)?.topic === 'script-waits' && remedies.length > 0)) {
     const busy = isRunningScript && playing;
     return { label: 'What else can happen?', about: 'See the other scenarios', busy, scenario: '' };
   }
-  const remedies = remediesFor(view);
   if (phase.running > 0) {
     const awaited = remedies.find(({ isAwaited }) => isAwaited);
     if (awaited) {
@@ -261,9 +291,7 @@ export function nextAction(state) {
   }
   const [remedy] = remedies;
   // Splits and moves need placement and a quorum, so offer no next phase without them.
-  const statement = captionsOf(state).at(-1)?.statement;
-  const isStuck = statement?.kind === 'notWritable' && statement.obstacle.kind === 'noQuorum';
-  const next = remedy && (view.placementDown || isStuck) ? null : nextPhaseOf(view);
+  const next = remedy && (view.placementDown || lacksQuorum(state)) ? null : nextPhaseOf(view);
   if (next) return { label: 'Next phase', about: next.about, busy: false };
   if (remedy) return { label: 'Fix it', about: remedy.about, busy: false, command: remedy.command };
   const leader = nodes.find((node) => node.id === view.shards[0]?.leader) ?? nodes[0];

@@ -4,12 +4,13 @@ import { byId, createSvg, fieldOf, setAttribute, watchSize } from '../dom.js';
 import { clock, hue, nodeName, span } from '../format.js';
 import { html, render, repeat, svg } from '../vendor/lit-html.js';
 import { partOf, ticks } from './scale.js';
+import { STRETCH, scaleOf } from './time-scale.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
 /** @import { Interruption, Mark, Shard, State, View } from '../types.d.ts' */
+/** @import { Scale } from './time-scale.js' */
 
-/** @typedef {{ from: number, to: number, width: number, x(ns: number): number }} Scale */
 /** @typedef {Scale & { y(key: number): number }} Scales */
 /** @typedef {{ text: string, left: number, right: number, middle: number }} GapLabel */
 
@@ -17,11 +18,9 @@ import { partOf, ticks } from './scale.js';
 const [TOP, BOTTOM] = [14, 16];
 /** If two marks or two leader names are closer than this, one is left out. */
 const [MARK_WIDTH, LEADER_WIDTH] = [15, 22];
-/** The fraction of the width that lies in the future. */
-const FUTURE = 0.11;
 /** The minimum widths at which a gap shows its duration, and its full label. */
 const [GAP_LABEL_WIDTH, GAP_SENTENCE_WIDTH] = [44, 160];
-const GAP_WORDS = { outage: 'write outage', noLeader: 'no working leader', pause: 'pause' };
+const GAP_WORDS = { outage: 'write outage', noLeader: 'unavailable', pause: 'pause' };
 /** The minimum height for text. */
 const TEXT_HEIGHT = 12;
 /**
@@ -79,6 +78,34 @@ export class Timeline {
       SPANS.map(([word, ns]) => html`<option value=${ns}>${word}</option>`),
       select,
     );
+    this.#followPointer();
+  }
+
+  /** Seeks the time under the pointer. The slider's own dragging would assume a linear scale. */
+  #followPointer() {
+    const { cursor } = this;
+    /** The scale when the drag began. A seek can change it. */
+    /** @type {Scale | null} */
+    let scale = null;
+    const seek = (/** @type {PointerEvent} */ { clientX, pointerId }) => {
+      if (scale && cursor.hasPointerCapture(pointerId))
+        this.session.seek(scale.timeAt(clientX - this.root.getBoundingClientRect().left));
+    };
+    for (const type of ['mousedown', 'touchstart'])
+      cursor.addEventListener(type, (event) => event.preventDefault(), { passive: false });
+    cursor.addEventListener('pointerdown', (event) => {
+      if (event.button !== 0) return;
+      scale = this.scale;
+      cursor.setPointerCapture(event.pointerId);
+      cursor.focus({ preventScroll: true, focusVisible: false });
+      seek(event);
+    });
+    cursor.addEventListener('pointermove', seek);
+    // While it is dragged, some browsers move the slider anyway.
+    cursor.addEventListener('lostpointercapture', () => {
+      scale = null;
+    });
+    cursor.addEventListener('input', () => scale ?? this.session.seek(Number(cursor.value)));
   }
 
   /** @param {State} state */
@@ -93,7 +120,7 @@ export class Timeline {
     setAttribute(this.future, 'width', Math.max(0, this.width - now - 1).toFixed(1));
     setAttribute(this.notYet, 'x', (scale.x(Math.max(headNs, view.timeNs)) + 12).toFixed(1));
     // Changes of less than a pixel cannot be seen.
-    const pixelNs = (scale.to - scale.from) / this.width;
+    const { pixelNs } = scale;
     const drawn = [
       this.width,
       Math.round(Math.log(scale.to) * this.width),
@@ -123,6 +150,9 @@ export class Timeline {
     if (cursor.min !== min) cursor.min = min;
     if (cursor.max !== max) cursor.max = max;
     if (Number(cursor.value) !== nowNs) cursor.value = String(nowNs);
+    // The browser places the knob on a linear scale.
+    const linearX = ((nowNs - scale.from) / (scale.to - scale.from)) * scale.width;
+    cursor.style.setProperty('--shift', `${(scale.x(nowNs) - linearX).toFixed(1)}px`);
     setAttribute(cursor, 'aria-valuetext', clock(nowNs));
   }
 
@@ -141,9 +171,7 @@ export class Timeline {
     // Shards that sleep have no band.
     const isShown = (/** @type {Mark} */ { shard }) =>
       view.sleepingRanges.length === 0 || ranges.some((range) => range.shard === shard);
-    const elections = inside.filter(
-      (m) => m.name === 'role_changed' && / leads /.test(m.text) && isShown(m),
-    );
+    const elections = inside.filter((m) => m.milestone?.kind === 'elected' && isShown(m));
     const labels = interruptions.flatMap(
       (one) => gapLabel(one, interruptions, scales, endNs) ?? [],
     );
@@ -161,14 +189,24 @@ export class Timeline {
    * @param {Scale} scale
    * @param {number} nowNs
    */
-  #drawTicks({ from, to, width, x }, nowNs) {
-    return ticks(from, to, width / TICK_WIDTH).map(({ ns, text }) => {
-      const isCovered = Math.abs(x(ns) - x(nowNs)) < KNOB_WIDTH;
-      return svg`<g transform="translate(${x(ns)} ${TOP + this.height})">
+  #drawTicks({ from, to, width, pixelNs, stretched, x }, nowNs) {
+    const y = TOP + this.height;
+    const brackets = stretched.map(([a, b]) => {
+      const isFree = Math.abs((x(a) + x(b)) / 2 - x(nowNs)) > TICK_WIDTH / 2;
+      const text = isFree && x(b) - x(a) > TICK_WIDTH ? `stretched ${STRETCH}×` : '';
+      return svg`<path class="axis" d="M${x(a)} ${y}v3H${x(b)}v-3"></path>
+        <text x=${(x(a) + x(b)) / 2} y=${y + 14} text-anchor="middle">${text}</text>`;
+    });
+    const times = ticks(from, to, (to - from) / pixelNs / TICK_WIDTH).map(({ ns, text }) => {
+      const isCovered =
+        Math.abs(x(ns) - x(nowNs)) < KNOB_WIDTH ||
+        stretched.some(([a, b]) => Math.abs(x(ns) - (x(a) + x(b)) / 2) < TICK_WIDTH * 0.6);
+      return svg`<g transform="translate(${x(ns)} ${y})">
         <path class="axis" d="M0 0V3"></path>
         <text y="12" text-anchor=${anchorAt(x(ns), width, 24)}>${isCovered ? '' : text}</text>
       </g>`;
     });
+    return [brackets, times];
   }
 
   /**
@@ -176,13 +214,12 @@ export class Timeline {
    * @param {Scale} scale
    * @param {View} view
    */
-  #drawMark({ seq, name, glyph, text: own, timeNs }, { x, width }, { incidents }) {
+  #drawMark({ seq, name, glyph, text: own, timeNs, isFault }, { x, width }, { incidents }) {
     // One command can cut many links. Its incident names them together.
     const links = incidents.find(
       ({ atNs, fault }) => atNs === timeNs && ['links', 'isolation'].includes(fault.kind),
     );
     const text = (name.startsWith('link_') && links?.text) || own;
-    const isFault = /crash|cut|pause|held|lost|violation/.test(name);
     const kind = name === 'phase_completed' ? 'phase' : isFault ? 'fault' : '';
     // Its causes are listed under Events.
     const explain = () => this.session.explain(seq);
@@ -249,25 +286,6 @@ function gapLabel({ kind, fromNs, toNs, first, last }, all, { x, y }, endNs) {
   return { text, left: left + 8, right, middle: y(first) + height / 2 };
 }
 
-/**
- * The time that the timeline and the branches below it show.
- * @param {State} state
- * @param {number} now
- * @param {number} width
- * @returns {Scale}
- */
-export function scaleOf({ headNs, spanNs, phaseEndNs, branches }, now, width) {
-  const to = Math.max(headNs, now, 1e6, ...branches.map((branch) => branch.headNs));
-  let from = 0;
-  const first = phaseEndNs[1];
-  // Phase 1 fills the key space and takes longest: once it is over, only its end is shown.
-  if (spanNs === 0 && first !== undefined && now > first)
-    from = Math.max(0, first - (to - first) * 0.12 - 5e6);
-  if (spanNs > 0) from = Math.max(0, Math.min(to - spanNs, now - spanNs * 0.1));
-  const end = spanNs > 0 ? Math.max(from + spanNs, 1) : to + (to - from) * FUTURE;
-  return { from, to: end, width, x: (ns) => ((ns - from) / (end - from)) * width };
-}
-
 /** @typedef {Shard['formerRanges'][number]} HeldRange the keys that a shard held for some time */
 
 /**
@@ -317,7 +335,7 @@ function pathsOf(interruptions, ranges, { x, y, from: startNs, to: endNs }, runE
 function withRoom(marks, scale) {
   /** @type {Mark[]} */
   const taken = [];
-  for (const mark of marks.filter((m) => m.rank > 4).sort((a, b) => b.rank - a.rank)) {
+  for (const mark of marks.filter((m) => m.rank > 0).sort((a, b) => b.rank - a.rank)) {
     const x = scale.x(mark.timeNs);
     if (taken.every((other) => Math.abs(scale.x(other.timeNs) - x) >= MARK_WIDTH)) taken.push(mark);
   }

@@ -1,5 +1,6 @@
-// A network partition: a wall between each two sides, and which side has a majority. Part of the scene.
+// What lies between the nodes: a wall between each two sides of a partition, or a long distance. Part of the scene.
 
+import { span } from '../format.js';
 import { shardName } from '../selection.js';
 import { nothing, svg } from '../vendor/lit-html.js';
 
@@ -28,6 +29,24 @@ export function drawWalls(view, sides, geometry) {
       <text class=${lookOf(side)} x=${x + 8} y=${y}>${labelOf(side, view)} ${ahead}</text>
     </g>`;
   });
+}
+
+/**
+ * An arrow across the gap before the far nodes, with the time that a message needs for it.
+ * @param {number} latencyNs
+ * @param {Geometry} geometry
+ */
+export function drawDistance(latencyNs, geometry) {
+  const { turned, gap, distance, size, headH } = geometry;
+  if (size.far === 0) return nothing;
+  const card = geometry.card((size.order.at(-size.far) ?? 1) - 1);
+  const half = (gap + distance) / 2;
+  const [x, y] = turned ? [size.width / 2, card.y - half] : [card.x - half, card.y + headH / 2];
+  const arrow = `M${x - half + 11} ${y + 11}l-5 5l5 5m-5-5H${x + half - 6}m-5-5l5 5l-5 5`;
+  return svg`<g class="distance">
+    <path d=${turned ? '' : arrow}></path>
+    <text x=${x} y=${y} text-anchor="middle">${turned ? '↕ ' : ''}${span(latencyNs)} away</text>
+  </g>`;
 }
 
 /** @param {PartitionSide} side */

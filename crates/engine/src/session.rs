@@ -16,10 +16,11 @@ use crate::replay::{ReplayOutcome, ReplayPlan, message_by_id};
 use crate::run::{
     Branch, BranchTree, RecordedCommand, Run, StartedScript, StopConditions, StopReason,
 };
-use crate::script::{Script, ScriptFile, ScriptWriter};
+use crate::script::{Script, ScriptFile, ScriptStep, ScriptWriter};
 use crate::time_text::seconds;
 use crate::view::{
-    AvailabilityChange, CaptionView, EventView, Interruption, OutcomeView, View, set_title,
+    AvailabilityChange, CaptionView, EventView, Interruption, MarkedEvent, OutcomeView, View,
+    set_title,
 };
 
 /// The id prefix of captions that come from commands.
@@ -191,6 +192,32 @@ impl<C: SimulatedCluster> Session<C> {
             set_title(title, phase, scenario, captions);
         }
         view
+    }
+
+    /// Until when a scenario or a script tells the run with its own captions, in nanoseconds: up to the first command
+    /// that a person gives. 0 if the run has no such captions.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn authored_until_ns(&self) -> u64 {
+        let given = &self.tree.current().given;
+        let scenario = self.run.simulation().options().scenario();
+        let is_told = |script: &Script| script.steps.iter().any(ScriptStep::is_narration);
+        let authored_commands = match (self.run.scripts().last(), scenario) {
+            (Some(last), _) if is_told(&last.script) => Some(last.at.commands),
+            (Some(_), scenario) => scenario.map(|_| 0),
+            // A recording does not say which commands came from a script.
+            (None, Some(scenario)) => Script::parse(&scenario.script)
+                .map(|script| script.steps.iter().filter(|step| step.command.is_some()).count())
+                .ok(),
+            (None, None) => given.iter().rposition(|it| it.timed.command.is_narration()),
+        };
+        authored_commands.map_or(0, |count| {
+            given
+                .iter()
+                .skip(count)
+                .find(|it| is_manual(it))
+                .map_or(u64::MAX, |it| it.timed.time_ns)
+        })
     }
 
     /// The run's initial title, even if its command has not run yet.
@@ -567,10 +594,24 @@ impl<C: SimulatedCluster> Session<C> {
     #[must_use]
     pub fn timeline(&self) -> Timeline {
         let (simulation, branch) = (self.run.simulation(), self.tree.current());
-        if self.is_in_past() && !branch.marks.is_empty() {
+        if self.has_later_marks() {
             return Timeline { marks: branch.marks.clone(), changes: branch.changes.clone() };
         }
         let marks = simulation.log().event_views_since(0);
         Timeline { marks, changes: simulation.history().availability.changes_since(0) }
+    }
+
+    /// The marks of the [`timeline`](Self::timeline) with their milestones.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn marked_events(&self) -> Vec<MarkedEvent> {
+        match self.has_later_marks() {
+            true => self.tree.marked_events(),
+            false => self.run.simulation().log().marked_events_since(0),
+        }
+    }
+
+    fn has_later_marks(&self) -> bool {
+        self.is_in_past() && !self.tree.current().marks.is_empty()
     }
 }

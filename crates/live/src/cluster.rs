@@ -25,7 +25,9 @@ use shardscope_server::node::NodeConfig;
 use shardscope_server::processes::Processes;
 use shardscope_server::watch::watch;
 use shardscope_server::wire::cut_links;
-use shardscope_sim::view::{AvailabilityChange, EventView, Interruption, NodeStatus, View};
+use shardscope_sim::view::{
+    AvailabilityChange, EventView, Interruption, MarkedEvent, NodeStatus, View,
+};
 use shardscope_sim::{Command, Options, PhasePlan};
 use thiserror::Error;
 use tokio::task::spawn_local;
@@ -181,9 +183,14 @@ impl LiveCluster {
         Report {
             server_pid: std::process::id(),
             view: state.view(),
-            events: state.events_since(last_event),
+            events: state.events_since(last_event).into_iter().map(|mark| mark.event).collect(),
             changes: state.changes_since(last_change.saturating_add(1)),
         }
+    }
+
+    /// The major events after number `seq`.
+    pub(crate) fn marked_events_since(&self, seq: u64) -> Vec<MarkedEvent> {
+        self.state.borrow().events_since(seq)
     }
 
     /// The outages so far, and the inferred interruptions that these do not cover.

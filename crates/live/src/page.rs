@@ -29,7 +29,7 @@ use serde::{Deserialize, Serialize};
 pub use shardscope_page_server::listen;
 use shardscope_page_server::{Folder, Site, content, is_json, names_this_machine};
 use shardscope_sim::Command;
-use shardscope_sim::view::Interruption;
+use shardscope_sim::view::{Interruption, MarkedEvent};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::spawn_local;
 
@@ -58,6 +58,8 @@ enum PageResponse {
         #[serde(flatten)]
         report: Box<Report>,
         interruptions: Vec<Interruption>,
+        /// The new events.
+        marks: Vec<MarkedEvent>,
     },
     /// The reason why the command was refused, for the user.
     Refused(String),
@@ -165,11 +167,12 @@ async fn answer_requests(
         };
         let response = match result {
             Ok(()) => {
-                // The page draws interruptions, and needs no changes of availability.
-                let report = cluster.report(request.last_event, u64::MAX);
+                // The page draws interruptions and marks, so it needs neither list of the report.
+                let report = cluster.report(u64::MAX, u64::MAX);
                 PageResponse::Report {
                     report: Box::new(report),
                     interruptions: cluster.interruptions(),
+                    marks: cluster.marked_events_since(request.last_event),
                 }
             }
             Err(refused) => PageResponse::Refused(refused.to_string()),

@@ -18,7 +18,7 @@ use shardscope_server::node::ELECTION_TIMEOUT_MS;
 use shardscope_server::watch::{ProcessStatus, WatchCursor, WatchUpdate};
 use shardscope_server::wire::SentTotals;
 use shardscope_sim::view::{
-    AvailabilityChange, EventView, Interruption, LinkView, NodeStatus, NodeView, ReplicaView,
+    AvailabilityChange, Interruption, LinkView, MarkedEvent, NodeStatus, NodeView, ReplicaView,
     TrafficView, View,
 };
 use shardscope_sim::{
@@ -326,8 +326,8 @@ impl ClusterState {
     }
 
     /// The events after number `seq` that the page lists.
-    pub(crate) fn events_since(&self, seq: u64) -> Vec<EventView> {
-        self.trace.major_since(seq, EVENTS_MAX).iter().map(EventView::from).collect()
+    pub(crate) fn events_since(&self, seq: u64) -> Vec<MarkedEvent> {
+        self.trace.major_since(seq, EVENTS_MAX).iter().map(MarkedEvent::from).collect()
     }
 
     /// The outages so far, and the inferred interruptions that these do not cover.

@@ -34,6 +34,7 @@ use shardscope_core::raft::types::NodeDisk;
 use shardscope_core::replica::ReplicaStatus;
 use shardscope_core::runtime::{Owner, Runtime};
 use shardscope_core::trace::Trace;
+use shardscope_core::traffic::{MessageKind, Traffic};
 use shardscope_core::wire::SimulatedWire;
 
 /// The simulated cluster.
@@ -330,6 +331,19 @@ impl Cluster {
     /// Whether a node runs.
     pub(crate) fn is_up(&self, node: NodeId) -> bool {
         self.node(node).is_ok_and(|n| n.status() == NodeStatus::Up)
+    }
+
+    /// The replica of a shard on a node that runs.
+    pub(crate) fn running_replica(&self, node: NodeId, shard: ShardId) -> Option<ReplicaStatus> {
+        self.running_node(node).ok()?.replica_status(shard)
+    }
+
+    /// Whether a node can receive, store and apply the entries of a shard that another one sends.
+    pub(crate) fn can_replicate(&self, shard: ShardId, from: NodeId, to: NodeId) -> bool {
+        let entries = Traffic::between(from, to).of_shard(shard).of_kind(MessageKind::Append);
+        self.wire.passes(&entries)
+            && self.node(to).is_ok_and(|node| self.can_flush(node))
+            && self.running_replica(to, shard).is_some_and(|replica| !replica.is_apply_held)
     }
 
     /// The leader of a shard. If several nodes believe that they lead, the one with the highest

@@ -7,7 +7,7 @@ use litemap::LiteMap;
 
 use super::figures::PhaseLatencies;
 use super::ranges::RangeHistory;
-use super::recent_load::RecentLoad;
+use super::recent_load::{RecentLoad, ServedOperation};
 use crate::view::{AvailabilityChange, Interruption, Outage, OutcomeView, PhaseCostView};
 use shardscope_core::event::{Event, EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
@@ -19,7 +19,7 @@ use shardscope_engine::history::{OutageHistory, VoteCounts};
 
 /// The history of a cluster, from its events.
 pub struct ClusterHistory {
-    pub(super) load: RecentLoad,
+    pub(crate) load: RecentLoad,
     pub(super) ranges: RangeHistory,
     figures: PhaseLatencies,
     pub(crate) outages: OutageHistory,
@@ -58,7 +58,8 @@ impl ClusterHistory {
     pub fn note(&mut self, event: &Event) {
         self.ranges.note(event);
         self.outages.note(event);
-        if let Some(served) = self.figures.note(event, self.outages.clients.last_latency_ns) {
+        self.figures.note(event, &self.load);
+        if let Some(served) = ServedOperation::of(event, self.outages.clients.last_latency_ns) {
             self.load.add(served);
         }
         self.votes.note(event);
@@ -128,7 +129,7 @@ impl ClusterHistory {
     /// Adds the throughput and latency up to now to the cost of a phase.
     #[must_use]
     pub fn cost(&self, cost: PhaseCostView, now: Time) -> PhaseCostView {
-        let figures = self.figures.of_phase(cost.phase, now);
+        let figures = self.figures.of_phase(cost.phase, &self.load, now);
         PhaseCostView {
             operations: figures.operations,
             operations_per_second: figures.operations_per_second,
@@ -187,6 +188,18 @@ impl ClusterHistory {
         let outages = self.interruptions(now).into_iter().filter(Interruption::is_measured);
         let longest_ns = outages.filter(is_recent).map(|one| one.lasted_ns(now.as_nanos())).max();
         longest_ns.unwrap_or_else(|| self.outages.availability.longest_recent_gap(now))
+    }
+
+    /// The node that takes the writes of a shard now.
+    pub(crate) fn working_leader(&self, shard: ShardId) -> Option<NodeId> {
+        let mut segments = self.outages.availability.segments_by_shard();
+        segments.find(|(id, segment)| *id == shard && segment.writable)?.1.leader
+    }
+
+    /// The shards without a working leader, and since when.
+    pub(crate) fn leaderless_shards(&self) -> Vec<(ShardId, Time)> {
+        let segments = self.outages.availability.segments_by_shard();
+        segments.filter(|(_, it)| !it.writable).map(|(shard, it)| (shard, it.since)).collect()
     }
 
     /// A range of keys that has no working leader now.

@@ -1,13 +1,21 @@
 //! Load and latency of each shard, client and part of the key space in the last second.
+//!
+//! All latencies on the page are measured in one way: the median of the operations that were answered in the last
+//! second, with their retries. A mean would be dominated by the few clients that waited for the end of an outage.
 
 use std::collections::VecDeque;
+use std::time::Duration;
 
-use super::figures::{Latency, ServedOperation, WINDOW, push_recent};
+use shardscope_core::event::{Event, EventKind, OperationOutcome};
 use shardscope_core::id::ClientId;
-use shardscope_core::key::KeyRange;
+use shardscope_core::key::{Key, KeyRange};
 use shardscope_core::placement::hot::HOT_OPERATIONS_PER_SECOND;
 use shardscope_core::runtime::Time;
 
+/// Latency and throughput are measured over this time.
+const WINDOW: Duration = Duration::from_secs(1);
+/// Maximum number of operations in the window: more than the cluster can serve in that time.
+const OPERATIONS_MAX: usize = 1 << 16;
 /// Number of equal parts of the key space whose load the page shows.
 pub(crate) const BUCKETS: u64 = 50;
 
@@ -24,7 +32,13 @@ impl RecentLoad {
 
     /// Adds a successful operation.
     pub(crate) fn add(&mut self, operation: ServedOperation) {
-        push_recent(&mut self.operations, operation);
+        if self.operations.len() == OPERATIONS_MAX {
+            self.operations.pop_front();
+        }
+        self.operations.push_back(operation);
+        while self.operations.front().is_some_and(|first| operation.at.since(first.at) > WINDOW) {
+            self.operations.pop_front();
+        }
     }
 
     fn recent(&self, now: Time) -> impl Iterator<Item = &ServedOperation> {
@@ -72,5 +86,62 @@ impl RecentLoad {
             }
         }
         buckets
+    }
+}
+
+/// A successful operation.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ServedOperation {
+    at: Time,
+    client: ClientId,
+    key: Key,
+    took_ns: u64,
+}
+
+impl ServedOperation {
+    /// The operation that has succeeded with this event, after `took_ns`.
+    pub(super) fn of(event: &Event, took_ns: Option<u64>) -> Option<Self> {
+        let EventKind::Completed { client, key, outcome: OperationOutcome::Ok, .. } = event.kind
+        else {
+            return None;
+        };
+        Some(Self { at: event.time, client, key, took_ns: took_ns? })
+    }
+}
+
+/// The latency of some operations.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Latency {
+    pub(crate) median_ns: u64,
+    pub(crate) p99_ns: u64,
+}
+
+impl Latency {
+    /// Zero without operations.
+    pub(crate) fn of(took_ns: impl IntoIterator<Item = u64>) -> Self {
+        let mut took_ns: Vec<u64> = took_ns.into_iter().collect();
+        took_ns.sort_unstable();
+        // The smallest latency that at least this percentage of the operations does not exceed.
+        let percentile = |percent: usize| {
+            let at = (took_ns.len() * percent).div_ceil(100).saturating_sub(1);
+            took_ns.get(at).copied().unwrap_or(0)
+        };
+        Self { median_ns: percentile(50), p99_ns: percentile(99) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_percentile_is_a_value_that_was_seen() {
+        let of = |took: &[u64]| Latency::of(took.iter().copied());
+        assert_eq!(of(&[]), Latency { median_ns: 0, p99_ns: 0 });
+        assert_eq!(of(&[7]), Latency { median_ns: 7, p99_ns: 7 });
+        let hundred: Vec<u64> = (1..=100).rev().collect();
+        assert_eq!(of(&hundred), Latency { median_ns: 50, p99_ns: 99 });
+        let more: Vec<u64> = (1..=101).collect();
+        assert_eq!(of(&more).p99_ns, 100);
     }
 }

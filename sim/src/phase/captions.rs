@@ -20,7 +20,8 @@ pub(crate) struct Caption {
     /// The phase, from 1 to 4; 0 in a built-in scenario.
     pub(crate) phase: u8,
     /// The main sentence. `**…**` marks important words, and `{node}` stands for the node of its event, or the target
-    /// of a transfer.
+    /// of a transfer. The narrator tells the same step of other shards: `{shard}` is the one that is created, moved or
+    /// absorbed, and `{left}` the one that absorbs it.
     pub(crate) say: &'static str,
     /// More details.
     pub(crate) more: &'static str,
@@ -58,11 +59,12 @@ impl Caption {
 
     /// The caption for the page. `shown` is the time of its event.
     pub(crate) fn view(&self, shown: Option<Time>) -> CaptionView {
+        let named = |text: &str| text.replace("{left}", "shard_a").replace("{shard}", "shard_b");
         CaptionView {
             id: self.id.into(),
             phase: self.phase,
-            say: self.say.into(),
-            more: self.more.into(),
+            say: named(self.say),
+            more: named(self.more),
             call: self.call.into(),
             tikv: self.tikv.into(),
             told_ns: shown.map(Time::as_nanos),
@@ -192,7 +194,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
         phase: 2,
         say: "The split is **one entry** (✂) in the log, like any write.",
         more: "The entry holds no data. It only says that the keys from {split} on belong to a new shard, \
-               shard_b. The leader sends it to the followers.",
+               {shard}. The leader sends it to the followers.",
         call: "raft.client_write(Proposal::Split)",
         tikv: "AdminCmd BatchSplit",
         is_shown_by: |e| matches!(e, EventKind::SplitProposed { .. }),
@@ -203,7 +205,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
         phase: 2,
         say: "A majority has the entry. **{node}** applies it and **splits** its replica.",
         more: "The entry is committed. A replica that applies it keeps the keys below {split}, and \
-               creates a replica of shard_b with the rest. The others follow when they learn of the commit.",
+               creates a replica of {shard} with the rest. The others follow when they learn of the commit.",
         call: "RaftStateMachine::apply(entries)",
         tikv: "exec_batch_split",
         is_shown_by: creates_child,
@@ -224,7 +226,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
     Caption {
         id: "child-leads",
         phase: 2,
-        say: "**shard_b** is a new Raft group and has elected its own leader.",
+        say: "**{shard}** is a new Raft group and has elected its own leader.",
         more: "The node that led before the split starts an election at once. Even a replica that still awaits the split can vote. Writes resume when the new leader has committed its first entry.",
         call: "Raft::new(…), then raft.trigger().elect(false)",
         tikv: "RAFT_INIT_LOG_TERM, maybe_campaign",
@@ -237,7 +239,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
         id: "stale-route",
         phase: 2,
         say: "An **old route** is refused. The client updates it and retries.",
-        more: "A route is a client's cached key range of a shard, with its version (v1). A split raises the version, and a request with the old one has no effect. The refusal, EpochNotMatch, carries the new key range, so nothing is lost and \
+        more: "A route is a client's cached key range of a shard, with its version. A split raises the version, and a request with the old one has no effect. The refusal, EpochNotMatch, carries the new key range, so nothing is lost and \
                nothing is applied twice.",
         tikv: "EpochNotMatch",
         is_shown_by: |e| matches!(e, EventKind::RouteRepaired { from: 1, to: 2, .. }),
@@ -258,7 +260,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
     Caption {
         id: "room",
         phase: 3,
-        say: "**{node}** creates an empty replica of shard_b, to join as a **learner**.",
+        say: "**{node}** creates an empty replica of {shard}, to join as a **learner**.",
         more: "A learner receives the log but does not vote. A node creates the replica when the first \
                message for it arrives, and serves nothing from it until it has data.",
         call: "Raft::new(…) on an empty log",
@@ -341,7 +343,7 @@ pub(crate) const CAPTIONS: &[Caption] = &[
     Caption {
         id: "transfer",
         phase: 4,
-        say: "The leader **hands** shard_b to {node} without waiting for a timeout.",
+        say: "The leader **hands** {shard} to {node} without waiting for a timeout.",
         more: "The leader tells its successor to start an election at once. Otherwise, writes would stop \
                until an election timeout expired.",
         call: "raft.trigger().transfer_leader(to)",

@@ -5,6 +5,7 @@ mod phases;
 
 pub use builtin_scenarios::{SCENARIOS, Scenario};
 
+pub(crate) use builtin_scenarios::{Benefit, Figure, merge_caption};
 pub(crate) use phases::Phases;
 
 #[cfg(test)]

@@ -100,6 +100,10 @@ impl Phases {
         self.running.is_some()
     }
 
+    pub(crate) fn running_since(&self) -> Option<Time> {
+        self.running.as_ref().map(|running| running.since)
+    }
+
     pub(crate) fn view(&self, cluster: &Cluster, observer: &Observer) -> Narration {
         let now = cluster.runtime.now();
         let phase = PhaseView {

@@ -74,8 +74,8 @@ impl SimulatedCluster for Simulation {
     }
 
     fn fire(&mut self, limit: Time) -> Option<Time> {
-        let Self { cluster, observer, phases, log } = self;
-        log.fire(limit, || observe(cluster, observer, phases))
+        let Self { cluster, observer, phases, narrator, log } = self;
+        log.fire(limit, || observe(cluster, observer, phases, narrator))
     }
 
     fn log(&self) -> &RunLog {
@@ -143,5 +143,10 @@ impl SimulatedCluster for Simulation {
     fn end_script(&mut self) {
         let now = self.time();
         self.observer.history.end_script(now);
+        self.narrator.end_script(&self.cluster, &self.observer.history);
+    }
+
+    fn last_told_event(&self) -> u64 {
+        self.narrator.last_told_event()
     }
 }

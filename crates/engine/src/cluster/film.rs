@@ -17,7 +17,9 @@ use crate::event::Event;
 use crate::history::OutageHistory;
 use crate::moment::Moment;
 use crate::runtime::{Time, nanos};
-use crate::view::{Activity, EventView, Interruption, OperationsView, View};
+use crate::view::{
+    Activity, EventView, Interruption, MarkedEvent, Milestone, OperationsView, View,
+};
 
 /// The initial interval between frames. It doubles after every `FRAMES` frames. Each major event also gets a frame.
 /// Messages carry their own times, so the page interpolates them between frames.
@@ -98,7 +100,7 @@ struct List {
 struct New {
     values: Vec<String>,
     frames: Vec<String>,
-    marks: Vec<EventView>,
+    marks: Vec<MarkedEvent>,
     /// The causes of each major event.
     causes: Vec<(u64, Value)>,
     /// Positions of new and changed messages.
@@ -130,7 +132,7 @@ impl Film {
         run.log().trace().for_each_since(self.seen, |event| {
             self.new.messages.extend(self.messages.note(event));
             if event.kind.is_major() {
-                majors.push(run.describe(event));
+                majors.push((run.describe(event), Milestone::of(event)));
             }
             self.seen = event.seq;
         });
@@ -140,9 +142,9 @@ impl Film {
         if is_due || self.frames == 0 || !majors.is_empty() {
             self.add_frame(run);
         }
-        for event in majors {
+        for (event, milestone) in majors {
             self.new.causes.push((event.seq, json!(run.log().causes_of(event.seq))));
-            self.new.marks.push(event);
+            self.new.marks.push(MarkedEvent { event, milestone });
         }
     }
 

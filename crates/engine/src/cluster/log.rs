@@ -9,7 +9,7 @@ use crate::event::Event;
 use crate::moment::Moment;
 use crate::runtime::{Owner, Runtime, Time};
 use crate::trace::{Digest, Trace};
-use crate::view::EventView;
+use crate::view::{EventView, MarkedEvent};
 
 /// Maximum number of events that one call returns.
 pub const EVENTS_MAX: usize = 1_000;
@@ -201,6 +201,13 @@ impl RunLog {
     #[must_use]
     pub fn major_events_since(&self, seq: u64) -> Vec<Event> {
         self.trace.major_since(seq, EVENTS_MAX)
+    }
+
+    /// The events of [`major_events_since`](Self::major_events_since) with their milestones.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn marked_events_since(&self, seq: u64) -> Vec<MarkedEvent> {
+        self.major_events_since(seq).iter().map(MarkedEvent::from).collect()
     }
 
     /// The events of [`major_events_since`](Self::major_events_since) as the page lists them.

@@ -182,6 +182,12 @@ pub trait SimulatedCluster: Sized {
     /// Notifies the cluster that a script has just ended.
     fn end_script(&mut self) {}
 
+    /// The number of the newest event at which the page has a new sentence; 0 if only major events have one.
+    #[doc(hidden)]
+    fn last_told_event(&self) -> u64 {
+        0
+    }
+
     /// Describes the client operation that completed with this event.
     #[must_use]
     fn describe_completion(_event: &EventKind) -> Option<String> {

@@ -569,6 +569,12 @@ impl Availability {
         inside.min_by_key(|s| (s.writable, std::cmp::Reverse(s.since)))
     }
 
+    /// The shard that last accepted the writes of each segment, with that segment.
+    #[doc(hidden)]
+    pub fn segments_by_shard(&self) -> impl Iterator<Item = (ShardId, &Segment)> {
+        self.segments.iter().filter_map(|segment| Some((segment.shard?, segment)))
+    }
+
     /// A range of keys that cannot be written now.
     #[must_use]
     pub fn unwritable(&self) -> Option<KeyRange> {

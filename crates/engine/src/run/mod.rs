@@ -74,7 +74,7 @@ pub struct StopConditions {
     pub at_phase_end: bool,
     /// A violation, and the end of the script.
     pub at_findings: bool,
-    /// Every major event.
+    /// Every major event, and every other one that the page tells in a sentence.
     pub at_events: bool,
 }
 
@@ -170,6 +170,14 @@ impl<C: SimulatedCluster> Run<C> {
     #[must_use]
     pub fn is_running_script(&self) -> bool {
         self.script.is_some()
+    }
+
+    /// Whether a script cannot continue before the running phase is complete.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn script_awaits_phase(&self) -> bool {
+        self.simulation.is_in_phase()
+            && self.script.as_ref().is_some_and(ScriptRunner::awaits_phase)
     }
 
     /// The commands so far, from index `from` on.
@@ -293,7 +301,8 @@ impl<C: SimulatedCluster> Run<C> {
             if stops.at_phase_end && self.simulation.phase() > phase {
                 return Ok(StopReason::PhaseEnd);
             }
-            if stops.at_events && self.simulation.log().has_major_event_since(seen) {
+            let is_told = self.simulation.last_told_event() > seen;
+            if stops.at_events && (is_told || self.simulation.log().has_major_event_since(seen)) {
                 return Ok(StopReason::Event);
             }
             seen = self.simulation.log().moment().event;

@@ -9,7 +9,9 @@ use super::{Run, StartedScript};
 use crate::cluster::{Checkpoint, Recording, SimulatedCluster, TimedCommand};
 use crate::error::CommandError;
 use crate::moment::{Moment, RunOutcome, SeekTarget};
-use crate::view::{AvailabilityChange, EventView, Interruption, OutcomeView};
+use crate::view::{
+    AvailabilityChange, EventView, Interruption, MarkedEvent, Milestone, OutcomeView,
+};
 
 /// Maximum number of branches of a run, to keep their list readable.
 pub const BRANCHES_MAX: usize = 64;
@@ -92,6 +94,9 @@ pub struct BranchTree {
     /// The interruptions of each branch, as of the last time that the run left its head.
     #[serde(default)]
     interruptions: Vec<(u32, Vec<Interruption>)>,
+    /// The milestones among the marks of all branches, each with its branch and the number of its event.
+    #[serde(default)]
+    milestones: Vec<(u32, u64, Milestone)>,
 }
 
 impl BranchTree {
@@ -119,6 +124,7 @@ impl BranchTree {
             keyframes: Vec::new(),
             next_id: 1,
             interruptions: Vec::new(),
+            milestones: Vec::new(),
         }
     }
 
@@ -206,13 +212,17 @@ impl BranchTree {
             return;
         }
         let simulation = run.simulation();
-        let mut marks = simulation.log().event_views_since(0);
+        let mut marks = simulation.log().marked_events_since(0);
         marks.drain(..marks.len().saturating_sub(MARKS_MAX));
         let (outcome, changes) =
             (simulation.outcome(), simulation.history().availability.changes_since(0));
         let Recording { checkpoints, end, .. } = simulation.recording();
         let is_other = |id| id != self.current && self.branches.iter().any(|other| other.id == id);
         self.interruptions.retain(|(id, _)| is_other(*id));
+        self.milestones.retain(|(id, ..)| is_other(*id));
+        let milestone = |mark: &MarkedEvent| Some((self.current, mark.event.seq, mark.milestone?));
+        self.milestones.extend(marks.iter().filter_map(milestone));
+        let marks = marks.into_iter().map(|mark| mark.event).collect();
         // Only the times are stored as text.
         let times = |one| Interruption { explanation: None, is_abandoned: false, ..one };
         let interruptions = simulation.interruptions().into_iter().map(times).collect();
@@ -221,6 +231,15 @@ impl BranchTree {
         (current.marks, current.changes, current.outcome) = (marks, changes, outcome);
         current.result = simulation.outcome_view();
         (current.checkpoints, current.end) = (checkpoints, end);
+    }
+
+    /// The marks of the current branch, as they were last recorded.
+    pub(crate) fn marked_events(&self) -> Vec<MarkedEvent> {
+        let marked = |event: &EventView| {
+            let found = self.milestones.iter().find(|it| (it.0, it.1) == (self.current, event.seq));
+            MarkedEvent { event: event.clone(), milestone: found.map(|it| it.2) }
+        };
+        self.current().marks.iter().map(marked).collect()
     }
 
     /// Forks a branch at the run's moment and makes it the current one.

@@ -132,7 +132,7 @@ pub struct EventMatcher {
 
 impl ScriptStep {
     /// Whether the step is only a title or a caption.
-    fn is_narration(&self) -> bool {
+    pub(crate) fn is_narration(&self) -> bool {
         self.command.as_ref().is_some_and(Command::is_narration)
     }
 }

@@ -83,12 +83,17 @@ impl ScriptRunner {
         }
     }
 
-    pub(crate) fn next_step(&mut self, simulation: &impl SimulatedCluster) -> NextStep {
-        let next = self.steps.front();
-        let at_ns = next.and_then(|step| step.at_ns);
+    /// Whether the next step follows the end of a phase that the script has started.
+    pub(crate) fn awaits_phase(&self) -> bool {
         // A caption may belong to an event of the phase itself.
-        let is_about_phase = next.is_some_and(|step| step.when.is_some() && step.is_narration());
-        if self.is_in_phase && at_ns.is_none() && !is_about_phase {
+        let is_independent =
+            |step: &ScriptStep| step.at_ns.is_some() || step.when.is_some() && step.is_narration();
+        self.is_in_phase && !self.steps.front().is_some_and(is_independent)
+    }
+
+    pub(crate) fn next_step(&mut self, simulation: &impl SimulatedCluster) -> NextStep {
+        let at_ns = self.steps.front().and_then(|step| step.at_ns);
+        if self.awaits_phase() {
             if simulation.is_in_phase() {
                 return NextStep::WaitForEvent;
             }

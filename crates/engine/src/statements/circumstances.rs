@@ -83,6 +83,8 @@ pub(super) struct Circumstances {
     pub(super) began_in_merge: bool,
     /// When the first of them began.
     pub(super) recent_since_ns: u64,
+    /// An inferred interruption that lasted longer than all of them.
+    pub(super) longer_inferred: Option<Interruption>,
 }
 
 impl Circumstances {
@@ -126,6 +128,7 @@ impl Circumstances {
             is_asked: node.is_some() && view.clients.iter().any(|client| client.asks == node),
             began_in_merge: !recent.is_empty() && recent.iter().all(Interruption::began_in_merge),
             recent_since_ns: recent.iter().map(|one| one.from_ns).min().unwrap_or(0),
+            longer_inferred: present.longer_inferred(),
             is_measured: recent.iter().any(Interruption::is_measured),
             is_one_range: recent
                 .windows(2)

@@ -187,9 +187,24 @@ impl Present<'_> {
         self.interruptions.iter().filter(move |one| one.is_failure() || is_ordered(one))
     }
 
-    /// The interruptions since the fault that preceded the most recently ended one. If some were measured, only those
-    /// count.
+    /// The interruptions that the headline summarizes. If some were measured, only those count.
     pub(super) fn recent(&self) -> Vec<Interruption> {
+        let mut recent = self.since_last_fault();
+        let is_measured = recent.iter().any(Interruption::is_measured);
+        recent.retain(|one| one.is_measured() == is_measured);
+        recent
+    }
+
+    /// The longest interruption, if [`recent`](Self::recent) leaves it out. The page has shown its keys as unavailable
+    /// for all that time.
+    pub(super) fn longer_inferred(&self) -> Option<Interruption> {
+        let all = self.since_last_fault();
+        let longest = Interruption::longest(&all, 0)?;
+        (longest.lasted_ns(0) > Interruption::worst(&all, 0)?.lasted_ns(0)).then_some(*longest)
+    }
+
+    /// The interruptions since the fault that preceded the most recently ended one.
+    fn since_last_fault(&self) -> Vec<Interruption> {
         let ended = self.failures().filter(|one| !one.is_open());
         let Some(last) = ended.clone().max_by_key(|one| one.to_ns) else { return Vec::new() };
         // A fault can come shortly after the last acknowledgement.
@@ -199,9 +214,7 @@ impl Present<'_> {
         let faults = self.view.incidents.iter().map(|incident| incident.at_ns);
         let since_ns = faults.filter(|ns| *ns <= latest_cause_ns(last)).max();
         let since_ns = since_ns.unwrap_or(last.from_ns).min(last.to_ns.unwrap_or(0));
-        let recent = ended.filter(|one| *one == last || one.to_ns > Some(since_ns));
-        let is_measured = recent.clone().any(Interruption::is_measured);
-        recent.filter(|one| one.is_measured() == is_measured).copied().collect()
+        ended.filter(|one| *one == last || one.to_ns > Some(since_ns)).copied().collect()
     }
 
     /// A summary of the recent interruptions, and when the last one ended.

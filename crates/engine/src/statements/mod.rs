@@ -14,7 +14,9 @@ pub(crate) use headline::joined;
 pub use headline::{Story, current_state, leaders, newest_caption, set_headline};
 pub use own_captions::add_own_captions;
 pub use wording::leaders_text;
-pub(crate) use wording::{BEGAN_IN_MERGE, keys_text, list, number};
+#[doc(hidden)]
+pub use wording::list;
+pub(crate) use wording::{BEGAN_IN_MERGE, keys_text, number};
 
 #[doc(hidden)]
 pub use crate::status::LEARNER_LAG_MAX as CAUGHT_UP_WITHIN;

@@ -5,7 +5,9 @@
 use super::circumstances::{Circumstances, Writes};
 use crate::id::ShardId;
 use crate::time_text::{clock, span};
-use crate::view::{DiskFault, Fault, Handover, MissingVoter, Obstacle, Statement, Trouble};
+use crate::view::{
+    DiskFault, Fault, Handover, Interruption, MissingVoter, Obstacle, Statement, Trouble,
+};
 
 /// More ranges than this are counted, not listed.
 const RANGES_MAX: usize = 2;
@@ -17,6 +19,7 @@ const LEASE: &str =
 pub(super) const UNCONFIRMED: &str = "It may be overloaded or newly elected, its links or disks may be too slow, or clients may not reach it.";
 pub(super) const FROZEN: &str = "Reads and writes wait until the merge is complete or cancelled, which needs a working leader of the left shard.";
 pub(crate) const BEGAN_IN_MERGE: &str = "That began during a merge. Until a merge is decided, even a healthy leader may have to refuse writes.";
+const ONLY_WAITING: &str = "The first figure counts only the time in which a write was waiting. The second counts all the time in which no leader could have taken one.";
 const NOTHING_LOST: &str = "No acknowledged write is lost: each one is on more than one disk.";
 
 /// Who leads, in a sentence.
@@ -76,7 +79,11 @@ pub(super) fn words(statement: &Statement, facts: &Circumstances) -> (String, St
                 None if facts.is_everything_kept => NOTHING_LOST.into(),
                 None => writes,
             };
-            (format!("{} **{}**{then}.", past(keys, *times, facts), span(*longest_ns)), more)
+            let say = format!("{} **{}**{then}.", past(keys, *times, facts), span(*longest_ns));
+            match facts.longer_inferred {
+                Some(longer) => (format!("{say} {}", unavailable(&longer, facts)), ONLY_WAITING.into()),
+                None => (say, more),
+            }
         }
         Statement::Harmless { fault } => harmless(fault, facts),
         Statement::Over { fault, is_behind } => (over(fault, *is_behind), writes),
@@ -125,12 +132,23 @@ fn past(keys: &[(u64, u64)], times: u32, facts: &Circumstances) -> String {
         }
         (true, true) => format!("{keys} could not be written {length}"),
         (true, false) => format!("**No client** could write {length}"),
+        // The shard may have had a leader throughout.
+        (false, _) if facts.began_in_merge => format!("{keys} were held up by a merge {length}"),
         (false, has_keys) => {
             let who = if has_keys { &keys } else { "The group" };
             let often = if times > 1 { "repeatedly " } else { "" };
             format!("{who} {often}had no working leader {length}")
         }
     }
+}
+
+/// The sentence about an inferred interruption that lasted longer than the outages.
+fn unavailable(one: &Interruption, facts: &Circumstances) -> String {
+    let who = match facts.has_keys {
+        true => format!("{} were", keys_text(&[(one.first, one.last)])),
+        false => "The group was".into(),
+    };
+    format!("{who} unavailable for **{}** in all.", span(one.lasted_ns(0)))
 }
 
 /// What clients observe of their writes.
@@ -445,7 +463,8 @@ pub(super) fn node_names(nodes: &[u16]) -> Vec<String> {
 }
 
 /// Lists names as in a sentence: `n1, n2 or n3`.
-pub(crate) fn list(names: &[String], conjunction: &str) -> String {
+#[must_use]
+pub fn list(names: &[String], conjunction: &str) -> String {
     match names.split_last() {
         Some((last, others)) if !others.is_empty() => {
             format!("{} {conjunction} {last}", others.join(", "))

@@ -12,6 +12,7 @@ mod deprecated;
 mod group;
 mod incident;
 mod interruption;
+mod mark;
 mod node;
 mod outage;
 mod panels;
@@ -23,6 +24,8 @@ pub use deprecated::*;
 pub use group::*;
 pub use incident::{DiskFault, Fault, IncidentView};
 pub use interruption::{Interruption, InterruptionKind, OUTAGE_MIN_NS, Slowdown};
+#[doc(hidden)]
+pub use mark::{MarkedEvent, Milestone};
 pub use node::{NodeStatus, NodeView};
 pub(crate) use outage::HANDOVER_MAX_NS;
 pub use outage::{Handover, Outage, OutcomeView};
@@ -165,7 +168,7 @@ pub struct PhaseCostView {
     pub round_trip_ns: u64,
     /// Client operations that completed between its start and the start of the next phase, or now.
     pub operations: u64,
-    /// Client operations in the last second of that period.
+    /// Client operations in the second before the end of that period.
     pub operations_per_second: u64,
     /// Median latency of these operations, including retries.
     pub latency_ns: u64,

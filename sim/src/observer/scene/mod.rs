@@ -29,6 +29,10 @@ pub struct SceneDetails {
     pub unabsorbed: Vec<ReplicaView>,
     /// The groups of nodes between which all links are cut; empty without a partition.
     pub sides: Vec<PartitionSide>,
+    /// The nodes that are far from all others.
+    pub far_nodes: Vec<u16>,
+    /// The extra time that a message takes to or from there.
+    pub far_latency_ns: u64,
 }
 
 /// With more shards, a replica is too small to show single keys.
@@ -45,6 +49,8 @@ impl SceneDetails {
             snapshots: Vec::new(),
             unabsorbed: Vec::new(),
             sides: partition::sides(cluster, &shards),
+            far_nodes: cluster.options.far_nodes.iter().map(|node| node.0).collect(),
+            far_latency_ns: cluster.options.far_latency_ns,
         };
         if shards.len() <= SHARDS_WITH_KEYS_MAX {
             details.replicas = cells.of_replicas(cluster);

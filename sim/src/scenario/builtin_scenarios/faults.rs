@@ -20,6 +20,7 @@ pub(super) const LEADER_CRASH: Scenario = Scenario {
     property: "R1 election safety · R7 committed history",
     finds: None,
     speeds_up: false,
+    benefit: None,
     script: "# n1 leads shard_a. Crash it and see who takes over.\n\
              phase 1\n\
              after 60 ms crash n1\n\
@@ -74,6 +75,7 @@ pub(super) const SPLIT_UNDER_LOAD: Scenario = Scenario {
     property: "S4 a split conserves · S16 linearizable histories",
     finds: None,
     speeds_up: false,
+    benefit: None,
     script: "# twelve busy clients and a split\n\
              phase 1\n\
              after 50 ms split shard_a 101\n\
@@ -127,6 +129,7 @@ pub(super) const STALE_ROUTE: Scenario = Scenario {
     property: "S7 a stale epoch has no effect",
     finds: None,
     speeds_up: false,
+    benefit: None,
     script: "# the clients are idle while the shard splits\n\
              phase 1\n\
              load off\n\
@@ -173,6 +176,7 @@ pub(super) const LAGGING_LEARNER: Scenario = Scenario {
     property: "S18 learners never lead · R8 applied in order",
     finds: None,
     speeds_up: false,
+    benefit: None,
     script: "# n4 joins and is cut off at once\n\
              phase 1\n\
              after 50 ms move shard_a n1 n2 n3 learners n4\n\
@@ -230,6 +234,7 @@ pub(super) const MINORITY: Scenario = Scenario {
     property: "R1 election safety · S16 linearizable histories",
     finds: None,
     speeds_up: false,
+    benefit: None,
     script: "# cut the leader off from the others\n\
              phase 1\n\
              after 60 ms isolate n1\n\
@@ -285,6 +290,7 @@ pub(super) const MOVE_BACK: Scenario = Scenario {
     property: "S9 replica ids grow · S11 destroyed stays destroyed",
     finds: None,
     speeds_up: false,
+    benefit: None,
     script: "phase 1\n\
              phase 2\n\
              phase 3\n\
@@ -348,6 +354,7 @@ pub(super) const CRASH_IN_SPLIT: Scenario = Scenario {
     property: "S1 ranges tile the key space · S4 a split conserves",
     finds: None,
     speeds_up: false,
+    benefit: None,
     script: "# crash the leader between proposal and commit\n\
              phase 1\n\
              after 50 ms split shard_a 101\n\

@@ -11,6 +11,7 @@ pub(super) const MERGE: Scenario = Scenario {
     property: "S25 every replica can absorb · S26 a merge has one outcome",
     finds: None,
     speeds_up: false,
+    benefit: None,
     script: "after 50 ms read 150\n\
              wait 50 ms\n\
              merge shard_a shard_b\n\
@@ -31,7 +32,7 @@ pub(super) const MERGE: Scenario = Scenario {
         caption(
             "merge-propose",
             [
-                "The leader of shard_b proposes one entry: **the freeze**.",
+                "The leader of {shard} proposes one entry: **the freeze**.",
                 "Placement has checked that every replica is up to date, and has stored the epochs of both shards.",
             ],
             ["raft.client_write(Proposal::Merge)", "PrepareMerge"],
@@ -40,7 +41,7 @@ pub(super) const MERGE: Scenario = Scenario {
         caption(
             "merge-freeze",
             [
-                "The entry is committed, and shard_b is **frozen**.",
+                "The entry is committed, and {shard} is **frozen**.",
                 "Each replica that applies the entry writes its data to the disk, and refuses reads and writes.",
             ],
             ["RaftStateMachine::apply", "PrepareMerge"],
@@ -66,7 +67,7 @@ pub(super) const MERGE: Scenario = Scenario {
         caption(
             "merge-decide",
             [
-                "The leader of shard_a proposes one entry that **absorbs** shard_b.",
+                "The leader of {left} proposes one entry that **absorbs** {shard}.",
                 "The entry has no data, only the ids and epochs of both shards. After a fence, it would have no effect.",
             ],
             ["raft.client_write(Proposal::Merge)", "CommitMerge"],
@@ -76,7 +77,7 @@ pub(super) const MERGE: Scenario = Scenario {
             "merge-absorb",
             [
                 "**One shard** again. Each replica absorbs the copy on its own node.",
-                "One batch writes the data and client sessions of both shards, and the tombstone of shard_b.",
+                "One batch writes the data and client sessions of both shards, and the tombstone of {shard}.",
             ],
             ["RaftStateMachine::apply", "CommitMerge"],
             |e| matches!(e, EventKind::MergeApplied { .. }),

@@ -10,10 +10,13 @@ mod merge;
 mod reads;
 mod use_cases;
 
+use std::time::Duration;
+
 use crate::options::Options;
 use crate::phase::Caption;
 use crate::view::ScenarioView;
 use shardscope_core::event::{EventKind, Role};
+use shardscope_core::id::ClientId;
 
 /// A built-in scenario.
 #[derive(Debug)]
@@ -36,6 +39,24 @@ pub struct Scenario {
     pub(crate) options: fn() -> Options,
     /// Its captions, in order.
     pub(crate) captions: &'static [Caption],
+    /// The figure that it improves, and with which it ends.
+    pub(crate) benefit: Option<Benefit>,
+}
+
+/// A figure to compare before and after the change of a scenario.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Benefit {
+    pub(crate) figure: Figure,
+    /// When it is first measured.
+    pub(crate) measured_at: Duration,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Figure {
+    /// Requests per second.
+    Throughput,
+    /// The median latency of a client, in nanoseconds.
+    Latency(ClientId),
 }
 
 impl Scenario {
@@ -75,6 +96,11 @@ const fn caption(
     is_shown_by: fn(&EventKind) -> bool,
 ) -> Caption {
     Caption { id, say, more, call, tikv, is_shown_by, ..Caption::BLANK }
+}
+
+/// The caption of the merge scenario with this id.
+pub(crate) fn merge_caption(id: &str) -> Option<&'static Caption> {
+    merge::MERGE.captions.iter().find(|caption| caption.id == id)
 }
 
 /// Whether a replica became the leader.

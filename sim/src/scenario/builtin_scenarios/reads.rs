@@ -13,6 +13,7 @@ pub(super) const READ_AFTER_RESTART: Scenario = Scenario {
     property: "S16 linearizable histories",
     finds: None,
     speeds_up: false,
+    benefit: None,
     script: "# n1 is down for less time than a lease lasts\n\
              after 500 ms write 42 1\n\
              when completed\n\
@@ -78,6 +79,7 @@ pub(super) const STALE_LEASE_READ: Scenario = Scenario {
     property: "S16 linearizable histories",
     finds: Some("S16"),
     speeds_up: false,
+    benefit: None,
     script: "# n1 keeps its lease, but for n2 and n3 it has ended\n\
              write 42 1\n\
              when completed isolate n1\n\

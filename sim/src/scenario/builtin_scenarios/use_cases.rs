@@ -1,10 +1,12 @@
 //! Scenarios that show the benefits of sharding in throughput and latency.
 //! `tests/native/use_cases.rs` measures them.
 
-use super::{Scenario, caption};
+use std::time::Duration;
+
+use super::{Benefit, Figure, Scenario, caption};
 use crate::options::Options;
-use shardscope_core::event::{EventKind, PlacementStep};
-use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::event::{EventKind, PlacementStep, Role};
+use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::key::Key;
 use shardscope_core::placement::hot::AutoSplit;
 
@@ -31,6 +33,10 @@ pub(super) const HORIZONTAL_SCALING: Scenario = Scenario {
     property: "S4 a split conserves · S1 ranges tile the key space",
     finds: None,
     speeds_up: true,
+    benefit: Some(Benefit {
+        figure: Figure::Throughput,
+        measured_at: Duration::from_millis(1_500),
+    }),
     script: "# eight busy clients, one shard, one node that serves them\n\
              load on\n\
              wait 1500 ms # measure before the change\n\
@@ -99,6 +105,10 @@ pub(super) const LOAD_BALANCING: Scenario = Scenario {
     property: "S17 one membership change at a time · S9 replica ids grow",
     finds: None,
     speeds_up: true,
+    benefit: Some(Benefit {
+        figure: Figure::Throughput,
+        measured_at: Duration::from_millis(1_500),
+    }),
     script: "# five shards on n1, n2 and n3; n4 and n5 are idle\n\
              load on\n\
              wait 1500 ms # measure before the change\n\
@@ -160,6 +170,10 @@ pub(super) const DATA_LOCALITY: Scenario = Scenario {
     property: "S16 linearizable histories · S11 destroyed stays destroyed",
     finds: None,
     speeds_up: true,
+    benefit: Some(Benefit {
+        figure: Figure::Latency(ClientId(3)),
+        measured_at: Duration::from_millis(3_000),
+    }),
     script: "# n4 and n5 are 40 ms away from n1, n2 and n3; clients 3 and 4 are next to n5\n\
              load on\n\
              wait 1 s\n\
@@ -203,10 +217,19 @@ pub(super) const DATA_LOCALITY: Scenario = Scenario {
             "transfer",
             [
                 "**n5 takes over**, next to the remote clients.",
-                "From now on their writes only travel between nodes that are close to each other.",
+                "Once the old replicas are removed, their writes only travel between nodes that are close to each other.",
             ],
             ["raft.trigger().transfer_leader(to)", "TransferLeader"],
             |e| matches!(e, EventKind::TransferStarted { to: NodeId(5), .. }),
+        ),
+        caption(
+            "far-vote",
+            [
+                "The votes must cross the distance, so **writes stop** for a moment.",
+                "Until n1, n2 and n3 are removed, n5 needs one of them for its election and for each write. That takes several long round trips, and the timeline can show them as a short outage.",
+            ],
+            ["RaftNetworkV2::vote", "MsgRequestVote"],
+            |e| matches!(e, EventKind::RoleChanged { node: NodeId(5), role: Role::Candidate, .. }),
         ),
         caption(
             "near",
@@ -227,6 +250,10 @@ pub(super) const RESOURCE_ISOLATION: Scenario = Scenario {
     property: "S10 destroyed is silent · S2 no overlap on a node",
     finds: None,
     speeds_up: true,
+    benefit: Some(Benefit {
+        figure: Figure::Latency(ClientId(1)),
+        measured_at: Duration::from_millis(2_000),
+    }),
     script: "# client 1 uses keys 1 to 100, six busy clients use the others\n\
              split shard_a 101\n\
              when placement_reached\n\
@@ -281,6 +308,7 @@ pub(super) const THOUSAND_ASLEEP: Scenario = Scenario {
     property: "T1 answered in time",
     finds: None,
     speeds_up: true,
+    benefit: None,
     script: "# a thousand shards, of which clients use one\n\
              load on\n\
              wait 1500 ms\n\

@@ -1,0 +1,215 @@
+//! Chooses the split, move or merge that the narrator follows, and notices the setbacks of all of them.
+//!
+//! A command replaces the followed change. A change that placement starts is followed only if nothing else is told.
+
+use std::time::Duration;
+
+use super::merge::Merge;
+use super::relocation::Relocation;
+use super::split::{Split, SplitEntry};
+use super::step::{MoveStep, Setback, Step};
+use crate::cluster::Cluster;
+use crate::command::Command;
+use crate::observer::ClusterHistory;
+use shardscope_core::event::{EventKind, PlacementStep};
+use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::placement::Layout;
+use shardscope_core::runtime::Time;
+
+/// A change counts as stuck if nothing was told for this long. An election takes less time between its steps.
+const STUCK_AFTER: Duration = Duration::from_secs(3);
+
+#[derive(Default)]
+pub(super) struct Changes {
+    followed: Option<Followed>,
+    is_in_phase: bool,
+    /// Placement retries, but the same setback is told only once in a row.
+    last_setback: Option<(ShardId, Setback)>,
+    /// The newest split entry that a leader has proposed.
+    pub(super) split_entry: Option<SplitEntry>,
+}
+
+struct Followed {
+    shard: ShardId,
+    change: Change,
+    is_stuck: bool,
+}
+
+enum Change {
+    Split(Split),
+    Move(Relocation),
+    Transfer { to: NodeId },
+    Merge(Merge),
+}
+
+impl Changes {
+    pub(super) fn is_under_way(&self) -> bool {
+        self.followed.as_ref().is_some_and(|followed| !followed.is_stuck)
+    }
+
+    pub(super) fn note_command(&mut self, command: &Command, cluster: &Cluster) -> Option<Step> {
+        let (shard, change, step) = match *command {
+            Command::Split { shard, key } => {
+                (shard, Change::Split(Split::default()), Some(Step::SplitRequested(shard, key)))
+            }
+            Command::Move { shard, ref voters, ref learners } => {
+                let layout = Layout { voters: voters.clone(), learners: learners.clone() };
+                let step = Step::Move(shard, MoveStep::Requested(layout));
+                (shard, Change::Move(Relocation::new(shard, cluster)?), Some(step))
+            }
+            Command::TransferLeader { shard, node } => {
+                let step = Step::Move(shard, MoveStep::TransferRequested(node));
+                (shard, Change::Transfer { to: node }, Some(step))
+            }
+            Command::Merge { shard, .. } => (shard, Change::Merge(Merge::default()), None),
+            _ => return None,
+        };
+        self.last_setback = None;
+        self.follow(shard, change);
+        step
+    }
+
+    pub(super) fn note(&mut self, event: &EventKind, cluster: &Cluster) -> Option<Step> {
+        let setback = self.setback_of(event, cluster);
+        let opening = self.follow_placement(event, cluster);
+        let step = self.followed.as_mut().and_then(|followed| followed.note(event, cluster));
+        let Some(setback) = setback.and_then(|it| Some((event.shard()?, it))) else {
+            return opening.or(step);
+        };
+        self.followed.take_if(|followed| followed.is_ended_by(setback.0, &setback.1));
+        let last = self.last_setback.replace(setback.clone());
+        (last != self.last_setback).then_some(Step::Setback(setback.0, setback.1))
+    }
+
+    /// Ends the followed change if it is complete, or says that it is stuck.
+    pub(super) fn update(
+        &mut self,
+        cluster: &Cluster,
+        history: &ClusterHistory,
+        last_told: Time,
+    ) -> Option<Step> {
+        let (followed, now) = (self.followed.as_mut()?, cluster.runtime.now());
+        let shard = followed.shard;
+        // Only the last step of an instant is a headline.
+        if now == last_told {
+            return None;
+        }
+        if let Some(ending) = followed.ending(cluster, history) {
+            self.followed = None;
+            return Some(ending);
+        }
+        if followed.is_stuck || now < last_told + STUCK_AFTER {
+            return None;
+        }
+        followed.is_stuck = true;
+        if let Change::Transfer { to } = followed.change {
+            self.followed = None;
+            return Some(Step::Setback(shard, Setback::TransferFailed(to)));
+        }
+        if cluster.placement.is_reconciled(shard) {
+            self.followed = None;
+            return None;
+        }
+        Some(Step::Setback(shard, Setback::Stuck(cluster.placement.note())))
+    }
+
+    fn follow(&mut self, shard: ShardId, change: Change) {
+        self.followed = Some(Followed { shard, change, is_stuck: false });
+    }
+
+    /// Begins to follow a change that placement has started by itself. A phase has its own captions for that.
+    fn follow_placement(&mut self, event: &EventKind, cluster: &Cluster) -> Option<Step> {
+        match *event {
+            EventKind::PhaseStarted { .. } => (self.is_in_phase, self.followed) = (true, None),
+            EventKind::PhaseCompleted { .. } => (self.is_in_phase, self.followed) = (false, None),
+            _ if self.is_in_phase || self.is_under_way() => {}
+            EventKind::SplitProposed { shard, .. } => {
+                self.follow(shard, Change::Split(Split::default()));
+            }
+            EventKind::MergeStarted { left, .. } => {
+                self.follow(left, Change::Merge(Merge::default()));
+            }
+            EventKind::BalanceMoves { shard, from, to, replica: is_replica } => {
+                let change = match is_replica {
+                    true => Change::Move(Relocation::new(shard, cluster)?),
+                    false => Change::Transfer { to },
+                };
+                self.follow(shard, change);
+                return Some(Step::Move(shard, MoveStep::Balancing { from, to, is_replica }));
+            }
+            _ => {}
+        }
+        None
+    }
+
+    fn setback_of(&mut self, event: &EventKind, cluster: &Cluster) -> Option<Setback> {
+        Some(match *event {
+            EventKind::SplitProposed { node, shard, child, .. } => {
+                let mut entries = SplitEntry::all_in_log(node, shard, child, cluster);
+                let first = std::mem::replace(&mut self.split_entry, entries.pop())?;
+                let is_lost = first.child == child.to_string()
+                    && first.proposer != node
+                    && self.split_entry.is_some()
+                    && entries.is_empty();
+                return is_lost
+                    .then_some(Setback::SplitLost { first: first.proposer, again: node });
+            }
+            EventKind::PlacementStep { shard, step: PlacementStep::AddLearner { node, .. } }
+                if !self.is_under_way() =>
+            {
+                let relocation = Relocation::new(shard, cluster)?;
+                let lost = relocation.replaced_node(cluster)?;
+                self.follow(shard, Change::Move(relocation));
+                Setback::Replacing { lost, spare: node }
+            }
+            EventKind::PlacementStep { step: PlacementStep::RollBack { node, .. }, .. } => {
+                Setback::LearnerGivenUp(node)
+            }
+            EventKind::MergeCancelled { ref why, .. } => Setback::MergeCancelled(why.clone()),
+            EventKind::StepRefused { ref step, why, .. } => Setback::Refused(step.clone(), why),
+            EventKind::TransferDropped { to, .. } => Setback::TransferFailed(to),
+            _ => return None,
+        })
+    }
+}
+
+impl Followed {
+    fn note(&mut self, event: &EventKind, cluster: &Cluster) -> Option<Step> {
+        let shard = self.shard;
+        let step = match (&mut self.change, event) {
+            (Change::Split(split), _) => split.note(shard, event)?,
+            (Change::Merge(merge), _) => merge.note(shard, event)?,
+            _ if event.shard() != Some(shard) => return None,
+            (_, EventKind::TransferStarted { to, .. }) => {
+                Step::Move(shard, MoveStep::Transferring(*to))
+            }
+            (Change::Move(relocation), _) => Step::Move(shard, relocation.note(event, cluster)?),
+            (Change::Transfer { .. }, _) => return None,
+        };
+        self.is_stuck = false;
+        Some(step)
+    }
+
+    fn is_ended_by(&self, shard: ShardId, setback: &Setback) -> bool {
+        match (&self.change, setback) {
+            (Change::Merge(merge), Setback::MergeCancelled(_)) => merge.left() == Some(shard),
+            (Change::Transfer { .. }, Setback::Refused(..) | Setback::TransferFailed(_)) => {
+                shard == self.shard
+            }
+            _ => false,
+        }
+    }
+
+    /// The last step, once the change is complete.
+    fn ending(&self, cluster: &Cluster, history: &ClusterHistory) -> Option<Step> {
+        let shard = self.shard;
+        match &self.change {
+            Change::Transfer { to } => (history.working_leader(shard) == Some(*to))
+                .then_some(Step::Move(shard, MoveStep::Leads(*to))),
+            _ if !cluster.placement.is_reconciled(shard) => None,
+            Change::Split(split) => split.ending(cluster, history),
+            Change::Move(it) => Some(Step::Move(shard, it.ending(cluster, history)?)),
+            Change::Merge(merge) => merge.ending(cluster),
+        }
+    }
+}

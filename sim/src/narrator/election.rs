@@ -1,0 +1,137 @@
+//! Follows an election, from the followers' timeouts to the winner.
+
+use std::time::Duration;
+
+use super::step::{ElectionStep, Step};
+use crate::cluster::Cluster;
+use crate::observer::ClusterHistory;
+use shardscope_core::event::{EventKind, Role};
+use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::runtime::Time;
+use shardscope_core::traffic::{Endpoint, MessageKind, Traffic};
+
+/// The interval at which followers are checked for missing heartbeats.
+const CHECK_INTERVAL: Duration = Duration::from_millis(100);
+/// Maximum number of unavailable shards that one check looks at. A crash can affect hundreds.
+const CHECKED_SHARDS_MAX: usize = 4;
+/// An election that keeps failing is told only up to this many steps, and then its end.
+const STEPS_MAX: usize = 12;
+/// An ordered election takes a few round trips. After this time, it has failed.
+const ORDERED_MAX: Duration = Duration::from_millis(500);
+
+#[derive(Default)]
+pub(super) struct Elections {
+    followed: Option<Election>,
+    next_check: Time,
+    /// When the last election began to be followed. The other shards that lacked a leader then are not told.
+    last_began: Time,
+}
+
+struct Election {
+    shard: ShardId,
+    /// Whether a command started it, and it has not failed yet.
+    is_ordered: bool,
+    told: Vec<ElectionStep>,
+}
+
+impl Elections {
+    pub(super) fn is_under_way(&self) -> bool {
+        self.followed.is_some()
+    }
+
+    pub(super) fn is_ordered(&self) -> bool {
+        self.followed.as_ref().is_some_and(|election| election.is_ordered)
+    }
+
+    pub(super) fn note(&mut self, event: &EventKind, cluster: &Cluster) -> Option<Step> {
+        if let EventKind::ElectionForced { shard, .. } = *event {
+            self.follow(shard, true, cluster.runtime.now());
+        }
+        let election = self.followed.as_mut().filter(|it| event.shard() == Some(it.shard))?;
+        let (shard, step) = (election.shard, step_of(event, election.shard, cluster)?);
+        match step {
+            ElectionStep::Won(_) => self.followed = None,
+            _ if election.told.len() == STEPS_MAX || election.told.contains(&step) => return None,
+            _ => election.told.push(step.clone()),
+        }
+        Some(Step::Election(shard, step))
+    }
+
+    pub(super) fn update(&mut self, cluster: &Cluster, history: &ClusterHistory) -> Option<Step> {
+        let now = cluster.runtime.now();
+        if now < self.next_check || self.is_ordered() && now < self.last_began + ORDERED_MAX {
+            return None;
+        }
+        self.next_check = now + CHECK_INTERVAL;
+        let leaderless = history.leaderless_shards();
+        if let Some(election) = &mut self.followed {
+            election.is_ordered = false;
+            // The old leader may be back.
+            self.followed.take_if(|it| leaderless.iter().all(|(shard, _)| *shard != it.shard));
+        }
+        let silence = 2 * Duration::from_millis(cluster.options.heartbeat_ms);
+        let (shard, followers) = leaderless
+            .into_iter()
+            .filter(|(_, since)| self.last_began <= *since && *since + silence <= now)
+            .take(CHECKED_SHARDS_MAX)
+            .find_map(|(shard, _)| Some((shard, silent_majority(shard, silence, cluster)?)))?;
+        self.follow(shard, false, now);
+        Some(Step::Election(shard, ElectionStep::Silence(followers)))
+    }
+
+    fn follow(&mut self, shard: ShardId, is_ordered: bool, now: Time) {
+        self.followed = Some(Election { shard, is_ordered, told: Vec::new() });
+        self.last_began = now;
+    }
+}
+
+fn step_of(event: &EventKind, shard: ShardId, cluster: &Cluster) -> Option<ElectionStep> {
+    let (kind, is_reply, from, to) = match *event {
+        EventKind::RoleChanged { node, role: Role::Leader, .. } => {
+            return Some(ElectionStep::Won(node));
+        }
+        EventKind::MessageSent {
+            kind: kind @ (MessageKind::PreVote | MessageKind::Vote),
+            reply,
+            from: Endpoint::Node(from),
+            to: Endpoint::Node(to),
+            ..
+        } if passes_votes(from, to, shard, cluster) => (kind, reply, from, to),
+        _ => return None,
+    };
+    if kind == MessageKind::PreVote {
+        return (!is_reply).then_some(ElectionStep::PreVote(from));
+    }
+    let candidate = cluster.running_replica(if is_reply { to } else { from }, shard)?;
+    let term = candidate.raft.filter(|raft| raft.role == Role::Candidate)?.term;
+    if !is_reply {
+        return Some(ElectionStep::Campaign { node: from, term });
+    }
+    let is_granted =
+        cluster.running_replica(from, shard)?.vote == Some((term, candidate.address.replica));
+    Some(ElectionStep::Vote { voter: from, candidate: to, is_granted })
+}
+
+fn passes_votes(from: NodeId, to: NodeId, shard: ShardId, cluster: &Cluster) -> bool {
+    let votes = Traffic::between(from, to).of_shard(shard).of_kind(MessageKind::Vote);
+    from == to || cluster.is_up(to) && cluster.wire.passes(&votes)
+}
+
+/// The followers that have heard from no leader for `silence`, if they reach each other and are a majority.
+fn silent_majority(shard: ShardId, silence: Duration, cluster: &Cluster) -> Option<Vec<NodeId>> {
+    let replicas =
+        cluster.nodes.iter().filter_map(|node| cluster.running_replica(node.id(), shard));
+    let silent: Vec<_> = replicas
+        .filter(|r| !r.is_asleep && r.raft.as_ref().is_some_and(|it| it.role == Role::Follower))
+        .filter(|r| r.since_leader_message.is_none_or(|since| since >= silence))
+        .collect();
+    silent.iter().find_map(|replica| {
+        let voters = replica.descriptor.as_ref()?.members.iter().filter(|m| m.voter).count();
+        let own = replica.address.node;
+        let is_reached = |node: &NodeId| {
+            passes_votes(own, *node, shard, cluster) && passes_votes(*node, own, shard, cluster)
+        };
+        let reached: Vec<_> = silent.iter().map(|r| r.address.node).filter(is_reached).collect();
+        (2 * reached.len() > voters).then_some(reached)
+    })
+}

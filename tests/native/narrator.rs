@@ -1,0 +1,301 @@
+//! What the page tells outside the four phases. The narrator reads events, so these tests compare each of its sentences
+//! with the view at that moment.
+
+use shardscope_runtime::time_text::span;
+use shardscope_sim::view::{Availability, NodeStatus, RoleView, ShardView, View};
+use shardscope_sim::{
+    Command, Key, Options, Scenario, Script, SeekTarget, Session, Simulation, StopConditions,
+    StopReason,
+};
+
+/// The steps that were the headline of a run, each with its topic.
+struct Story {
+    session: Session,
+    told: Vec<(&'static str, String)>,
+}
+
+impl Story {
+    fn of(script: &str, seed: u64) -> Self {
+        Self::with(&Options::seeded(seed), script)
+    }
+
+    fn of_scenario(name: &str, seed: u64) -> Self {
+        Self::with(&Scenario::named(name).expect(name).options(seed), "")
+    }
+
+    fn with(options: &Options, script: &str) -> Self {
+        let mut session = Session::new(options).expect("valid");
+        if !script.is_empty() {
+            session
+                .run_script(Script::parse(&script.replace("; ", "\n")).expect(script))
+                .expect(script);
+        }
+        let mut story = Self { session, told: Vec::new() };
+        story.play(20_000_000_000);
+        story
+    }
+
+    /// Plays as the page does, to the end of the script or for at most this long.
+    fn play(&mut self, limit_ns: u64) {
+        let stops = StopConditions { at_events: true, at_findings: true, ..Default::default() };
+        let end = SeekTarget::Time(self.session.run().simulation().time().as_nanos() + limit_ns);
+        let mut last_id = String::new();
+        loop {
+            let stop = self.session.advance(end, stops, || true).expect("no command is refused");
+            let commentary = Simulation::commentary(&self.session);
+            let headline = commentary.steps.last().filter(|_| commentary.has_headline);
+            if let Some(step) = headline.filter(|step| step.caption.id != last_id) {
+                let (view, text) = (self.session.view(false), step.caption.say.replace("**", ""));
+                assert!(!format!("{text}{}", step.caption.more).contains('{'), "{step:?}");
+                let shard = view.shards.iter().find(|shard| Some(shard.id) == step.shard);
+                assert!(
+                    is_true(step.topic, &text, shard, &view),
+                    "{text}\n{shard:?}\n{:?}",
+                    view.replicas
+                );
+                last_id.clone_from(&step.caption.id);
+                self.told.push((step.topic, text));
+            }
+            if stop != StopReason::Event {
+                return;
+            }
+        }
+    }
+
+    /// Asserts that these topics were told in this order, and that no answer is missing.
+    #[track_caller]
+    fn assert_tells(&self, topics: &str) {
+        let mut told = self.told.iter();
+        assert!(
+            topics.split(' ').all(|topic| told.any(|it| it.0 == topic)),
+            "{topics}: {:#?}",
+            self.told
+        );
+        assert!(!Simulation::commentary(&self.session).owes_answer, "{:#?}", self.told);
+    }
+
+    fn texts(&self, topic: &str) -> Vec<&str> {
+        self.told.iter().filter(|it| it.0 == topic).map(|it| it.1.as_str()).collect()
+    }
+}
+
+/// Whether the view shows what a sentence says.
+fn is_true(topic: &str, text: &str, shard: Option<&ShardView>, view: &View) -> bool {
+    let words = text.split([' ', ',', '.', ':']);
+    let nodes: Vec<u16> = words.filter_map(|word| word.strip_prefix('n')?.parse().ok()).collect();
+    let Some(shard) = shard else {
+        // The new shard does not exist yet, the merged one is gone, or the sentence is about no shard.
+        return "propose-split merge-absorb merged request late answer load benefit script-waits"
+            .split(' ')
+            .any(|it| it == topic);
+    };
+    let on = |node: &u16| {
+        let mut live = view.replicas.iter().filter(|r| r.role != RoleView::Tombstone);
+        live.find(|r| (r.shard, r.node) == (shard.id, *node))
+    };
+    let has_data =
+        |node: &u16| on(node).is_some_and(|r| r.range == Some((shard.first, shard.last)));
+    let is_member = |node: &u16| shard.voters.contains(node) || shard.learners.contains(node);
+    let is_silent =
+        |node: &u16| on(node).is_some_and(|r| r.leader_heard_ns.is_none_or(|ns| ns >= 400_000_000));
+    let is_writable = shard.availability == Availability::Writable;
+    match topic {
+        "silence" => {
+            !is_writable && nodes.iter().all(is_silent) && 2 * nodes.len() > shard.voters.len()
+        }
+        "pre-vote" => is_silent(&nodes[0]),
+        "campaign" => on(&nodes[0]).is_some_and(|r| {
+            r.role == RoleView::Candidate && text.contains(&format!("term {} ", r.term))
+        }),
+        "vote" => on(&nodes[1])
+            .is_some_and(|r| r.votes_granted.contains(&nodes[0]) != text.contains("not")),
+        "won" | "leads" => shard.leader == Some(nodes[0]),
+        "apply-split" | "snapshot" => has_data(&nodes[0]),
+        "split" => shard.voters.iter().all(has_data),
+        "child-leads" => shard.leader.is_some(),
+        "two-shards" => {
+            is_writable && text.ends_with(&format!("has {}–{}.", shard.first, shard.last))
+        }
+        "room" => on(&nodes[0]).is_some_and(|r| r.keys == 0),
+        "caught-up" => nodes.iter().all(|node| has_data(node) && shard.learners.contains(node)),
+        "promote" => nodes.iter().all(|node| shard.voters.contains(node)),
+        "leave-joint" => !shard.is_joint,
+        "remove" => !nodes.iter().any(is_member),
+        "destroy" => nodes.iter().all(|node| on(node).is_none()),
+        "moved" => {
+            let (mut voters, mut learners) = (shard.voters.clone(), shard.learners.clone());
+            voters.sort_unstable();
+            learners.sort_unstable();
+            is_writable && voters.into_iter().chain(learners).chain(shard.leader).eq(nodes)
+        }
+        "transfer" | "merge-freeze" | "merge-confirm" | "merge-decide" => !is_writable,
+        "merge-absorb" | "merged" | "propose-split" => false,
+        "merge-cancelled" => view.shards.iter().all(|shard| shard.handover.is_none()),
+        "learner-given-up" => shard.learners.contains(&nodes[0]),
+        "replacing" => {
+            view.nodes[usize::from(nodes[0]) - 1].status == NodeStatus::Down
+                && is_member(&nodes[0])
+                && !is_member(&nodes[1])
+        }
+        "split-lost" => shard.leader == Some(nodes[1]),
+        "transfer-failed" => shard.leader != Some(nodes[0]),
+        _ => true,
+    }
+}
+
+const SEEDS: [u64; 4] = [7, 8, 9, 10];
+
+#[test]
+fn the_four_phases_need_no_narrator() {
+    assert_eq!(Story::of("phase 4; wait 1 s", 7).told, []);
+}
+
+#[test]
+fn an_election_is_told_from_the_timeouts_to_the_winner() {
+    for seed in SEEDS {
+        for fault in ["crash n1", "isolate n1", "pause n1"] {
+            let story = Story::of(&format!("load on; wait 300 ms; {fault}; wait 6 s"), seed);
+            story.assert_tells("silence pre-vote campaign vote won");
+        }
+    }
+}
+
+#[test]
+fn an_outage_without_a_quorum_keeps_its_headline() {
+    assert_eq!(Story::of("wait 300 ms; crash n1; crash n2; wait 5 s", 7).told, []);
+}
+
+#[test]
+fn commands_get_the_story_of_the_phases() {
+    let script = "load on; wait 300 ms; split shard_a 59; wait 500 ms; split shard_b 150; wait 500 ms; \
+                  move shard_c n2 n5 learners n4; wait 1 s; merge shard_c shard_b; wait 3 s; \
+                  transfer_leader shard_a n3; wait 500 ms";
+    for seed in SEEDS {
+        let story = Story::of(script, seed);
+        story.assert_tells(
+            "split-requested propose-split apply-split split two-shards child-leads two-shards \
+             move-requested room snapshot caught-up promote leave-joint transfer remove destroy moved \
+             merge-start merge-propose merge-freeze merge-confirm merge-decide merge-absorb merged \
+             transfer-requested transfer leads",
+        );
+        assert_eq!(
+            story.texts("merge-decide"),
+            ["The leader of shard_b proposes one entry that absorbs shard_c."]
+        );
+        let entry = Simulation::commentary(&story.session).split_entry.expect("two were proposed");
+        assert_eq!(
+            (entry.version, entry.key, entry.child.as_str(), entry.replicas.len()),
+            (2, 150, "shard_c", 3)
+        );
+    }
+}
+
+#[test]
+fn placement_gets_the_same_story() {
+    let options = Scenario::named("horizontal-scaling").expect("built in").options(7);
+    let story = Story::with(
+        &Options { scenario: String::new(), ..options },
+        "load on; wait 9 s; load off; wait 3 s",
+    );
+    story.assert_tells("propose-split two-shards balancing leads balancing snapshot moved");
+}
+
+#[test]
+fn a_request_is_answered_with_its_result() {
+    let script = "wait 50 ms; write 7 42; wait 50 ms; read 7; wait 50 ms; delete 7; wait 50 ms; read 7; wait 50 ms; \
+                  crash n1; crash n2; read 7; wait 35 s";
+    let mut story = Story::of(script, 7);
+    story.assert_tells("late");
+    story.play(15_000_000_000);
+    let beginnings = [
+        "Client 1 has written 42 to key 7.",
+        "Key 7 is 42.",
+        "Client 1 has deleted key 7.",
+        "Key 7 has no value.",
+        "Client 1 could not read key 7,",
+    ];
+    let answers = story.texts("answer");
+    assert!(
+        answers.len() == 5 && answers.iter().zip(beginnings).all(|(it, to)| it.starts_with(to)),
+        "{answers:#?}"
+    );
+}
+
+#[test]
+fn setbacks_are_told() {
+    let two_shards = Options { initial_shards: 2, ..Options::seeded(7) };
+    Story::with(
+        &two_shards,
+        "wait 100 ms; merge shard_a shard_b; when merge_proposed crash n3; wait 5 s",
+    )
+    .assert_tells("merge-freeze merge-cancelled");
+    Story::of("wait 100 ms; isolate n4; move shard_a n1 n2 n4; wait 19 s", 7)
+        .assert_tells("stuck learner-given-up");
+    Story::of("wait 100 ms; isolate n3; wait 2 s; transfer_leader shard_a n3; wait 4 s", 7)
+        .assert_tells("refused");
+    Story::of("wait 100 ms; crash n2; crash n3; split shard_a 50; wait 8 s", 7)
+        .assert_tells("stuck");
+    Story::of("wait 100 ms; elect shard_a n2; wait 1 s", 7).assert_tells("campaign vote");
+}
+
+#[test]
+fn a_dead_node_is_replaced_while_a_script_waits_for_it() {
+    let options = Options { replace_after_ms: 8_000, ..Options::seeded(7) };
+    let story = Story::with(&options, "phase 1; load off; crash n1; phase 2; restart n1");
+    story.assert_tells("won replacing promote remove moved script-waits");
+    assert_eq!(
+        story.texts("script-waits")[0],
+        "The script waits for phase 2: n1 is down and must be restarted."
+    );
+}
+
+#[test]
+fn a_split_entry_is_called_lost_only_if_it_is_proposed_again() {
+    let lost = SEEDS.map(|seed| {
+        let story = Story::of_scenario("crash-in-split", seed);
+        let events = story.session.run().simulation().major_events_since(0);
+        let proposals = events.iter().filter(|event| event.kind.name() == "split_proposed").count();
+        assert_eq!(story.texts("split-lost").len(), proposals - 1, "seed {seed}");
+        proposals > 1
+    });
+    assert!(lost.contains(&true), "{lost:?}");
+}
+
+#[test]
+fn a_scenario_keeps_its_own_captions_until_a_person_acts() {
+    let mut story = Story::of_scenario("leader-crash", 7);
+    assert_eq!(story.told, []);
+    story.session.submit(Command::Read { key: Key(7) }).expect("accepted");
+    story.play(500_000_000);
+    story.assert_tells("answer");
+}
+
+#[test]
+fn the_use_cases_end_with_their_figures() {
+    type Figure = fn(&View) -> String;
+    let rate: Figure =
+        |view| view.shards.iter().map(|shard| shard.ops_per_second).sum::<u32>().to_string();
+    let cases: [(&str, u64, Figure); 4] = [
+        ("horizontal-scaling", 1_500, rate),
+        ("load-balancing", 1_500, rate),
+        ("data-locality", 3_000, |view| span(view.clients[2].latency_ns)),
+        ("resource-isolation", 2_000, |view| span(view.clients[0].latency_ns)),
+    ];
+    for (name, before_ms, figure) in cases {
+        let story = Story::of_scenario(name, 7);
+        let mut before = story.session.restarted().expect(name);
+        before
+            .advance(SeekTarget::Time(before_ms * 1_000_000), StopConditions::default(), || true)
+            .expect(name);
+        let change = format!(
+            "from {} to {}",
+            figure(&before.view(false)),
+            figure(&story.session.view(false))
+        );
+        assert!(
+            story.told.last().is_some_and(|last| last.1.contains(&change)),
+            "{change}: {:?}",
+            story.told
+        );
+    }
+}

@@ -1,0 +1,144 @@
+// Off the main path, the page still tells each step, and answers whatever the user does.
+
+import { expectAccessible } from './axe.js';
+import {
+  button,
+  digest,
+  expect,
+  nextStop,
+  open,
+  placement,
+  reachPhase,
+  runPhases,
+  select,
+  showEverything,
+  test,
+} from './scope.js';
+
+/** @import { Locator, Page } from '@playwright/test' */
+
+/** @param {Page} page */
+const headline = (page) => page.locator('#headline');
+/** @param {Page} page */
+const timeOf = async (page) => Number(await page.getByTestId('time').getAttribute('data-ns'));
+/** @param {Locator} element */
+const boxOf = (element) => element.evaluate((it) => it.getBoundingClientRect().toJSON());
+
+/**
+ * Presses a button of the toolbar, and expects the run to pause at its answer.
+ * @param {Page} page
+ * @param {string} name
+ * @param {RegExp} answer
+ */
+async function expectAnswer(page, name, answer) {
+  await button(page, name).click();
+  await expect(headline(page)).toHaveText(answer);
+  await button(page, 'Play').waitFor();
+  await expect(headline(page)).toHaveText(answer);
+}
+
+test('while the run is paused, a command plays up to its answer', async ({ page }) => {
+  await open(page);
+  await select(page, 'shard:1');
+  await page.locator('#key').fill('59');
+  await expectAnswer(page, 'Read', /^Key 59 is /);
+  await expectAnswer(page, 'Split here', /^shard_a now has keys 1–58, and shard_b has 59–200/);
+  await expectAnswer(page, 'Merge', /^shard_a now has the keys of shard_b/);
+  await page.keyboard.press('Escape');
+  await select(page, 'replica:3');
+  await expectAnswer(page, 'Lead here', /^n3 now leads shard_a/);
+  expect(await placement(page)).toEqual({ shard_a: 'F F L – –' });
+  // Each step has the evidence and the code of the same step in the phases.
+  await page.getByRole('link', { name: /The split is one entry/ }).click();
+  await expect(page.locator('#evidence')).toContainText('key: 59, child: shard_b');
+  await expect(page.locator('.entry.split.open')).toHaveCount(1);
+  await expect(page.locator('#explain')).toContainText('Code: ');
+});
+
+test('a clicker goes through a crash, its election and its repair', async ({ page }) => {
+  await open(page, '?lecture&speed=1');
+  await runPhases(page, 4);
+  await button(page, 'Play').waitFor();
+  const expectNext = async (/** @type {RegExp} */ sentence) => {
+    await nextStop(page, () => page.keyboard.press('PageDown'));
+    await expect(headline(page)).toHaveText(sentence);
+  };
+  await expectNext(/cannot be written.*n1, is down/);
+  await expectNext(/no heartbeat/);
+  await expect(page.locator('.chip.timing-out')).toHaveCount(2);
+  await expectNext(/times out/);
+  await expectNext(/as a candidate/);
+  await expect(page.locator('.chip.candidate')).toHaveCount(1);
+  await expectNext(/votes for/);
+  await expectNext(/majority of the votes/);
+  await expectNext(/could not be written.*took over/);
+  // The run pauses only once n1 has caught up.
+  await expectNext(/^n1 is back\.$/);
+  await expect(button(page, 'Next sentence')).toBeDisabled();
+});
+
+test('after a step back, a phase repeats itself on the same branch', async ({ page }) => {
+  await open(page);
+  await runPhases(page, 2);
+  const expected = await digest(page);
+  for (const isPlayed of [true, false]) {
+    await (isPlayed ? page.keyboard.press('1') : button(page, 'Reset').click());
+    await page.getByRole('link', { name: /^Five nodes/ }).click();
+    await page.getByRole('button', { name: /Split the shard$/ }).click();
+    await reachPhase(page, 2);
+    await expect(page.getByTestId('digest')).toHaveText(expected);
+    await expect(page.getByTestId('branches')).toBeHidden();
+  }
+});
+
+test('the timeline stretches the phases, and a click on it finds their moments', async ({
+  page,
+}) => {
+  await open(page);
+  await runPhases(page, 2);
+  const splitNs = await timeOf(page);
+  await runPhases(page, 4);
+  await button(page, 'Play').waitFor();
+  const endOf = (/** @type {number} */ phase) =>
+    boxOf(page.locator('.mark.phase path').nth(phase - 1));
+  const [second, last, whole] = [
+    await endOf(2),
+    await endOf(4),
+    await boxOf(page.locator('#timeline')),
+  ];
+  expect((last.x - second.x) / whole.width).toBeGreaterThan(0.3);
+  await page.mouse.click(second.x, second.bottom - 2);
+  await expect.poll(async () => Math.abs((await timeOf(page)) - splitNs)).toBeLessThan(2e6);
+});
+
+test('neither the code nor the toolbar of Show everything covers the scene', async ({ page }) => {
+  await page.setViewportSize({ width: 1280, height: 720 });
+  await open(page, '?speed=1/50');
+  await button(page, 'Show the code').click();
+  await page.keyboard.press('n');
+  const [dialog, stage] = [page.getByRole('dialog'), page.locator('.stage')];
+  await expect(dialog.locator('.rust-type', { hasText: 'Proposal' })).toBeVisible();
+  expect((await boxOf(dialog)).right).toBeLessThan((await boxOf(stage)).left);
+  await expectAccessible(page);
+  await page.keyboard.press('Escape');
+  await expect(dialog).toBeHidden();
+  await showEverything(page);
+  await expect(button(page, 'Isolate')).toBeVisible();
+  expect((await boxOf(page.getByRole('toolbar'))).bottom).toBeLessThanOrEqual(
+    (await boxOf(stage)).top,
+  );
+});
+
+test('data locality draws its distance, and ends with its figures', async ({ page }) => {
+  await open(page, '?speed=100#scenario=data-locality');
+  await expect(headline(page)).toHaveText(/client 3 went from \d+\sms to \d+\sms/);
+  await expect(page.locator('.distance')).toHaveText(/40\sms away/);
+});
+
+test('five shards fit on a phone', async ({ page }) => {
+  await page.setViewportSize({ width: 375, height: 667 });
+  await open(page, '?shards=5');
+  await expect(page.locator('.chip')).toHaveCount(15);
+  for (const chip of await page.locator('.chip').all())
+    await expect(chip).toBeInViewport({ ratio: 0.99 });
+});
