@@ -42,7 +42,9 @@ export function selectionFor(view, pick) {
  */
 export function updatedSelection(before, now, selection) {
   const { kind, id, node } = selection;
-  const isStill = kind === 'replica' ? now.replicas.some((r) => r.id === id) : kind !== 'place';
+  const [was, is] = [before, now].map(({ replicas }) => replicas.find((r) => r.id === id)?.role);
+  const isDeleted = !is || (is === 'tombstone' && was !== is);
+  const isStill = kind === 'replica' ? !isDeleted : kind !== 'place';
   const shard = isStill ? 0 : shardOf(before, selection);
   return (shard && selectionFor(now, `place:${shard}-${node}`).selection) || selection;
 }

@@ -167,7 +167,7 @@ export class Store {
     // All panels are drawn at once when a phase begins or ends.
     const acted = this.acted || !polled || !isSamePhase(view, state.view);
     if (view && state.view) state.selection = updatedSelection(state.view, view, state.selection);
-    if (report.marks) this.#showBranch(report.marks);
+    if (report.marks) this.#showBranch(report.marks, report.branches ?? []);
     else if (view && state.view && view.timeNs < state.view.timeNs) this.#rewind(view.eventSeq);
     const [first] = report.events;
     if (first) {
@@ -198,13 +198,19 @@ export class Store {
   /**
    * Shows another branch, including its part after this moment.
    * @param {MarkedEvent[]} marks
+   * @param {State['branches']} branches
    */
-  #showBranch(marks) {
+  #showBranch(marks, branches) {
+    const [before, now] = [this.state.branches, branches].map((all) =>
+      all.find((it) => it.current),
+    );
+    // Past statements are only in this list. A new branch shares those before its start.
+    const sharedNs = now && now.parent === before?.id ? now.fromNs : 0;
     Object.assign(this.state, {
       events: [],
       marks: [],
       phaseEndNs: [],
-      seenCaptions: [],
+      seenCaptions: this.state.seenCaptions.filter(({ shownNs }) => (shownNs ?? 0) < sharedNs),
     });
     this.state.caption = NEWEST_CAPTION;
     this.#mark(marks);

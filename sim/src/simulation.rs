@@ -14,7 +14,7 @@ use crate::cluster::Cluster;
 use crate::command::Command;
 use crate::error::{CommandError, Error};
 use crate::moment::{Moment, RunOutcome};
-use crate::narrator::{Commentary, Narrator};
+use crate::narrator::{AwaitedPhase, Commentary, Narrator};
 use crate::observer::{Narration, Observer, SceneDetails, Violation, shard_without_quorum};
 use crate::options::Options;
 use crate::scenario::Phases;
@@ -328,8 +328,16 @@ impl Simulation {
     pub fn commentary(session: &Session<Self>) -> Commentary {
         let (run, authored_until) = (session.run(), Time::from_nanos(session.authored_until_ns()));
         let this = run.simulation();
-        let awaited_phase = this.phases.running_since().filter(|_| run.script_awaits_phase());
-        this.narrator.commentary(this.time(), authored_until, awaited_phase, || session.view(false))
+        let since = this.phases.running_since().filter(|_| run.script_awaits_phase());
+        let awaits_placement = this.phases.awaits_placement();
+        let awaited_phase = since.map(|since| AwaitedPhase { since, awaits_placement });
+        this.narrator.commentary(
+            this.time(),
+            authored_until,
+            awaited_phase,
+            this.phases.move_back(),
+            || session.view(false),
+        )
     }
 
     /// The events after number `seq` that the trace still keeps, oldest first. Returns at most

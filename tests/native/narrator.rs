@@ -109,6 +109,7 @@ fn is_true(topic: &str, text: &str, shard: Option<&ShardView>, view: &View) -> b
         }),
         "vote" => on(&nodes[1])
             .is_some_and(|r| r.votes_granted.contains(&nodes[0]) != text.contains("not")),
+        "not-won" => shard.leader != Some(nodes[0]),
         "won" | "leads" => shard.leader == Some(nodes[0]),
         "apply-split" | "snapshot" => has_data(&nodes[0]),
         "split" => shard.voters.iter().all(has_data),
@@ -235,7 +236,8 @@ fn setbacks_are_told() {
         .assert_tells("refused");
     Story::of("wait 100 ms; crash n2; crash n3; split shard_a 50; wait 8 s", 7)
         .assert_tells("stuck");
-    Story::of("wait 100 ms; elect shard_a n2; wait 1 s", 7).assert_tells("campaign vote");
+    Story::of("wait 100 ms; elect shard_a n2; wait 7 s", 7).assert_tells("campaign vote won");
+    Story::of("wait 100 ms; isolate n2; elect shard_a n2; wait 1 s", 7).assert_tells("not-won");
 }
 
 #[test]

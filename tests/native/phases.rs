@@ -94,10 +94,7 @@ fn a_phase_that_cannot_end_says_why_and_what_helps() {
     submit(&mut run, Command::Move { shard: A, voters, learners: Vec::new() });
     run.advance(Duration::from_secs(4), Budget::UNBOUNDED);
     let waits = unmet(&mut run, 2);
-    assert_eq!(
-        waits,
-        "a command has moved shard_a, and this one moves it back: move shard_a n1 n2 n3"
-    );
+    assert_eq!(waits, "a command has moved shard_a; undo that with: move shard_a n1 n2 n3");
     let voters = [1, 2, 3].map(NodeId).to_vec();
     // The phase has split the shard meanwhile.
     for shard in [A, ShardId(2)] {

@@ -27,7 +27,6 @@ test('the slider chooses a key, and the shard splits there', async ({ page }) =>
   await key.press('ArrowRight');
   await expect(key).toHaveAttribute('aria-valuetext', 'key 52 in shard_a');
   await button(page, 'Split here').click();
-  await playAtFullSpeed(page);
   await expect(page.locator('.range').nth(1)).toContainText('keys 52–200');
   await key.fill('52');
   await expect(key).toHaveAttribute('aria-valuetext', 'key 52 in shard_b');
@@ -54,7 +53,6 @@ test('a placement cell adds a learner, promotes it, and removes it', async ({ pa
   await cell.click();
   await expect(page.locator('#inspector-title')).toHaveText('shard_a is not on n4');
   await button(page, 'Add learner here').click();
-  await playAtFullSpeed(page);
   await expect(cell).toHaveText('N');
   // The selection is still this place, so the tools are those for what is there now.
   await button(page, 'Make voter').click();
@@ -73,7 +71,6 @@ test('leadership moves to the selected replica', async ({ page }) => {
   await expect(button(page, 'Lead here')).toBeDisabled();
   await page.locator('[data-cell="place:1-3"]').click();
   await button(page, 'Lead here').click();
-  await playAtFullSpeed(page);
   await expect.poll(() => placement(page)).toEqual({ shard_a: 'F F L – –' });
 });
 
@@ -82,7 +79,7 @@ test('a node is frozen and resumed', async ({ page }) => {
   await runPhases(page, 1);
   await select(page, 'node:2');
   await expect(button(page, 'Resume')).toBeHidden();
-  await button(page, 'Freeze').click();
+  await button(page, 'Pause node').click();
   await expect(columnOf(page, 2)).toHaveText('n2 paused');
   await button(page, 'Resume').click();
   await expect(columnOf(page, 2)).toHaveText('n2');

@@ -221,6 +221,7 @@ test('how long clients wait does not cover the clients of other machines', async
   const moved = Number(await page.locator('#cursor').inputValue());
   await page.locator('[data-pick^="replica:"][aria-label^="shard_b on n3"]').click();
   await button(page, 'Lead here').click();
+  await expect(page.locator('#headline')).toHaveText('n3 now leads shard_b.');
   await button(page, 'Play').click();
   const now = async () => Number(await page.locator('#cursor').inputValue());
   await expect.poll(now).toBeGreaterThan(moved + 1e9);

@@ -68,6 +68,8 @@ test('the headline names who leads now, and follows the run when it plays', asyn
   await expect(headline).toHaveText(newest);
   await expect(button(page, 'Play')).toBeVisible();
   await run('transfer_leader shard_b n1\nwait 200 ms', 6e9);
+  await expect(headline).toHaveText('n1 now leads shard_b.');
+  await run('wait 1 s', 7e9);
   await expect(headline).toHaveText(/^n1 and n[23] share the load now\.$/);
 });
 
@@ -82,7 +84,7 @@ test('the headline of a complete phase changes when a command makes it false', a
     await button(page, 'Run it now').click();
   };
   await run('transfer_leader shard_b n3\nwhen role_changed on n1');
-  await expect(headline).toHaveText('Keys 101–200 cannot be written until shard_b has a leader.');
+  await expect(headline).toHaveText(/^The leader hands shard_b to n3/);
   await run('wait 100 ms\nhold_disk node=n1\nhold_disk node=n2\nwait 100 ms');
   await expect(headline).toHaveText(
     'Keys 1–200 cannot be written: the disks of n1 and n2 are stuck.',
@@ -101,8 +103,10 @@ test('a third copy changes what is said about two', async ({ page }) => {
   const cell = page.locator('[data-cell="place:2-1"]');
   await cell.click();
   await button(page, 'Add voter here').click();
-  await button(page, 'Play').click();
+  await expect(page.locator('#headline')).toHaveText(/^shard_b is now on/);
   await expect(cell).toHaveText('F');
+  await button(page, 'Play').click();
+  await expect(page.locator('#headline')).not.toHaveText(/^shard_b is now on/);
   await expect(details).not.toContainText('two replicas');
 });
 

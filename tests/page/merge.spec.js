@@ -34,6 +34,5 @@ test('a selected shard can be merged with its neighbour', async ({ page }) => {
   await open(page, '?shards=3&speed=1');
   await select(page, 'shard:3');
   await button(page, 'Merge').click();
-  await button(page, 'Play').click();
   await expect(page.locator('.range')).toHaveCount(2);
 });

@@ -55,6 +55,27 @@ test('while the run is paused, a command plays up to its answer', async ({ page 
   await expect(page.locator('#explain')).toContainText('Code: ');
 });
 
+test('a fault replaces an answer as the headline at once', async ({ page }) => {
+  await open(page);
+  await select(page, 'shard:1');
+  await expectAnswer(page, 'Read', /^Key \d+ is /);
+  await page.keyboard.press('Escape');
+  await select(page, 'node:1');
+  await button(page, 'Crash').click();
+  await expect(headline(page)).toHaveText(/cannot be written/);
+});
+
+test('a phase offers to move back a shard that the user has moved', async ({ page }) => {
+  await open(page);
+  await runPhases(page, 3);
+  await select(page, 'replica:3');
+  if (await button(page, 'More…').isVisible()) await button(page, 'More…').click();
+  await expectAnswer(page, 'Remove', /^shard_a is now on n1 and n2/);
+  await button(page, 'Next phase').click();
+  await page.getByRole('button', { name: /Move shard_a back/ }).click();
+  await reachPhase(page, 4);
+});
+
 test('a clicker goes through a crash, its election and its repair', async ({ page }) => {
   await open(page, '?lecture&speed=1');
   await runPhases(page, 4);
@@ -75,6 +96,8 @@ test('a clicker goes through a crash, its election and its repair', async ({ pag
   // The run pauses only once n1 has caught up.
   await expectNext(/^n1 is back\.$/);
   await expect(button(page, 'Next sentence')).toBeDisabled();
+  await expect(page.locator('#captions')).toContainText('took over');
+  await expect(page.getByTestId('branches')).toBeHidden();
 });
 
 test('after a step back, a phase repeats itself on the same branch', async ({ page }) => {

@@ -81,9 +81,7 @@ test('after a split by hand, the button does not offer to split again', async ({
   await expect(note).toBeVisible();
   await select(page, 'shard:1');
   await button(page, 'Split here').click();
-  await button(page, 'Play').click();
   await expect(page.locator('.range')).toHaveCount(2);
-  await button(page, 'Pause').click();
   await expect(button(page, 'Break something')).toBeEnabled();
   await expect(note).toBeHidden();
 });

@@ -13,8 +13,16 @@ const PHASE_NS = 9e9;
 /** An engine that answers in turn, as the real one does, and the state that its answers make. */
 function engine() {
   const phase = { completed: 1, running: 0 };
-  const view = { timeNs: 5e9, phase, incidents: [], scenario: null };
-  const state = { runId: 1, view, playing: false, phaseEndNs: {}, isOpening: false, speed: 1 };
+  const view = { timeNs: 5e9, phase, incidents: [], captions: [], scenario: null };
+  const state = {
+    runId: 1,
+    view,
+    playing: false,
+    marks: [],
+    phaseEndNs: {},
+    isOpening: false,
+    speed: 1,
+  };
   let [phaseEndNs, stopsAtPhaseEnd] = [0, false];
   /** @type {Record<string, (...args: any[]) => unknown>} */
   const calls = {
@@ -39,10 +47,10 @@ function engine() {
       phase.running = phase.completed + 1;
       phaseEndNs = view.timeNs + PHASE_NS;
     },
-    /** @param {boolean} untilPhaseEnd */
-    play(untilPhaseEnd) {
+    /** @param {string} end */
+    play(end) {
       state.playing = true;
-      stopsAtPhaseEnd = untilPhaseEnd;
+      stopsAtPhaseEnd = end === 'phaseEnd';
     },
     pause() {
       state.playing = false;

@@ -92,9 +92,12 @@ export class CaptionSteps {
     const { seenCaptions: seen } = store.state;
     const continuation = continuationOf(store.state);
     const { command } = nextAction(store.state);
-    // A crash has its sentence at once. A repair takes time to show.
-    if (continuation === 'command' && command)
+    if (continuation === 'command' && command) {
+      // The run may have overshot the last caption, and a command in the past would open a branch.
+      await session.seek(store.state.headNs);
+      // A crash has its sentence at once. A repair takes time to show.
       await (command.type === 'crash' ? session.submit(command) : session.submitAndShow(command));
+    }
     if (continuation === 'command' || !continuation) return;
     /** @type {Promise<Caption | undefined>} */
     const reached = new Promise((end) => {

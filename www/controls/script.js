@@ -40,7 +40,8 @@ export async function orShowMistake(failed, work) {
     await work();
   } catch (error) {
     const reason = sentenceOf(error).replace(/\.$/, '');
-    setText(byId('script-problem'), `${failed} ${reason[0]?.toUpperCase()}${reason.slice(1)}.`);
+    const sentence = reason.charAt(0).toUpperCase() + reason.slice(1).replace(/[^.?]$/, '$&.');
+    setText(byId('script-problem'), `${failed} ${sentence}`);
     text.setAttribute('aria-invalid', 'true');
     selectLine(text, Number(/line (\d+)/.exec(reason)?.[1] ?? 0));
   }

@@ -58,7 +58,8 @@ export class Tools {
     );
     setAttribute(this.root, 'aria-label', `Commands for ${nameOf(view, selection)}`);
     this.#placeKey(view, selection);
-    setAttribute(this.root, 'data-subject', nameOf(view, selection));
+    const key = this.key.hidden ? '' : `, key ${this.key.value}`;
+    setAttribute(this.root, 'data-subject', nameOf(view, selection) + key);
     if (isDetailed) [this.placed, this.root.style.transform] = ['', ''];
     else this.#placeTools(view, selection);
   }

@@ -418,7 +418,9 @@ export type Commentary = {
   /** Whether a command still lacks the step that says how it ended, or why it is stuck. */
   owesAnswer: boolean,
   /** The newest split entry that a leader has proposed. */
-  splitEntry: SplitEntry | null, };
+  splitEntry: SplitEntry | null,
+  /** If the running phase cannot end because a command has moved a shard, the command that moves it back. */
+  moveBack: Command | null, };
 
 export type ComparedEvent = {
   /** When it happened in each run. */

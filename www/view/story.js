@@ -5,6 +5,7 @@ import { buttonById, byId, setAttribute, setReason, setText } from '../dom.js';
 import { awaitsRecovery } from '../effect.js';
 import { hasFilm, isOwnApplication, isRecorded } from '../engine/embedded.js';
 import { hue, plural, span } from '../format.js';
+import { shardName } from '../selection.js';
 import { html, nothing, render, repeat } from '../vendor/lit-html.js';
 import { headlineOf, momentOf, statementOf } from './headline.js';
 import { remediesFor } from './remedy.js';
@@ -236,7 +237,7 @@ function lacksQuorum(state) {
 export function continuationOf(state) {
   const { view, commentary, isRunningScript } = state;
   if (!view) return '';
-  if (view.phase.running > 0 && !view.scenario) return 'phase';
+  if (view.phase.running > 0 && !view.scenario) return commentary?.moveBack ? 'command' : 'phase';
   if (isRunningScript) return 'script';
   const isRecovering = view.incidents.some((fault) => awaitsRecovery(fault, view.timeNs));
   if (commentary && (commentary.owesAnswer || (isRecovering && !lacksQuorum(state))))
@@ -275,6 +276,11 @@ export function nextAction(state) {
     return { label: 'What else can happen?', about: 'See the other scenarios', busy, scenario: '' };
   }
   if (phase.running > 0) {
+    const command = state.commentary?.moveBack;
+    if (command?.type === 'move') {
+      const about = `Move ${shardName(view, command.shard)} back to finish this phase`;
+      return { label: 'Fix it', about, busy: false, command };
+    }
     const awaited = remedies.find(({ isAwaited }) => isAwaited);
     if (awaited) {
       const about = `${awaited.about} to finish this phase`;

@@ -47,6 +47,13 @@ impl Changes {
         self.followed.as_ref().is_some_and(|followed| !followed.is_stuck)
     }
 
+    /// After a repair, a change that was stuck owes an answer again.
+    pub(super) fn expect_progress(&mut self) {
+        if let Some(followed) = &mut self.followed {
+            followed.is_stuck = false;
+        }
+    }
+
     pub(super) fn note_command(&mut self, command: &Command, cluster: &Cluster) -> Option<Step> {
         let (shard, change, step) = match *command {
             Command::Split { shard, key } => {
@@ -98,7 +105,9 @@ impl Changes {
             self.followed = None;
             return Some(ending);
         }
-        if followed.is_stuck || now < last_told + STUCK_AFTER {
+        // Placement takes a few seconds to cancel a merge, and that is the better answer.
+        let factor = if matches!(followed.change, Change::Merge(_)) { 2 } else { 1 };
+        if followed.is_stuck || now < last_told + STUCK_AFTER * factor {
             return None;
         }
         followed.is_stuck = true;

@@ -7,6 +7,7 @@ use serde::Serialize;
 use super::step::{ElectionStep, Step};
 use super::wording::{self, Sentence};
 use super::{Narrator, SplitEntry, ToldStep};
+use crate::command::Command;
 use crate::view::{Availability, CaptionView, View};
 use shardscope_core::runtime::Time;
 use shardscope_engine::statements::newest_caption;
@@ -30,6 +31,15 @@ pub struct Commentary {
     pub owes_answer: bool,
     /// The newest split entry that a leader has proposed.
     pub split_entry: Option<SplitEntry>,
+    /// If the running phase cannot end because a command has moved a shard, the command that moves it back.
+    pub move_back: Option<Command>,
+}
+
+/// The phase that a script is waiting for.
+#[derive(Clone, Copy)]
+pub(crate) struct AwaitedPhase {
+    pub(crate) since: Time,
+    pub(crate) awaits_placement: bool,
 }
 
 /// The caption of a step.
@@ -47,13 +57,13 @@ pub struct StepCaption {
 }
 
 impl Narrator {
-    /// Before `authored_until`, a script has its own captions, so only setbacks and results are told. `awaited_phase`
-    /// is the start of the phase that a script is waiting for.
+    /// Before `authored_until`, a script has its own captions, so only setbacks and results are told.
     pub(crate) fn commentary(
         &self,
         now: Time,
         authored_until: Time,
-        awaited_phase: Option<Time>,
+        awaited_phase: Option<AwaitedPhase>,
+        move_back: Option<Command>,
         view: impl FnOnce() -> View,
     ) -> Commentary {
         let told = self.told.iter().filter(|told| {
@@ -68,18 +78,24 @@ impl Narrator {
         let view = std::cell::LazyCell::new(view);
         let mut has_headline = told.clone().next_back().is_some_and(|last| {
             self.is_recent(last, now)
-                && newest_caption(&view).is_none_or(|(ns, _)| ns <= last.at.as_nanos())
+                && newest_caption(&view)
+                    .is_none_or(|(ns, _)| ns + u64::from(self.is_overtaken) <= last.at.as_nanos())
         });
-        if let Some(due) = awaited_phase.map(|since| since + PHASE_MAX)
+        if let Some(AwaitedPhase { since, awaits_placement }) = awaited_phase
+            && let due = since + PHASE_MAX
             && due <= now
             && !has_headline
             && view.shards.iter().all(|shard| shard.availability == Availability::Writable)
         {
-            steps.push(caption(wording::script_waits(&view.phase), view.phase.running.into(), due));
+            steps.push(caption(
+                wording::script_waits(&view, awaits_placement),
+                view.phase.running.into(),
+                due,
+            ));
             has_headline = true;
         }
         let split_entry = self.changes.split_entry.clone();
-        Commentary { steps, has_headline, owes_answer: self.owes_answer(), split_entry }
+        Commentary { steps, has_headline, owes_answer: self.owes_answer(), split_entry, move_back }
     }
 
     fn is_recent(&self, told: &ToldStep, now: Time) -> bool {

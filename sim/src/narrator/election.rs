@@ -18,10 +18,14 @@ const CHECKED_SHARDS_MAX: usize = 4;
 const STEPS_MAX: usize = 12;
 /// An ordered election takes a few round trips. After this time, it has failed.
 const ORDERED_MAX: Duration = Duration::from_millis(500);
+/// If it has deposed the leader, its result is the election that follows, which takes less than this.
+const AFTERMATH_MAX: Duration = Duration::from_secs(6);
 
 #[derive(Default)]
 pub(super) struct Elections {
     followed: Option<Election>,
+    /// The campaign that a command has started, until its result is told.
+    ordered: Option<(ShardId, NodeId, Time)>,
     next_check: Time,
     /// When the last election began to be followed. The other shards that lacked a leader then are not told.
     last_began: Time,
@@ -29,8 +33,6 @@ pub(super) struct Elections {
 
 struct Election {
     shard: ShardId,
-    /// Whether a command started it, and it has not failed yet.
-    is_ordered: bool,
     told: Vec<ElectionStep>,
 }
 
@@ -40,17 +42,18 @@ impl Elections {
     }
 
     pub(super) fn is_ordered(&self) -> bool {
-        self.followed.as_ref().is_some_and(|election| election.is_ordered)
+        self.ordered.is_some()
     }
 
     pub(super) fn note(&mut self, event: &EventKind, cluster: &Cluster) -> Option<Step> {
-        if let EventKind::ElectionForced { shard, .. } = *event {
-            self.follow(shard, true, cluster.runtime.now());
+        if let EventKind::ElectionForced { shard, node, .. } = *event {
+            self.follow(shard, cluster.runtime.now());
+            self.ordered = Some((shard, node, self.last_began));
         }
         let election = self.followed.as_mut().filter(|it| event.shard() == Some(it.shard))?;
         let (shard, step) = (election.shard, step_of(event, election.shard, cluster)?);
         match step {
-            ElectionStep::Won(_) => self.followed = None,
+            ElectionStep::Won(_) => (self.followed, self.ordered) = (None, None),
             _ if election.told.len() == STEPS_MAX || election.told.contains(&step) => return None,
             _ => election.told.push(step.clone()),
         }
@@ -59,15 +62,18 @@ impl Elections {
 
     pub(super) fn update(&mut self, cluster: &Cluster, history: &ClusterHistory) -> Option<Step> {
         let now = cluster.runtime.now();
-        if now < self.next_check || self.is_ordered() && now < self.last_began + ORDERED_MAX {
+        if now < self.next_check || self.ordered.is_some_and(|(.., at)| now < at + ORDERED_MAX) {
             return None;
         }
         self.next_check = now + CHECK_INTERVAL;
         let leaderless = history.leaderless_shards();
-        if let Some(election) = &mut self.followed {
-            election.is_ordered = false;
-            // The old leader may be back.
-            self.followed.take_if(|it| leaderless.iter().all(|(shard, _)| *shard != it.shard));
+        let has_leader = |shard| leaderless.iter().all(|(other, _)| *other != shard);
+        // The old leader may be back.
+        self.followed.take_if(|it| has_leader(it.shard));
+        let failed =
+            self.ordered.take_if(|(shard, _, at)| has_leader(*shard) || *at + AFTERMATH_MAX <= now);
+        if let Some((shard, node, _)) = failed {
+            return Some(Step::Election(shard, ElectionStep::NotWon(node)));
         }
         let silence = 2 * Duration::from_millis(cluster.options.heartbeat_ms);
         let (shard, followers) = leaderless
@@ -75,12 +81,12 @@ impl Elections {
             .filter(|(_, since)| self.last_began <= *since && *since + silence <= now)
             .take(CHECKED_SHARDS_MAX)
             .find_map(|(shard, _)| Some((shard, silent_majority(shard, silence, cluster)?)))?;
-        self.follow(shard, false, now);
+        self.follow(shard, now);
         Some(Step::Election(shard, ElectionStep::Silence(followers)))
     }
 
-    fn follow(&mut self, shard: ShardId, is_ordered: bool, now: Time) {
-        self.followed = Some(Election { shard, is_ordered, told: Vec::new() });
+    fn follow(&mut self, shard: ShardId, now: Time) {
+        self.followed = Some(Election { shard, told: Vec::new() });
         self.last_began = now;
     }
 }

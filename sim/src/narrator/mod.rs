@@ -22,6 +22,7 @@ use crate::observer::ClusterHistory;
 use crate::scenario::Scenario;
 use benefit::Measurement;
 use change::Changes;
+pub(crate) use commentary::AwaitedPhase;
 pub use commentary::Commentary;
 use election::Elections;
 use requests::Requests;
@@ -43,6 +44,9 @@ pub(crate) struct Narrator {
     measurement: Option<Measurement>,
     /// The number of the last event at the last update.
     seen: u64,
+    /// Whether a command has followed the newest step.
+    is_overtaken: bool,
+    last_repair: Time,
 }
 
 struct ToldStep {
@@ -66,6 +70,12 @@ impl Narrator {
 
     /// Notes a command that the cluster has accepted.
     pub(crate) fn note_command(&mut self, command: &Command, cluster: &Cluster) {
+        self.is_overtaken = true;
+        if command.is_repair() {
+            self.last_repair = cluster.runtime.now();
+            self.changes.expect_progress();
+            self.requests.expect_answer(self.last_repair);
+        }
         let step = self.changes.note_command(command, cluster);
         let step = step.or_else(|| self.requests.note_command(command, cluster.runtime.now()));
         self.tell(step, cluster);
@@ -90,7 +100,7 @@ impl Narrator {
         let step = self.elections.update(cluster, history);
         self.tell(step, cluster);
         let last_told = self.told.back().map_or(Time::ZERO, |last| last.at);
-        let step = self.changes.update(cluster, history, last_told);
+        let step = self.changes.update(cluster, history, last_told.max(self.last_repair));
         self.tell(step, cluster);
         let step = self.requests.update(cluster.runtime.now());
         self.tell(step, cluster);
@@ -112,6 +122,7 @@ impl Narrator {
 
     fn tell(&mut self, step: Option<Step>, cluster: &Cluster) {
         let Some(step) = step else { return };
+        self.is_overtaken = false;
         let number = self.told.back().map_or(1, |last| last.number + 1);
         if self.told.len() == STEPS_MAX {
             self.told.pop_front();

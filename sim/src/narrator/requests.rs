@@ -19,8 +19,9 @@ const LATE_AFTER: Duration = Duration::from_secs(5);
 #[derive(Default)]
 pub(super) struct Requests {
     pending: Option<(Key, Operation)>,
-    /// When the client began it. A client has one operation at a time.
-    began: Option<Time>,
+    requested_at: Time,
+    /// A client has one operation at a time.
+    has_begun: bool,
     /// When it will be late, until that is told.
     due: Option<Time>,
 }
@@ -30,9 +31,17 @@ impl Requests {
         self.due.is_some()
     }
 
+    pub(super) fn expect_answer(&mut self, now: Time) {
+        self.due = self.pending.map(|_| now + LATE_AFTER);
+    }
+
     pub(super) fn update(&mut self, now: Time) -> Option<Step> {
         self.due.take_if(|due| *due <= now)?;
-        self.pending.map(|(key, operation)| Step::Late(key, operation))
+        self.pending.map(|(key, operation)| Step::Late {
+            key,
+            operation,
+            has_begun: self.has_begun,
+        })
     }
 
     pub(super) fn note_command(&mut self, command: &Command, now: Time) -> Option<Step> {
@@ -47,7 +56,8 @@ impl Requests {
             }
             _ => return None,
         };
-        *self = Self { pending: Some((key, operation)), began: None, due: Some(now + LATE_AFTER) };
+        *self = Self { pending: Some((key, operation)), requested_at: now, ..Self::default() };
+        self.expect_answer(now);
         Some(Step::Requested(key, operation))
     }
 
@@ -57,11 +67,13 @@ impl Requests {
             EventKind::Invoked { client: CLIENT, key, operation, .. }
                 if (key, operation) == pending =>
             {
-                self.began = Some(event.time);
+                self.has_begun = true;
                 None
             }
-            EventKind::Completed { client: CLIENT, key, operation, outcome, answer, .. } => {
-                let took_ns = event.time.as_nanos() - self.began?.as_nanos();
+            EventKind::Completed { client: CLIENT, key, operation, outcome, answer, .. }
+                if self.has_begun =>
+            {
+                let took_ns = event.time.as_nanos() - self.requested_at.as_nanos();
                 *self = Self::default();
                 Some(Step::Answered { key, operation, reply: Reply { outcome, answer, took_ns } })
             }

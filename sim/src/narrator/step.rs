@@ -26,7 +26,11 @@ pub(super) enum Step {
     /// A command has asked for a split, and placement has not named the new shard yet.
     SplitRequested(ShardId, Key),
     Requested(Key, Operation),
-    Late(Key, Operation),
+    Late {
+        key: Key,
+        operation: Operation,
+        has_begun: bool,
+    },
     Answered {
         key: Key,
         operation: Operation,
@@ -57,6 +61,8 @@ pub(super) enum ElectionStep {
         is_granted: bool,
     },
     Won(NodeId),
+    /// A command made this node campaign, and no new leader was elected.
+    NotWon(NodeId),
 }
 
 pub(super) enum SplitStep {

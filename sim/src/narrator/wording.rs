@@ -4,9 +4,9 @@ use super::step::{ElectionStep, MergeProgress, MoveStep, Reply, Setback, SplitSt
 use crate::checker::display_value;
 use crate::phase::{Caption, phase_caption};
 use crate::scenario::{Figure, merge_caption};
-use crate::view::PhaseView;
+use crate::view::{PhaseView, View};
 use shardscope_core::client::Client;
-use shardscope_core::event::OperationOutcome;
+use shardscope_core::event::{OperationOutcome, PlacementStep, Refusal};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::{Key, KeyRange};
 use shardscope_core::operation::{Answer, Change, Operation, WriteAnswer};
@@ -81,11 +81,14 @@ pub(super) fn of(step: &Step) -> Sentence {
             format!("Client 1 will **{}**.", request(key, operation)),
             "A client sends one request at a time, so it finishes the earlier ones first.",
         ),
-        Step::Late(key, operation) => Sentence::new(
-            "late",
-            format!("Client 1 is **still waiting** to {}.", request(key, operation)),
-            "This request, or an earlier one, has had no answer for five seconds. The client keeps trying.",
-        ),
+        Step::Late { key, operation, has_begun } => {
+            let cause = if has_begun { "" } else { ", because an earlier request has no answer" };
+            Sentence::new(
+                "late",
+                format!("Client 1 is **still waiting** to {}{cause}.", request(key, operation)),
+                "A client sends one request at a time, and keeps trying.",
+            )
+        }
         Step::Answered { key, operation, ref reply } => answer(key, operation, reply),
         Step::Load { is_on } => Sentence::new(
             "load",
@@ -110,12 +113,16 @@ pub(super) fn of(step: &Step) -> Sentence {
     }
 }
 
-pub(super) fn script_waits(PhaseView { running, waiting_for, .. }: &PhaseView) -> Sentence {
-    Sentence::new(
-        "script-waits",
-        format!("The script **waits** for phase {running}: {waiting_for}."),
-        "A line after a phase runs only when that phase is complete, unless it begins with a time, as in “at 5 s”.",
-    )
+pub(super) fn script_waits(view: &View, awaits_placement: bool) -> Sentence {
+    let PhaseView { running, waiting_for, .. } = &view.phase;
+    let rule = "A line after a phase runs only when that phase is complete, unless it begins with a time, as in “at 5 s”.";
+    let waits = format!("The script **waits** for phase {running}");
+    if !awaits_placement {
+        return Sentence::new("script-waits", format!("{waits}: {waiting_for}."), rule);
+    }
+    let cut = if view.links.iter().any(|link| link.cut) { ", and links are still cut" } else { "" };
+    let details = format!("{rule} Placement reports: “{waiting_for}”.");
+    Sentence::new("script-waits", format!("{waits} to finish{cut}."), details)
 }
 
 fn election(shard: ShardId, step: &ElectionStep) -> Sentence {
@@ -153,6 +160,11 @@ fn election(shard: ShardId, step: &ElectionStep) -> Sentence {
             "It commits an empty entry in its own term, and then takes writes. Waiting clients find it when they retry.",
         )
         .with_names("", "become_leader"),
+        ElectionStep::NotWon(node) => Sentence::new(
+            "not-won",
+            format!("{node} has **not** won an election in {shard}."),
+            "A candidate needs a majority. Voters refuse while they hear from a leader, or if their log is newer.",
+        ),
     }
 }
 
@@ -263,11 +275,23 @@ fn setback(shard: ShardId, setback: &Setback) -> Sentence {
             "The new replica gets the data and a vote first. Then the old one is removed.",
         )
         .with_names("", "max-store-down-time"),
-        Setback::Refused(step, why) => Sentence::new(
-            "refused",
-            format!("{shard} **cannot** {step}: {why}."),
-            "The step was refused before it changed anything.",
-        ),
+        Setback::Refused(step, why) => {
+            let step = match step {
+                PlacementStep::Promote { nodes } => format!("give {} a vote", names(nodes)),
+                PlacementStep::Remove { nodes } => format!("remove {}", names(nodes)),
+                PlacementStep::AddLearner { node, .. } => format!("add {node} as a learner"),
+                other => other.to_string(),
+            };
+            let why = match why {
+                Refusal::NoQuorum { live, voters } => format!("only {live} of {voters} voters would be healthy"),
+                other => other.to_string(),
+            };
+            Sentence::new(
+                "refused",
+                format!("{shard} **cannot** {step}, because {why}."),
+                "The step was refused before it changed anything.",
+            )
+        }
         Setback::TransferFailed(node) => Sentence::new(
             "transfer-failed",
             format!("{node} has **not** taken over {shard}."),
@@ -275,8 +299,8 @@ fn setback(shard: ShardId, setback: &Setback) -> Sentence {
         ),
         Setback::Stuck(note) => Sentence::new(
             "stuck",
-            format!("The change of {shard} is **waiting**: {note}."),
-            "Placement has stored the request, and continues when it can.",
+            format!("The change of {shard} is **stuck** for now."),
+            format!("Placement has stored the request, and continues when it can. It reports: “{note}”."),
         ),
     }
 }
@@ -297,8 +321,8 @@ fn answer(key: Key, operation: Operation, reply: &Reply) -> Sentence {
     let holds = |value: Option<u64>| match value.map(Client::author_of) {
         None => "has **no value**".into(),
         Some(None) => format!("is **{}**", display_value(value)),
-        Some(Some((by, _))) => {
-            format!("is **{}**, a value from client {}", display_value(value), by.0)
+        Some(Some((by, serial))) => {
+            format!("is what **client {}** wrote with its request {serial}", by.0)
         }
     };
     let text = match (reply.answer, operation) {
@@ -326,7 +350,7 @@ fn answer(key: Key, operation: Operation, reply: &Reply) -> Sentence {
     Sentence::new(
         "answer",
         text,
-        "The time includes the wait in the node's queue, and any retries.",
+        "The time includes the wait for the client's earlier requests, the node's queue, and any retries.",
     )
 }
 

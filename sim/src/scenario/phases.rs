@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use super::builtin_scenarios::{SCENARIOS, Scenario};
 use crate::cluster::Cluster;
+use crate::command::Command;
 use crate::error::CommandError;
 use crate::observer::{Narration, Observer};
 use crate::options::Options;
@@ -175,6 +176,17 @@ impl Phases {
                 .unwrap_or_else(|| UnmetCondition::Placement.to_string()),
             Some(unmet) => unmet.to_string(),
         }
+    }
+
+    pub(crate) fn awaits_placement(&self) -> bool {
+        matches!(self.unmet, Some(UnmetCondition::Placement))
+    }
+
+    /// The command that lets the running phase end, if an earlier command has moved a shard away.
+    pub(crate) fn move_back(&self) -> Option<Command> {
+        let Some(UnmetCondition::Moved(shard, phase)) = self.unmet else { return None };
+        let (voters, learners) = PhasePlan::nodes_of(shard, phase);
+        Some(Command::Move { shard, voters: voters.to_vec(), learners: learners.to_vec() })
     }
 
     /// Starts a phase. A refused phase changes nothing.
@@ -356,7 +368,7 @@ impl fmt::Display for UnmetCondition {
             }
             Self::Moved(shard, phase) => {
                 let (voters, learners) = PhasePlan::nodes_of(*shard, *phase);
-                write!(f, "a command has moved {shard}, and this one moves it back: move {shard}")?;
+                write!(f, "a command has moved {shard}; undo that with: move {shard}")?;
                 voters.iter().try_for_each(|node| write!(f, " {node}"))?;
                 let keyword = if learners.is_empty() { "" } else { " learners" };
                 f.write_str(keyword)?;

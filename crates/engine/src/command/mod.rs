@@ -478,7 +478,8 @@ impl Command {
     }
 
     /// Whether it ends a fault.
-    pub(crate) fn is_repair(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_repair(&self) -> bool {
         match *self {
             Self::Restart { .. }
             | Self::Resume { .. }

@@ -234,7 +234,7 @@ pub(super) const DATA_LOCALITY: Scenario = Scenario {
         caption(
             "near",
             [
-                "Clients 3 and 4 now have a latency of **a few milliseconds**.",
+                "Clients 3 and 4 now get their answers from **nearby nodes**.",
                 "Clients 1 and 2 did not notice the move.",
             ],
             ["raft.append_membership(…)", "placement rules"],
