@@ -29,10 +29,18 @@ pub(crate) struct StuckReplicaAnswers {
     flush_latency_ns: u64,
     /// The replicas that apply nothing, each with the time of its first message without a reply.
     stuck: LiteMap<(NodeId, ShardId), Option<Time>>,
-    /// The nodes that do not run, or whose disks are stuck or slow.
-    sick: BTreeSet<NodeId>,
+    /// The nodes that do not run, or whose disks are stuck or slow. A node can have several faults at once.
+    sick: BTreeSet<(NodeId, Sickness)>,
     /// Whether each replica leads.
     leads: LiteMap<(NodeId, ShardId), bool>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Sickness {
+    Stopped,
+    Held,
+    Full,
+    Slow,
 }
 
 impl StuckReplicaAnswers {
@@ -50,11 +58,11 @@ impl StuckReplicaAnswers {
     }
 
     /// Records that a node has recovered or become sick. Either way, replies may take longer.
-    fn set_sick(&mut self, node: NodeId, is_sick: bool) {
+    fn set_sick(&mut self, node: NodeId, sickness: Sickness, is_sick: bool) {
         if is_sick {
-            self.sick.insert(node);
+            self.sick.insert((node, sickness));
         } else {
-            self.sick.remove(&node);
+            self.sick.remove(&(node, sickness));
         }
         let on_node = self.stuck.iter_mut().filter(|((of, _), _)| *of == node);
         on_node.for_each(|(_, since)| *since = None);
@@ -62,7 +70,8 @@ impl StuckReplicaAnswers {
 
     /// Checks a message to a replica.
     fn check_delivery(&mut self, at: (NodeId, ShardId), now: Time) -> Result<(), String> {
-        let Some(since) = self.stuck.get_mut(&at).filter(|_| !self.sick.contains(&at.0)) else {
+        let is_healthy = || self.sick.iter().all(|(node, _)| *node != at.0);
+        let Some(since) = self.stuck.get_mut(&at).filter(|_| is_healthy()) else {
             return Ok(());
         };
         let waits_since = *since.get_or_insert(now);
@@ -123,16 +132,18 @@ impl Property for StuckReplicaAnswers {
             E::ApplyReleased { node, shard, .. }
             | E::ReplicaStarted { node, shard, .. }
             | E::ReplicaDestroyed { node, shard, .. } => _ = self.stuck.remove(&(node, shard)),
-            E::NodeCrashed { node, .. }
-            | E::NodePaused { node }
-            | E::DiskHeld { node }
-            | E::DiskFilled { node } => self.set_sick(node, true),
-            E::NodeStarted { node, .. }
-            | E::NodeResumed { node }
-            | E::DiskReleased { node }
-            | E::DiskFreed { node } => self.set_sick(node, false),
+            E::NodeCrashed { node, .. } | E::NodePaused { node } => {
+                self.set_sick(node, Sickness::Stopped, true);
+            }
+            E::NodeStarted { node, .. } | E::NodeResumed { node } => {
+                self.set_sick(node, Sickness::Stopped, false);
+            }
+            E::DiskHeld { node } => self.set_sick(node, Sickness::Held, true),
+            E::DiskReleased { node } => self.set_sick(node, Sickness::Held, false),
+            E::DiskFilled { node } => self.set_sick(node, Sickness::Full, true),
+            E::DiskFreed { node } => self.set_sick(node, Sickness::Full, false),
             E::DiskSlowed { node, flush_latency_ns } => {
-                self.set_sick(node, flush_latency_ns > self.flush_latency_ns);
+                self.set_sick(node, Sickness::Slow, flush_latency_ns > self.flush_latency_ns);
             }
             _ => {}
         }
