@@ -100,7 +100,7 @@
 // placement, router   the cluster's scheduler; a client's cache of shard locations
 // message             all messages between nodes, clients and placement
 // raft                OpenRaft with its log store, state machine and transport
-// disk                rows in atomic batches
+// disk, guard         rows in atomic batches; the evidence by which an old disk is recognized
 // plant               planted bugs, in builds with that feature
 //
 // The other modules, such as `runtime`, `network` and `event`, come from `shardscope-runtime` and `shardscope-types`.
@@ -116,6 +116,8 @@ pub mod plant;
 pub mod client;
 mod deprecated;
 pub mod disk;
+#[doc(hidden)]
+pub mod guard;
 pub mod message;
 pub mod node;
 pub mod placement;

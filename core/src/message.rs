@@ -5,6 +5,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::event::{MergeStep, Refusal};
+use crate::guard::GuardMessage;
 use crate::id::{ClientId, NodeId, ReplicaId, ShardId};
 use crate::key::{Descriptor, Epoch, Key, KeyRange};
 use crate::network::{HEADER_BYTES, Payload};
@@ -91,6 +92,9 @@ pub enum Message {
     CancelMerge(Merge),
     /// A later attempt of a client's operation. A busy node admits the oldest operations first.
     Retry(Retry),
+    /// Part of the check that no disk is an old copy.
+    #[doc(hidden)]
+    Guard(GuardMessage),
 }
 
 /// A [`Message::Request`] or [`Message::Forward`] with the client and the age of its operation.
@@ -338,7 +342,7 @@ pub struct Heartbeat {
     /// The first replica id that can be on the node's disk; 0 until placement has told the node.
     #[serde(rename = "floor")]
     pub min_replica_id: ReplicaId,
-    /// All live replicas on the node.
+    /// All live and damaged replicas on the node.
     pub holds: Vec<(ShardId, ReplicaId)>,
     /// The shards that the node leads.
     pub leads: Vec<LedShard>,
@@ -416,6 +420,7 @@ impl Payload for Message {
             | Self::OrderReply(_)
             | Self::Heartbeat(_)
             | Self::Restarted
+            | Self::Guard(_)
             | Self::CancelMerge(_)
             | Self::Join
             | Self::JoinReply(_)
@@ -486,6 +491,7 @@ impl Payload for Message {
             Self::OrderReply(r) => format!("{r:?}"),
             Self::Heartbeat(h) => format!("{} replicas, leads {}", h.holds.len(), h.leads.len()),
             Self::CancelMerge(m) => format!("cancel the merge of {} into {}", m.right, m.left),
+            Self::Guard(message) => message.summary().into(),
             Self::Restarted => "this node has restarted".into(),
             Self::Join => "my disk is empty: what is the first replica id?".into(),
             Self::JoinReply(first) => format!("first replica id is {first}"),

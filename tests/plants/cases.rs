@@ -119,4 +119,8 @@ cases! {
     OldMembersKept, "near-replicas", ["T10"];
     ClientIdsShared, "operations", ["S16"];
     UnknownTakenForFailed, "no-quorum", ["S16"];
+    OldDiskTrusted, "old-disk", ["S12"];
+    DamagedRowsServed, "flipped-bit", ["S12"];
+    LedgerIgnored, "old-placement", ["S9"];
+    StraysKept, "forgotten-removal", ["T8"];
 }

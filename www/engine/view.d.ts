@@ -400,7 +400,13 @@ export type Command = { "type": "next_phase" } | { "type": "phase",
   /** One of the shards. */
   shard: ShardId,
   /** Its neighbour. */
-  with: ShardId, };
+  with: ShardId, } | { "type": "back_up" } | { "type": "restore_disk",
+  /** On which node. */
+  node: NodeId, } | { "type": "restore_placement" } | { "type": "lose_placement" } | { "type": "flip_bit",
+  /** On which node. */
+  node: NodeId,
+  /** The shard of the replica. */
+  shard: ShardId, };
 
 export type CommandReference = {
   /** What it is about. */

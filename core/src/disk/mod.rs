@@ -9,7 +9,7 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::ops::{Bound, RangeBounds};
+use std::ops::{Bound, RangeBounds, RangeInclusive};
 use std::rc::Rc;
 
 use derive_where::derive_where;
@@ -62,6 +62,8 @@ pub trait DiskObserver<K, V> {
     fn crashed(&self);
     /// The disk was erased.
     fn lost(&self);
+    /// The range of rows that begins at this key can no longer be used.
+    fn hidden(&self, _first: &K) {}
 }
 
 impl<K: Ord + Copy, V> Batch<K, V> {
@@ -110,6 +112,8 @@ struct Inner<K, V> {
     waiting: Vec<PendingBatch<K, V>>,
     /// Number of completed flushes.
     flushes: u64,
+    /// Number of written batches.
+    writes: u64,
     /// Without a medium, every write is durable at once.
     medium: Option<Rc<dyn Medium<K, V>>>,
     observer: Option<Rc<dyn DiskObserver<K, V>>>,
@@ -144,6 +148,7 @@ impl<K: Ord + Copy + 'static, V: 'static> Disk<K, V> {
             flushing: Vec::new(),
             waiting: Vec::new(),
             flushes: 0,
+            writes: 0,
             medium,
             observer: None,
         })))
@@ -164,6 +169,7 @@ impl<K: Ord + Copy + 'static, V: 'static> Disk<K, V> {
     /// if the node crashes first.
     pub fn write(&self, batch: Batch<K, V>, done: Option<FlushCallback>) {
         let mut inner = self.0.borrow_mut();
+        inner.writes += 1;
         let Some(medium) = inner.medium.clone() else {
             inner.write_through(batch);
             drop(inner);
@@ -279,6 +285,35 @@ impl<K: Ord + Copy + 'static, V: 'static> Disk<K, V> {
         inner.notify(|observer| observer.lost());
     }
 
+    /// Replaces the rows in `range` by a single one at its start, in memory only.
+    pub(crate) fn hide(&self, range: RangeInclusive<K>, marker: V) {
+        let (first, mut batch) = (*range.start(), Batch::default());
+        batch.delete_range(range).put(first, marker);
+        self.tamper(batch);
+        self.0.borrow().notify(|observer| observer.hidden(&first));
+    }
+
+    /// Changes rows behind the back of the medium and the observer. A crash does not undo it.
+    #[doc(hidden)]
+    pub fn tamper(&self, batch: Batch<K, V>) {
+        let inner = &mut *self.0.borrow_mut();
+        let is_changed = |key: &K| {
+            batch.0.iter().any(|change| match change {
+                RowChange::Put(changed, _) => changed == key,
+                RowChange::DeleteRange(from, to) => (*from, *to).contains(key),
+            })
+        };
+        for pending in inner.flushing.iter_mut().chain(&mut inner.waiting) {
+            pending.undo.retain(|(key, _)| !is_changed(key));
+        }
+        batch.apply_to(&mut inner.rows, |_, _| {});
+        inner.durable_count = inner.rows.len();
+    }
+
+    pub(crate) fn write_count(&self) -> u64 {
+        self.0.borrow().writes
+    }
+
     /// Calls `read` with the rows in `range`, in order.
     pub fn scan<T>(
         &self,
@@ -320,6 +355,23 @@ impl<K: Ord + Copy + 'static, V: 'static> Disk<K, V> {
 }
 
 impl<K: Ord + Copy + 'static, V: Clone + 'static> Disk<K, V> {
+    /// A batch that gives an empty disk the rows that would survive a crash of this one.
+    #[doc(hidden)]
+    pub fn durable_rows(&self) -> Batch<K, V> {
+        let (inner, mut batch) = (self.0.borrow(), Batch::default());
+        for (key, row) in &inner.rows {
+            batch.put(*key, row.clone());
+        }
+        for (key, row) in inner.flushing.iter().chain(&inner.waiting).flat_map(|it| &it.undo).rev()
+        {
+            match row {
+                Some(row) => batch.put(*key, row.clone()),
+                None => batch.delete_range(*key..=*key),
+            };
+        }
+        batch
+    }
+
     /// The row at `key`.
     #[must_use]
     pub fn get(&self, key: &K) -> Option<V> {

@@ -83,6 +83,12 @@ impl Node {
         if is_gone || rows::is_damaged(disk, replica) {
             return Admission::Gone;
         }
+        if rows::may_be_elsewhere(disk, replica) {
+            if !self.must_rejoin() {
+                self.fence(self.address(shard, replica));
+            }
+            return Admission::NotNow;
+        }
         if let Some(older) = here {
             let is_initialized = rows::is_initialized(disk, older.address().replica);
             let newest = || sender.zip(older.conf_ver_in_log());

@@ -19,7 +19,8 @@ const HAND_OVER_PAUSE_MAX: Duration = Duration::from_secs(30);
 impl Node {
     /// Whether the disk or the apply loop of a replica is stuck: it had work, and finished none of it for the
     /// longest election timeout. A healthy machine takes milliseconds.
-    pub(super) fn is_stalled(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_stalled(&self) -> bool {
         let disk = self.is_disk_stalled();
         self.replicas().iter().any(|replica| self.is_apply_stalled(replica)) || disk
     }

@@ -36,13 +36,15 @@ impl Node {
             };
             let holds = |r: &Replica| (r.address().shard, r.address().replica);
             let leads = replicas.iter().filter_map(led).collect();
+            let damaged = self.damaged();
+            let fenced = damaged.iter().map(|id| (rows::shard_of(&context.disk, *id), *id));
             let heartbeat = Heartbeat {
                 min_replica_id: rows::min_replica_id(&context.disk).unwrap_or_default(),
-                holds: replicas.iter().map(holds).collect(),
+                holds: replicas.iter().map(holds).chain(fenced).collect(),
                 leads,
                 follows: loads.into_iter().collect(),
                 stalled: self.is_stalled(),
-                damaged: self.damaged(),
+                damaged,
             };
             self.send_to_placement(Message::Heartbeat(heartbeat));
         }

@@ -14,7 +14,7 @@ use crate::event::EventKind;
 use crate::id::ReplicaId;
 use crate::message::Message;
 use crate::raft::rows;
-use crate::raft::types::NodeBatch;
+use crate::raft::types::{NodeBatch, Part, ReplicaRows, Row};
 use crate::traffic::Endpoint;
 
 /// Timeout of a request to join. The node repeats the request at the same interval.
@@ -27,9 +27,11 @@ impl Node {
         let context = &self.0.context;
         let from = Endpoint::Node(context.node);
         let to = Endpoint::Placement;
+        // With guards, placement may first have to store the id on other nodes.
+        let timeout = RETRY_INTERVAL * if self.is_guarded() { 3 } else { 1 };
         loop {
             let asked = context.runtime.now();
-            let answer = context.network.call(from, to, None, Message::Join, RETRY_INTERVAL).await;
+            let answer = context.network.call(from, to, None, Message::Join, timeout).await;
             if let Ok(Message::JoinReply(first)) = answer {
                 return self.set_min_replica_id(first);
             }
@@ -43,6 +45,12 @@ impl Node {
     fn set_min_replica_id(&self, min_replica_id: ReplicaId) {
         let context = &self.0.context;
         let mut batch = NodeBatch::default();
+        // A disk that was only set aside keeps its replicas.
+        if let Some(mut lineage) = rows::lineage(&context.disk) {
+            lineage.rejoin(min_replica_id);
+            batch.put(rows::NODE.row(Part::Lineage), Row::Lineage(lineage.into()));
+            return context.disk.write(batch, None);
+        }
         rows::put_min_replica_id(&mut batch, min_replica_id);
         context.disk.write(batch, None);
         context.trace.record(EventKind::NodeJoined { node: context.node, min_replica_id });

@@ -142,6 +142,32 @@ mod tests {
     }
 
     #[test]
+    fn an_order_that_reuses_an_id_is_refused() {
+        let cluster = with_frozen_shard();
+        let node = &cluster.nodes[0];
+        cluster.runtime.enter(Owner::WORLD, || node.guard_disk(3));
+        let (PlacementOrder::Split(old), PlacementOrder::Split(new)) =
+            (split(1, 101), split(2, 51))
+        else {
+            unreachable!()
+        };
+        let learner = |id| PlacementOrder::AddLearner {
+            epoch: EPOCH,
+            replica: ReplicaId(id),
+            node: NodeId(4),
+        };
+        for (order, is_refused) in [
+            (PlacementOrder::Split(Split { child: old.child, ..new.clone() }), true),
+            (PlacementOrder::Split(Split { replicas: old.replicas, ..new.clone() }), true),
+            (PlacementOrder::Split(new), false),
+            (learner(5), true),
+            (learner(7), false),
+        ] {
+            assert_eq!(node.check_ids(MERGE.left, &order).is_some(), is_refused, "{order:?}");
+        }
+    }
+
+    #[test]
     fn the_first_of_absorb_and_fence_in_the_log_decides() {
         use MergeStep::{Absorb, Fence};
         for (steps, versions) in [([Absorb, Fence], &[4][..]), ([Fence, Absorb], &[3, 2])] {

@@ -5,6 +5,7 @@
 
 mod catalog;
 mod damage;
+mod disk_check;
 mod health;
 mod heartbeat;
 mod join;
@@ -27,6 +28,7 @@ mod test_cluster;
 #[cfg(test)]
 mod tests;
 mod turns;
+mod witness;
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
@@ -38,11 +40,13 @@ use litemap::LiteMap;
 #[doc(hidden)]
 pub use crate::replica::FaultError;
 
+use disk_check::DiskCheck;
 use load::OperationCounter;
 use neighbours::Neighbours;
 use operation_queue::OperationQueue;
 
 use crate::event::{EventKind, Origin};
+use crate::guard::GuardMessage;
 use crate::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
 use crate::message::Message;
 use crate::network::{Envelope, Network};
@@ -100,7 +104,7 @@ struct NodeState {
     status: Cell<NodeStatus>,
     starts: Cell<u32>,
     replicas: RefCell<LiteMap<ShardId, Replica>>,
-    /// Messages that arrived while the node was paused, at most [`INBOX_MAX`].
+    /// Messages that arrived while the node was paused or checked its disk, at most [`INBOX_MAX`].
     inbox: RefCell<VecDeque<Envelope<Message>>>,
     operations: OperationQueue,
     load: RefCell<OperationCounter>,
@@ -109,6 +113,7 @@ struct NodeState {
     neighbours: RefCell<Neighbours>,
     /// The damaged replicas, which the node does not start.
     damaged: RefCell<Vec<ReplicaId>>,
+    disk_check: DiskCheck,
     /// Detects that the disk completes no flushes.
     disk_stall: StallDetector,
     /// When the stalled node next tries to transfer its leaderships, and how long it pauses after that.
@@ -160,6 +165,7 @@ impl Node {
                 destroyed: RefCell::default(),
                 neighbours: RefCell::default(),
                 damaged: RefCell::default(),
+                disk_check: DiskCheck::default(),
                 disk_stall: StallDetector::default(),
                 next_hand_over: Cell::default(),
             }
@@ -192,6 +198,22 @@ impl Node {
     /// Call this inside [`Runtime::enter`].
     pub fn start(&self, origin: Origin, leads: impl Fn(ShardId) -> bool) {
         let context = &self.0.context;
+        let node = self.clone();
+        context.network.attach(Endpoint::Node(context.node), Rc::new(move |e| node.receive(e)));
+        if self.is_guarded() {
+            self.0.disk_check.is_waiting.set(true);
+            context.trace.record(EventKind::DiskCheckStarted { node: context.node });
+            context.spawn(self.clone().check_and_start());
+        } else {
+            self.start_replicas(origin, &leads);
+        }
+    }
+
+    /// Starts the replicas on the disk, and the node's own tasks.
+    fn start_replicas(&self, origin: Origin, leads: &dyn Fn(ShardId) -> bool) {
+        let context = &self.0.context;
+        let records = rows::catalog(&context.disk).into_iter().map(|(replica, _)| replica);
+        self.0.damaged.replace(records.filter(|id| rows::is_damaged(&context.disk, *id)).collect());
         self.0.status.set(NodeStatus::Up);
         self.0.starts.set(self.0.starts.get() + 1);
         let addresses = rows::live(context.node, &context.disk);
@@ -207,8 +229,6 @@ impl Node {
                 self.start_replica(address, Start { campaigns, ..Start::new(origin) });
             }
         }
-        let node = self.clone();
-        context.network.attach(Endpoint::Node(context.node), Rc::new(move |e| node.receive(e)));
         if rows::min_replica_id(&context.disk).is_none() {
             context.spawn(self.clone().join());
         }
@@ -231,7 +251,9 @@ impl Node {
         let neighbours = self.0.neighbours.take();
         drop((replicas, inbox, neighbours));
         self.0.operations.clear();
-        context.trace.record(EventKind::NodeCrashed { node: context.node, unflushed });
+        if !self.0.disk_check.is_waiting.take() {
+            context.trace.record(EventKind::NodeCrashed { node: context.node, unflushed });
+        }
     }
 
     /// Pauses the node: its tasks stop, and messages wait until it resumes.
@@ -250,6 +272,10 @@ impl Node {
         self.0.status.set(NodeStatus::Up);
         context.trace.record(EventKind::NodeResumed { node: context.node });
         context.runtime.resume_node(context.node.0);
+        self.deliver_inbox();
+    }
+
+    fn deliver_inbox(&self) {
         let inbox = self.0.inbox.take();
         inbox.into_iter().for_each(|envelope| self.receive(envelope));
     }
@@ -290,6 +316,9 @@ impl Node {
                 // The replica may still lead, cut off from the majority that removed it. It is safe to destroy.
                 ToNode::Expelled(address) => drop(node.destroy(address)),
                 ToNode::CannotAbsorb(address) => node.mark_damaged(address),
+                ToNode::LostEntries(ReplicaAddress { node: to, replica, .. }) => {
+                    node.send_guard_message(Endpoint::Node(to), GuardMessage::LostEntries(replica));
+                }
                 ToNode::BecameLeader(_) | ToNode::Absorbed(..) => {}
             }
         });

@@ -6,6 +6,7 @@ use super::catalog::Admission;
 use super::turns::Turn;
 use super::{INBOX_MAX, Node, NodeStatus};
 use crate::event::EventKind;
+use crate::guard::GuardMessage;
 use crate::id::ShardId;
 use crate::message::{Message, OrderReply, PlacementOrder, Retry};
 use crate::network::{Envelope, ReplyTo};
@@ -22,7 +23,7 @@ const OFFER_RETRY: Duration = Duration::from_millis(10);
 
 impl Node {
     pub(super) fn receive(&self, envelope: Envelope<Message>) {
-        if self.status() == NodeStatus::Paused {
+        if self.status() == NodeStatus::Paused || self.waits_for_check(&envelope.payload) {
             let mut inbox = self.0.inbox.borrow_mut();
             if inbox.len() < INBOX_MAX {
                 inbox.push_back(envelope);
@@ -73,9 +74,28 @@ impl Node {
             (_, &Message::NodeUp { min_replica_id }) => {
                 self.receive_node_up(envelope.from, min_replica_id);
             }
+            (shard, Message::Guard(message)) => {
+                self.receive_guard_message(reply_to, shard, message.clone());
+            }
             // No other message is sent to a node.
             _ => {}
         }
+    }
+
+    /// Whether a message must wait until the node has checked its disk. Placement may need an inventory before it lets
+    /// the node join again.
+    fn waits_for_check(&self, message: &Message) -> bool {
+        self.is_checking_disk()
+            && match message {
+                Message::Guard(GuardMessage::AskInventory) => !self.must_rejoin(),
+                // Clients are told at once to ask another node.
+                Message::Guard(_)
+                | Message::Request(_)
+                | Message::Retry(_)
+                | Message::Forward(_)
+                | Message::Locate(_) => false,
+                _ => true,
+            }
     }
 
     /// Admits a raft message and hands it to its replica.
@@ -157,6 +177,7 @@ impl Node {
                     OrderReply::Destroyed
                 }
             }
+            _ if let Some(why) = self.check_ids(shard, &order) => OrderReply::Refused(why),
             order => match self.replica(shard) {
                 Some(replica) => replica.execute_order(order).await,
                 None => OrderReply::NotLeader(None),

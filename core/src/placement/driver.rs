@@ -100,6 +100,9 @@ struct Attempt {
 impl Placement {
     /// Starts a driver for the shard, or wakes the one that is running.
     pub(super) fn ensure_driver(&self, shard: ShardId) {
+        if self.is_recovering() {
+            return;
+        }
         let mut active = self.0.active.borrow_mut();
         if let Some(driver) = active.drivers.get_mut(&shard) {
             // Fails if a wake-up is already pending.
@@ -276,6 +279,7 @@ impl Driver {
         if !lost_with_disk.is_empty() && store.layout(self.shard).is_none() {
             // Remove these replicas, then add new ones on the same nodes.
             store.set_layout(self.shard, Layout::of(&report.descriptor));
+            placement.sync_all();
         }
         let is_split_pending = store.requested_split(self.shard).is_some();
         let layout = store.layout(self.shard);
@@ -410,7 +414,7 @@ impl Driver {
         let child_members =
             members.iter().map(|m| Member { replica: store.allocate_replica(), ..*m });
         let child_members: Vec<Member> = child_members.collect();
-        store.wait_until_durable().await;
+        placement.wait_until_recorded().await;
         let replicas = child_members.iter().map(|m| (m.node, m.replica)).collect();
         placement.record_step(shard, step.clone());
         let order = PlacementOrder::Split(Split { epoch, key, child, replicas });
@@ -428,7 +432,12 @@ impl Driver {
                 ReconcileResult::Advanced
             }
             Some(OrderReply::Stale(now)) => self.retry_after_stale(&now, epoch),
-            Some(OrderReply::Refused(why)) => self.refuse(step, why),
+            Some(OrderReply::Refused(why)) => {
+                if why == Refusal::IdInUse {
+                    store.finish_split(shard);
+                }
+                self.refuse(step, why)
+            }
             _ => ReconcileResult::Waiting,
         }
     }
@@ -454,7 +463,11 @@ impl Driver {
         let Some((step, order)) = self.order_for(report, step) else {
             return ReconcileResult::Waiting;
         };
-        placement.0.store.wait_until_durable().await;
+        if matches!(step, PlacementStep::AddLearner { .. }) {
+            placement.wait_until_recorded().await;
+        } else {
+            placement.0.store.wait_until_durable().await;
+        }
         placement.record_step(shard, step.clone());
         match placement.order(shard, leader, order).await {
             Some(OrderReply::Done(report)) => {

@@ -4,13 +4,15 @@
 //! descriptor to notice which members have left a shard.
 
 use std::collections::BTreeSet;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::select;
 use litemap::LiteMap;
 
 use super::outages::Outages;
-use super::{OWNER, Placement};
+use super::{Layout, ORDER_TTL, OWNER, Placement};
 use crate::id::{NodeId, ReplicaId, ShardId};
 use crate::key::{Descriptor, Key, Member};
 use crate::message::{Heartbeat, LedShard, Message, ShardLocation};
@@ -138,6 +140,17 @@ impl Placement {
         descriptor.members.iter().filter(lost).map(|m| m.replica).collect()
     }
 
+    /// The number of voters that are on a live node, and have not lost their data.
+    #[doc(hidden)]
+    pub fn usable_voters(&self, descriptor: &Descriptor) -> usize {
+        let lost = self.lost_with_disk(descriptor);
+        descriptor
+            .members
+            .iter()
+            .filter(|m| m.voter && self.is_live(m.node) && !lost.contains(&m.replica))
+            .count()
+    }
+
     pub(super) fn receive(&self, envelope: &Envelope<Message>) {
         match (&envelope.payload, envelope.from) {
             (Message::Heartbeat(heartbeat), Endpoint::Node(node)) => {
@@ -146,12 +159,15 @@ impl Placement {
             (Message::Restarted, Endpoint::Node(node)) => {
                 self.0.suspects.borrow_mut().record_restart(node, self.0.runtime.now());
                 self.record_return(node);
+                self.resync(node);
             }
+            (Message::Guard(message), Endpoint::Node(node)) => self.testify(node, message),
             (Message::Locate(key), _) => {
                 let answer = Message::LocateReply(self.locate(*key));
                 self.0.network.reply(&ReplyTo::from(envelope), answer);
             }
-            (Message::Join, _) => {
+            (Message::Join, Endpoint::Node(node)) => {
+                self.resync(node);
                 self.0.runtime.spawn(OWNER, self.clone().handle_join(ReplyTo::from(envelope)));
             }
             _ => {}
@@ -160,9 +176,18 @@ impl Placement {
 
     /// Replies to a node with an empty disk with a new replica id.
     async fn handle_join(self, reply_to: ReplyTo) {
-        let min_replica_id = self.0.store.allocate_replica();
-        self.0.store.wait_until_durable().await;
-        self.0.network.reply(&reply_to, Message::JoinReply(min_replica_id));
+        let allocated = pin!(async {
+            self.wait_until_recovered().await;
+            let min_replica_id = self.0.store.allocate_replica();
+            self.wait_until_recorded().await;
+            self.0.network.reply(&reply_to, Message::JoinReply(min_replica_id));
+        });
+        if self.is_guarded() {
+            // The node has asked again by then.
+            select(allocated, pin!(self.0.runtime.sleep(ORDER_TTL))).await;
+        } else {
+            allocated.await;
+        }
     }
 
     /// Updates placement's state, and replies with the replicas that the node must destroy.
@@ -181,6 +206,14 @@ impl Placement {
                 self.record_load(descriptor, load);
             }
         }
+        self.sync(node);
+        if self.is_recovering() {
+            return;
+        }
+        if !heartbeat.damaged.is_empty() {
+            self.replace_lost_replicas();
+        }
+        self.find_strays(node, &heartbeat.holds);
         self.destroy_removed_replicas(node);
         self.replace_unreachable_leaders();
         self.replace_lost_nodes();
@@ -216,11 +249,17 @@ impl Placement {
             .min_replica_ids
             .insert(node, min_replica_id)
             .unwrap_or_default();
-        if before >= min_replica_id {
+        // A node that has checked its disk may be back with an earlier one.
+        let is_back = self.is_guarded() && (ReplicaId(1)..before).contains(&min_replica_id);
+        if before >= min_replica_id && !is_back {
             // The heartbeat was delayed, or its node has not joined yet.
             self.0.heartbeats.borrow_mut().min_replica_ids.insert(node, before);
             return;
         }
+        self.replace_lost_replicas();
+    }
+
+    pub(super) fn replace_lost_replicas(&self) {
         for known in self.0.store.shards() {
             if !self.lost_with_disk(&known).is_empty() {
                 self.ensure_driver(known.shard);
@@ -235,6 +274,24 @@ impl Placement {
         Some(ShardLocation { descriptor: (*found).clone(), leader })
     }
 
+    /// Records a descriptor that any replica has applied, unless placement knows a newer one.
+    pub(super) fn learn_shard(&self, descriptor: &Descriptor) {
+        let (store, shard) = (&self.0.store, descriptor.shard);
+        if store.shard(shard).is_none_or(|old| old.epoch < descriptor.epoch)
+            && !store.is_absorbed(shard)
+        {
+            self.store_shard(descriptor);
+        }
+    }
+
+    fn store_shard(&self, descriptor: &Descriptor) {
+        let mut gone = self.0.store.update_shard(descriptor);
+        if self.is_guarded() {
+            gone.extend(self.0.store.remove_superseded(descriptor));
+        }
+        gone.into_iter().for_each(|replica| self.ensure_destroyed(replica));
+    }
+
     /// Records a shard's descriptor as reported by its leader. Returns false if placement knows a
     /// newer descriptor or leader.
     pub(super) fn update_shard(&self, descriptor: &Descriptor, leader: NodeId, term: u64) -> bool {
@@ -245,8 +302,16 @@ impl Placement {
             return false;
         }
         if old.is_none_or(|old| *old != *descriptor) {
-            let gone = self.0.store.update_shard(descriptor);
-            gone.into_iter().for_each(|replica| self.ensure_destroyed(replica));
+            self.store_shard(descriptor);
+        }
+        // Only a target gives a shard learners. If placement has lost it, the shard stays as it is.
+        let has_learners = !descriptor.joint && descriptor.members.iter().any(|m| !m.voter);
+        if has_learners
+            && self.is_guarded()
+            && !self.is_recovering()
+            && self.0.store.layout(shard).is_none()
+        {
+            self.0.store.set_layout(shard, Layout::of(descriptor));
         }
         // The driver that started this change may be gone, and the child of a split has never had one. If a driver
         // is running, it finishes the change.

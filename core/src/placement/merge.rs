@@ -161,7 +161,7 @@ impl Placement {
         intent.attempt = Some(merge);
         self.set_merge_note(&merge, "merging");
         self.0.store.set_merge(*intent);
-        self.0.store.wait_until_durable().await;
+        self.wait_until_recorded().await;
 
         self.order_merge_step(MergeStep::Freeze, merge).await?;
         plant!(AbsorbedWithoutConfirmation => return self.order_merge_step(MergeStep::Absorb, merge).await);

@@ -22,6 +22,8 @@
 // outages     detects nodes that fail repeatedly
 // suspects    keeps the balancer away from slow nodes while shards sleep
 // backoffs    when to retry nodes that failed to take a replica or a leadership
+// recovery    keeps a ledger on the nodes, and starts from it
+// strays      finds replicas whose removal is not on record
 // policy      the settings for automatic changes
 
 mod backoffs;
@@ -39,8 +41,10 @@ mod outages;
 mod plan;
 mod policy;
 mod quorum;
+mod recovery;
 mod replace;
 mod store;
+mod strays;
 mod suspects;
 mod unreachable;
 
@@ -104,6 +108,9 @@ struct Inner {
     trace: Trace,
     store: Store,
     up: Cell<bool>,
+    /// The number of nodes in the cluster; 0 if placement's disk is not guarded.
+    guarded_nodes: Cell<u16>,
+    recovery: RefCell<recovery::Recovery>,
     heartbeats: RefCell<HeartbeatState>,
     active: RefCell<ActiveTasks>,
     load: RefCell<load::LoadTracker>,
@@ -128,6 +135,8 @@ struct ActiveTasks {
     destroying: BTreeSet<ReplicaId>,
     /// The targets of the leadership transfers that an operator has requested.
     transferring: BTreeSet<ReplicaId>,
+    /// The replicas that may have been removed, while placement asks their leaders.
+    strays: BTreeSet<ReplicaId>,
     /// The merges in progress.
     merges: Vec<merge::MergeHandle>,
 }
@@ -139,6 +148,18 @@ impl Placement {
         runtime: Runtime,
         network: Network<Message>,
         trace: Trace,
+    ) -> Self {
+        Self::open_guarded(disk, runtime, network, trace, 0)
+    }
+
+    /// Like [`open`](Self::open), but the disk may be empty or old, and all `nodes` guard their disks too.
+    #[doc(hidden)]
+    pub fn open_guarded(
+        disk: PlacementDisk,
+        runtime: Runtime,
+        network: Network<Message>,
+        trace: Trace,
+        nodes: u16,
     ) -> Self {
         let store = Store::open(disk);
         let (up, policy) = (Cell::new(false), Cell::default());
@@ -152,6 +173,8 @@ impl Placement {
             trace,
             store,
             up,
+            guarded_nodes: Cell::new(nodes),
+            recovery: RefCell::default(),
             heartbeats,
             active,
             load,
@@ -195,6 +218,10 @@ impl Placement {
         *self.0.heartbeats.borrow_mut() = HeartbeatState::new(self.0.runtime.now());
         let placement = self.clone();
         self.0.network.attach(Endpoint::Placement, Rc::new(move |e| placement.receive(&e)));
+        if self.is_guarded() { self.begin_recovery() } else { self.resume_work() }
+    }
+
+    fn resume_work(&self) {
         for known in self.0.store.shards() {
             let shard = known.shard;
             let layout = self.0.store.layout(shard);
@@ -203,6 +230,7 @@ impl Placement {
                 self.ensure_driver(shard);
             }
         }
+        self.replace_lost_replicas();
         for intent in self.0.store.merges() {
             self.spawn_merge(intent);
         }
@@ -235,6 +263,7 @@ impl Placement {
         self.0.up.set(false);
         self.0.load.take();
         self.0.backoffs.take();
+        self.0.recovery.take();
         self.0.reports.take();
         self.0.suspects.take();
         let work = std::mem::take(&mut *self.0.active.borrow_mut());
@@ -261,6 +290,7 @@ impl Placement {
     pub fn set_layout(&self, shard: ShardId, layout: Layout) {
         self.0.store.set_layout(shard, layout);
         self.ensure_driver(shard);
+        self.sync_all();
     }
 
     /// Orders a transfer of leadership to `member`, without retries. Has no effect while the same transfer is being
@@ -290,7 +320,9 @@ impl Placement {
     }
 
     fn is_changing(&self, shard: ShardId) -> bool {
-        self.0.active.borrow().drivers.contains_key(&shard) || self.is_merging(shard)
+        self.0.active.borrow().drivers.contains_key(&shard)
+            || self.is_merging(shard)
+            || self.is_recovering()
     }
 
     /// Whether placement has made no progress towards the target of `shard` for a while. Such a shard must not block
@@ -320,7 +352,10 @@ impl Placement {
     /// Whether all shards have reached their targets.
     pub fn is_idle(&self) -> bool {
         let active = self.0.active.borrow();
-        self.is_up() && active.drivers.is_empty() && active.merges.is_empty()
+        self.is_up()
+            && !self.is_recovering()
+            && active.drivers.is_empty()
+            && active.merges.is_empty()
     }
 
     /// The nodes in the target layout of `shard`, if placement is changing the shard now.
@@ -346,6 +381,9 @@ impl Placement {
     pub fn note(&self) -> String {
         if !self.is_up() {
             return "placement is down".into();
+        }
+        if let Some(awaited) = self.awaited_nodes() {
+            return awaited;
         }
         let active = self.0.active.borrow();
         let notes = active.drivers.values().map(|d| d.note.as_str());

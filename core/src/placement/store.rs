@@ -5,6 +5,8 @@
 //! [`Store::wait_until_durable`] before it sends an order, so that a crash cannot undo the reason
 //! for it.
 
+mod guard_rows;
+
 use std::cell::Cell;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -13,6 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use super::plan::Layout;
 use crate::disk::{Batch, Disk};
+use crate::guard::{Ledger, Stamp};
 use crate::id::{NodeId, ReplicaId, ShardId};
 use crate::key::{Descriptor, Key};
 use crate::raft::entry::Merge;
@@ -43,6 +46,10 @@ pub enum PlacementRowKey {
     /// The tombstone of a shard that was absorbed in a merge, whose last replicas may still report it. It is kept for
     /// ever, and the shard's id is never reused.
     Absorbed(ShardId),
+    /// The part of the ledger that no other row has.
+    Ledger,
+    /// What placement knows about the disks of a node.
+    Stamps(NodeId),
 }
 
 /// The value of a row.
@@ -56,6 +63,8 @@ pub enum PlacementRow {
     Removed(ReplicaLocation),
     Merge(MergeIntent),
     Absorbed,
+    Ledger(Box<Ledger>),
+    Stamps(Vec<Stamp>),
 }
 
 /// A requested merge.
@@ -260,7 +269,7 @@ impl Store {
     pub(super) fn set_layout(&self, shard: ShardId, layout: Layout) {
         let mut batch = Batch::default();
         batch.put(PlacementRowKey::Layout(shard), PlacementRow::Layout(Arc::new(layout)));
-        self.disk.write(batch, None);
+        self.write_plans(batch);
     }
 
     /// The requested split of the shard: the key, and the new shard's id.
@@ -283,7 +292,7 @@ impl Store {
         if let Some(layout) = self.layout(shard).or_else(current) {
             batch.put(PlacementRowKey::Layout(child), PlacementRow::Layout(layout));
         }
-        self.disk.write(batch, None);
+        self.write_plans(batch);
         child
     }
 
@@ -291,7 +300,7 @@ impl Store {
     pub(super) fn finish_split(&self, parent: ShardId) {
         let mut batch = Batch::default();
         batch.delete_range(PlacementRowKey::Split(parent)..=PlacementRowKey::Split(parent));
-        self.disk.write(batch, None);
+        self.write_plans(batch);
     }
 
     /// The requested merges.
@@ -306,14 +315,14 @@ impl Store {
     pub(super) fn set_merge(&self, intent: MergeIntent) {
         let mut batch = Batch::default();
         batch.put(PlacementRowKey::Merge(intent.left), PlacementRow::Merge(intent));
-        self.disk.write(batch, None);
+        self.write_plans(batch);
     }
 
     /// Removes the request of a merge into `left`.
     pub(super) fn finish_merge(&self, left: ShardId) {
         let (key, mut batch) = (PlacementRowKey::Merge(left), Batch::default());
         batch.delete_range(key..=key);
-        self.disk.write(batch, None);
+        self.write_plans(batch);
     }
 
     /// Whether the shard was absorbed in a merge.
@@ -331,7 +340,36 @@ impl Store {
             Some(PlacementRow::Merge(intent)) => self.shard(intent.right),
             _ => None,
         };
-        let Some(right) = right.filter(|right| left.supersedes(right)) else { return Vec::new() };
+        right
+            .filter(|right| left.supersedes(right))
+            .map(|right| self.bury(&right, batch))
+            .unwrap_or_default()
+    }
+
+    /// Concludes from a new descriptor which shards were absorbed, even without a record of their merge. Returns their
+    /// replicas.
+    pub(super) fn remove_superseded(&self, new: &Descriptor) -> Vec<ReplicaId> {
+        let (mut gone, mut batch) = (Vec::new(), Batch::default());
+        for other in self.shards() {
+            if new.supersedes(&other) {
+                gone.extend(self.bury(&other, &mut batch));
+            } else if other.supersedes(new) {
+                gone.extend(self.bury(new, &mut batch));
+            }
+        }
+        for (replica, location) in &gone {
+            batch.put(PlacementRowKey::Removed(*replica), PlacementRow::Removed(*location));
+        }
+        self.disk.write(batch, None);
+        gone.into_iter().map(|(replica, _)| replica).collect()
+    }
+
+    /// Replaces the rows of an absorbed shard by a tombstone. Returns its replicas.
+    fn bury(
+        &self,
+        right: &Descriptor,
+        batch: &mut Batch<PlacementRowKey, PlacementRow>,
+    ) -> Vec<(ReplicaId, ReplicaLocation)> {
         let shard = right.shard;
         let mut gone = Vec::new();
         let mut keys = vec![PlacementRowKey::Shard(shard), PlacementRowKey::Layout(shard)];
@@ -400,6 +438,12 @@ impl Store {
             }
             _ => None,
         })
+    }
+
+    pub(super) fn add_removed_replica(&self, replica: ReplicaId, location: ReplicaLocation) {
+        let mut batch = Batch::default();
+        batch.put(PlacementRowKey::Removed(replica), PlacementRow::Removed(location));
+        self.disk.write(batch, None);
     }
 
     /// Records that the replica is destroyed.

@@ -257,4 +257,14 @@ plants! {
         "Two clients have the same id.", ["S16"];
     UnknownTakenForFailed, "unknown-taken-for-failed",
         "A client reports a write without an answer as failed.", ["S16"];
+
+    // Wrong disks.
+    OldDiskTrusted, "old-disk-trusted",
+        "A node starts its replicas without asking whether its disk is an old copy.", ["S12"];
+    DamagedRowsServed, "damaged-rows-served",
+        "A node starts a replica although the checksum of one of its rows is wrong.", ["S12"];
+    LedgerIgnored, "ledger-ignored",
+        "Placement takes the next ids from its own disk, even if that is empty or old.", ["S9"];
+    StraysKept, "strays-kept",
+        "Placement never destroys a replica whose removal it has forgotten.", ["liveness"];
 }

@@ -10,7 +10,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::entry::Split;
-use super::rows::{catalog, is_damaged, is_initialized, min_replica_id, put_min_replica_id};
+use super::rows::{
+    catalog, is_damaged, is_initialized, may_be_elsewhere, min_replica_id, put_min_replica_id,
+};
 use super::state::ShardState;
 use super::types::{
     Membership, NodeBatch, NodeDisk, Part, Record, RecordState, ReplicaNode, ReplicaRows, Row,
@@ -136,7 +138,10 @@ pub fn has_first_vote(disk: &NodeDisk, replica: ReplicaId) -> bool {
 #[doc(hidden)]
 pub fn vote_of_child(disk: &NodeDisk, child: ReplicaAddress) -> Option<Vote> {
     let ReplicaAddress { shard, replica, .. } = child;
-    if min_replica_id(disk).is_some_and(|min| replica < min) || is_damaged(disk, replica) {
+    if min_replica_id(disk).is_some_and(|min| replica < min)
+        || is_damaged(disk, replica)
+        || may_be_elsewhere(disk, replica)
+    {
         return None;
     }
     for (known, record) in catalog(disk).into_iter().filter(|(_, r)| r.shard == shard) {

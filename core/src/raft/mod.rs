@@ -6,6 +6,7 @@
 // `RaftHandle` is one running `openraft::Raft` with its storage. Its interface for `replica` and `node` uses this
 // project's types. The storage takes the runtime as a type parameter, so that a benchmark can run it on tokio.
 
+mod acknowledged;
 pub mod bootstrap;
 mod candidates;
 mod checks;

@@ -55,6 +55,14 @@ impl DiskObserver<RowKey, Row> for RowFacts {
         self.probe.record(|| Fact::Crashed { node: self.node });
     }
 
+    fn hidden(&self, first: &RowKey) {
+        let (node, replica) = (self.node, first.replica);
+        for rows in self.unflushed.borrow_mut().iter_mut() {
+            Rc::make_mut(rows).retain(|row| row.replica() != replica);
+        }
+        self.probe.record(|| Fact::ReplicaLost { node, replica });
+    }
+
     fn lost(&self) {
         self.probe.record(|| Fact::DiskLost { node: self.node });
     }
@@ -117,6 +125,7 @@ fn deletion(from: &Bound<RowKey>, to: &Bound<RowKey>) -> Option<RowFact> {
     let replica = from.replica;
     match (from.part, to.part) {
         (Part::Entry(from), Part::Entry(to)) => Some(RowFact::EntriesDeleted { replica, from, to }),
+        _ if replica == super::rows::NODE => None,
         _ => Some(RowFact::Deleted { replica }),
     }
 }

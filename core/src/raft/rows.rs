@@ -5,8 +5,10 @@ use std::sync::Arc;
 use super::types::{
     NodeBatch, NodeDisk, Part, Record, RecordState, ReplicaRows, Row, RowKey, StoredSnapshot,
 };
-use crate::id::{NodeId, ReplicaAddress, ReplicaId};
+use crate::guard::{Ledger, Lineage};
+use crate::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
 use crate::key::{Descriptor, Epoch, KeyRange};
+use crate::traffic::Endpoint;
 
 /// The owner of the node's own rows: no replica has this id.
 pub const NODE: ReplicaId = ReplicaId(0);
@@ -23,6 +25,73 @@ pub fn min_replica_id(disk: &NodeDisk) -> Option<ReplicaId> {
         Some(Row::MinReplicaId(id)) => Some(id),
         _ => None,
     }
+}
+
+/// The history of this disk; `None` until the node has joined.
+pub(crate) fn lineage(disk: &NodeDisk) -> Option<Lineage> {
+    let id = min_replica_id(disk)?;
+    Some(match disk.get(&NODE.row(Part::Lineage)) {
+        Some(Row::Lineage(lineage)) if lineage.disk == id => *lineage,
+        _ => Lineage::new(id),
+    })
+}
+
+/// Whether the replica is not on this disk, but the node may have had it on another one.
+pub(crate) fn may_be_elsewhere(disk: &NodeDisk, replica: ReplicaId) -> bool {
+    disk.get(&replica.row(Part::Record)).is_none()
+        && lineage(disk).is_some_and(|lineage| lineage.may_be_elsewhere(replica))
+}
+
+/// The node's copy of placement's ledger.
+#[must_use]
+pub fn ledger(disk: &NodeDisk) -> Ledger {
+    match disk.get(&NODE.row(Part::Ledger)) {
+        Some(Row::Ledger(ledger)) => *ledger,
+        _ => Ledger::default(),
+    }
+}
+
+/// The batch after which the disk accepts none of its replicas, because `witness` has seen a later state.
+pub(crate) fn distrust(disk: &NodeDisk, witness: Endpoint) -> NodeBatch {
+    let (key, mut batch) = (NODE.row(Part::MinReplicaId), NodeBatch::default());
+    // An earlier verdict stays while there are replicas that only its reversal can bring back.
+    if let Some(lineage) = lineage(disk).filter(|_| distrusted_by(disk).is_none()) {
+        batch.put(NODE.row(Part::Distrusted), Row::Distrusted(lineage.into(), witness));
+    }
+    batch.delete_range(key..=key);
+    batch
+}
+
+/// The witness that has found this disk to be an old copy, until all replicas of that copy are destroyed.
+#[must_use]
+pub fn distrusted_by(disk: &NodeDisk) -> Option<Endpoint> {
+    let Row::Distrusted(_, witness) = disk.get(&NODE.row(Part::Distrusted))? else { return None };
+    let is_old = |(id, record): &(ReplicaId, Record)| {
+        !matches!(record.state, RecordState::Tombstone(_))
+            && min_replica_id(disk).is_none_or(|min| *id < min)
+    };
+    catalog(disk).iter().any(is_old).then_some(witness)
+}
+
+/// The batch that reverses that verdict. A witness that still has its evidence repeats it.
+#[must_use]
+pub fn trust(disk: &NodeDisk) -> NodeBatch {
+    let (key, mut batch) = (NODE.row(Part::Distrusted), NodeBatch::default());
+    if let Some(Row::Distrusted(lineage, _)) =
+        disk.get(&key).filter(|_| distrusted_by(disk).is_some())
+    {
+        put_min_replica_id(&mut batch, lineage.disk);
+        batch.put(NODE.row(Part::Lineage), Row::Lineage(lineage)).delete_range(key..=key);
+        // A node runs one replica of a shard.
+        let all = live(NodeId(0), disk);
+        for old in all
+            .iter()
+            .filter(|old| all.iter().any(|new| new.shard == old.shard && new.replica > old.replica))
+        {
+            batch.delete_range(old.replica.rows());
+        }
+    }
+    batch
 }
 
 /// All replicas that the node holds or remembers as destroyed, by id.
@@ -49,15 +118,21 @@ pub fn live(node: NodeId, disk: &NodeDisk) -> Vec<ReplicaAddress> {
 /// Replaces the rows of a damaged replica in memory by a record that prevents its start. The medium keeps the
 /// rows until the replica is destroyed: they may be the last copy of the shard.
 pub fn fence_off(disk: &NodeDisk, replica: ReplicaId) {
-    let recorded = match disk.get(&replica.row(Part::Record)) {
-        Some(Row::Record(record)) => Some(record.shard),
-        _ => None,
-    };
-    let shard = recorded.or_else(|| Some(snapshot(disk, replica)?.state.shard)).unwrap_or_default();
-    let mut batch = NodeBatch::default();
+    fence(disk, shard_of(disk, replica), replica);
+}
+
+/// Like [`fence_off`], for a replica whose shard is known.
+pub(crate) fn fence(disk: &NodeDisk, shard: ShardId, replica: ReplicaId) {
     let record = Record { shard, state: RecordState::Damaged };
-    batch.delete_range(replica.rows()).put(replica.row(Part::Record), Row::Record(record));
-    disk.format(batch);
+    disk.hide(replica.rows(), Row::Record(record));
+}
+
+/// The shard of a replica; 0 if no readable row names it.
+pub(crate) fn shard_of(disk: &NodeDisk, replica: ReplicaId) -> ShardId {
+    match disk.get(&replica.row(Part::Record)) {
+        Some(Row::Record(record)) => record.shard,
+        _ => snapshot(disk, replica).map(|stored| stored.state.shard).unwrap_or_default(),
+    }
 }
 
 /// Writes the tombstone of a replica that was destroyed at `epoch`.

@@ -27,6 +27,8 @@ pub enum ToNode {
     Absorbed(ReplicaAddress, Epoch),
     /// This replica cannot apply a merge, because the node has no readable copy of the other shard.
     CannotAbsorb(ReplicaAddress),
+    /// This follower on another node lacks entries that it has acknowledged.
+    LostEntries(ReplicaAddress),
 }
 
 /// Reports to the node. Never called while a replica's state is borrowed.

@@ -19,13 +19,14 @@ use openraft::raft::{
 use openraft::type_config::TypeConfigExt;
 use openraft::{AnyError, OptionalSend};
 
+use super::acknowledged::Acknowledged;
 use super::candidates::{Candidate, RecentCandidates};
 use super::message::{AppendEntriesResponse, C, RaftMessage, RaftReply, Rpc};
 use super::prompt_replies::PromptReplies;
 use super::state::ShardState;
 use super::state_machine::StateMachine;
 use super::types::{ReplicaNode, Snapshot, Vote};
-use crate::id::{NodeId, ReplicaId, ShardId};
+use crate::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
 use crate::network::{Network, Payload};
 use crate::traffic::Endpoint;
 
@@ -73,6 +74,7 @@ impl<P: Carrier> Transport<P> {
             machine: machine.clone(),
             candidates: candidates.clone(),
             prompt_replies: prompt_replies.clone(),
+            acknowledged: Acknowledged::default(),
         }
     }
 }
@@ -84,6 +86,7 @@ pub struct ReplicaTransport<P> {
     machine: StateMachine,
     candidates: RecentCandidates,
     prompt_replies: PromptReplies,
+    acknowledged: Acknowledged,
 }
 
 impl<P: Carrier> RaftNetworkFactory<C> for ReplicaTransport<P> {
@@ -95,6 +98,7 @@ impl<P: Carrier> RaftNetworkFactory<C> for ReplicaTransport<P> {
             machine: self.machine.clone(),
             candidates: self.candidates.clone(),
             prompt_replies: self.prompt_replies.clone(),
+            acknowledged: self.acknowledged.clone(),
             shard: self.shard,
             target,
             to: at.node,
@@ -127,6 +131,7 @@ pub struct Connection<P> {
     pub(super) machine: StateMachine,
     pub(super) candidates: RecentCandidates,
     pub(super) prompt_replies: PromptReplies,
+    pub(super) acknowledged: Acknowledged,
     pub(super) shard: ShardId,
     pub(super) target: ReplicaId,
     pub(super) to: NodeId,
@@ -151,6 +156,8 @@ enum Failure {
     Outdated,
     #[error("the reply does not match the request")]
     WrongReply,
+    #[error("the target replica lacks entries that it has acknowledged")]
+    LostEntries,
 }
 
 impl<P: Carrier> Connection<P> {
@@ -240,6 +247,10 @@ impl<P: Carrier> Connection<P> {
         let has_entries = !rpc.entries.is_empty();
         let factor = if has_entries { self.timeout_factor.get() } else { 1 };
         let timeout = heartbeat_timeout * factor;
+        let (vote, last) = (rpc.vote, rpc.last_log_id().map_or(0, |id| id.index));
+        let must_match = rpc
+            .prev_log_id
+            .is_some_and(|id| self.acknowledged.contains(self.target, &vote, id.index));
         let sent = C::now();
         let answer = self.ask(Rpc::Append(rpc), timeout).await;
         if has_entries {
@@ -251,10 +262,16 @@ impl<P: Carrier> Connection<P> {
             self.timeout_factor.set(next.clamp(TIMEOUT_FACTOR_MIN, TIMEOUT_FACTOR_MAX));
         }
         match answer? {
+            RaftReply::Append(AppendEntriesResponse::Conflict) if must_match => {
+                let Self { to: node, shard, target: replica, .. } = *self;
+                self.machine.report_lost_entries(ReplicaAddress { node, shard, replica });
+                Err(unreachable_peer(&Failure::LostEntries))
+            }
             RaftReply::Append(response) => {
                 self.prompt_replies.record(self.target, sent);
                 if has_entries && response == AppendEntriesResponse::Success {
                     self.machine.compaction().release_log(self.target);
+                    self.acknowledged.record(self.target, &vote, last);
                 }
                 Ok(response)
             }

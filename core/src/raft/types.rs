@@ -14,8 +14,10 @@ use serde::{Deserialize, Serialize};
 use super::entry::{Applied, Proposal};
 use super::state::ShardState;
 use crate::disk::{Batch, Disk};
+use crate::guard::{Ledger, Lineage, Stamp};
 use crate::id::{NodeId, ReplicaId, ShardId};
 use crate::key::Epoch;
+use crate::traffic::Endpoint;
 
 /// OpenRaft's type configuration on the runtime `R`. OpenRaft's "node id" is a [`ReplicaId`], which is never
 /// reused: a reused id could vote twice.
@@ -118,6 +120,14 @@ pub enum Part {
     /// older disk.
     #[serde(rename = "Floor")]
     MinReplicaId,
+    /// The node's own row: the history of this disk.
+    Lineage,
+    /// The node's own row: what it knows about the disks of another node.
+    Stamps(NodeId),
+    /// The node's own row: its copy of placement's ledger.
+    Ledger,
+    /// The node's own row: the verdict that this disk is an old copy.
+    Distrusted,
 }
 
 /// The content of a row.
@@ -137,6 +147,14 @@ pub enum Row {
     /// The smallest replica id that the disk accepts.
     #[serde(rename = "Floor")]
     MinReplicaId(ReplicaId),
+    /// The history of the disk.
+    Lineage(Box<Lineage>),
+    /// The newest stamp of each disk of another node.
+    Stamps(Vec<Stamp>),
+    /// A copy of placement's ledger.
+    Ledger(Box<Ledger>),
+    /// The history of an old copy, and the witness against it.
+    Distrusted(Box<Lineage>, Endpoint),
 }
 
 /// A replica in the node's catalog.

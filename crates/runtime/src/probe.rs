@@ -91,6 +91,13 @@ pub enum Fact {
         /// The node.
         node: NodeId,
     },
+    /// The rows of a replica can no longer be used.
+    ReplicaLost {
+        /// The replica's node.
+        node: NodeId,
+        /// The replica.
+        replica: ReplicaId,
+    },
     /// A replica applied an entry.
     Applied {
         /// The replica.

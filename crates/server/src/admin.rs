@@ -48,7 +48,9 @@ pub async fn request_with_retry(
     let started = Instant::now();
     loop {
         match self::request(addresses, request.clone()).await {
-            Err(error @ (RequestError::Rejected(_) | RequestError::Refused(..))) => {
+            Err(error @ (RequestError::Rejected(_) | RequestError::Refused(..)))
+                if !matches!(error, RequestError::Rejected(AdminError::Waiting(_))) =>
+            {
                 return Err(error);
             }
             Err(_) if started.elapsed() < STARTUP_TIMEOUT => sleep(RETRY_INTERVAL).await,

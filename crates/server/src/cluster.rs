@@ -13,12 +13,13 @@ use shardscope_io::println_if_read as println;
 use thiserror::Error;
 use tokio::time::{Instant, sleep};
 
-use crate::addresses::Addresses;
+use crate::addresses::{Addresses, HostPort};
 use crate::client::{OperationError, execute};
-use crate::create::{ALL_KEYS, CreateError, create};
+use crate::create::{ALL_KEYS, CreateError, create, is_unused};
 pub use crate::host::stop_signal;
 use crate::placement::PlacementConfig;
 use crate::processes::Processes;
+use crate::store::Store;
 
 #[doc(hidden)]
 pub use crate::deprecated::cluster::*;
@@ -43,9 +44,20 @@ pub enum ClusterError {
     /// The cluster does not serve requests.
     #[error("the cluster does not respond: {1}. Its logs are in {0}")]
     Unresponsive(String, OperationError),
+    /// One of its addresses cannot be used.
+    #[error(
+        "cannot listen on {0}: {1}. Stop the cluster that runs there, or choose other addresses with --peers and --placement"
+    )]
+    Listen(HostPort, std::io::Error),
+    /// The folder has other content.
+    #[error("{0} is not empty, and contains no cluster: choose a new or empty folder")]
+    NoCluster(String),
+    /// A process has exited before the cluster was ready.
+    #[error("{0} did not start. Its log ends with: {1}")]
+    Exited(Endpoint, String),
 }
 
-/// Runs the cluster in `folder` until Ctrl-C. Creates the cluster if the folder does not exist.
+/// Runs the cluster in `folder` until Ctrl-C. Creates the cluster if the folder is missing or empty.
 ///
 /// # Errors
 /// If it cannot be started.
@@ -54,8 +66,17 @@ pub async fn run(
     folder: &Path,
     placement: PlacementConfig,
 ) -> Result<(), ClusterError> {
-    if !folder.exists() {
+    for (_, address) in addresses.all() {
+        let listener = std::net::TcpListener::bind(address.as_str());
+        listener.map_err(|error| ClusterError::Listen(address.clone(), error))?;
+    }
+    if is_unused(folder) {
         create(folder, 1, VOTERS.min(addresses.node_count()), ALL_KEYS).await?;
+    } else if !addresses
+        .all()
+        .any(|(process, _)| Store::exists_in(&folder.join(process.to_string())))
+    {
+        return Err(ClusterError::NoCluster(folder.display().to_string()));
     }
     let (program, folder) = (std::env::current_exe()?, folder.canonicalize()?);
     let mut processes = Processes::new(program.clone(), folder, addresses.clone());
@@ -76,7 +97,11 @@ async fn supervise(
     program: &Path,
 ) -> Result<Infallible, ClusterError> {
     // The first read succeeds as soon as the first shard has a leader.
-    let ready = execute(addresses, Key(0), Operation::Read, |_, _| ()).await;
+    let ready = tokio::select! {
+        biased;
+        error = first_exit(processes) => return Err(error),
+        ready = execute(addresses, Key(0), Operation::Read, |_, _| ()) => ready,
+    };
     let logs = processes.folder().display().to_string();
     ready.map_err(|error| ClusterError::Unresponsive(logs, error))?;
     print_instructions(processes, program);
@@ -98,6 +123,17 @@ async fn supervise(
         for (process, _) in down.extract_if(.., |(_, since)| since.elapsed() >= RESTART_DELAY) {
             processes.start(process)?;
             println!("{process} has been restarted");
+        }
+        sleep(POLL_INTERVAL).await;
+    }
+}
+
+async fn first_exit(processes: &mut Processes) -> ClusterError {
+    loop {
+        if let Some(&(process, _)) = processes.take_exited().first() {
+            let log = std::fs::read_to_string(processes.log_file(process)).unwrap_or_default();
+            let last = log.lines().next_back().unwrap_or_default();
+            return ClusterError::Exited(process, last.trim_start_matches("error: ").into());
         }
         sleep(POLL_INTERVAL).await;
     }

@@ -1,5 +1,9 @@
 //! The commands that run and use a cluster, shared by the programs `shardscope-server` and `shardscope`.
 
+mod change;
+mod parse;
+mod status;
+
 use std::io::IsTerminal;
 use std::path::PathBuf;
 use std::pin::pin;
@@ -7,10 +11,8 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, Parser, Subcommand};
-use serde_json::json;
 use shardscope_core::id::{NodeId, ShardId};
-use shardscope_core::key::{Descriptor, Key, Member};
-use shardscope_core::message::ShardLocation;
+use shardscope_core::key::Key;
 use shardscope_core::operation::{Answer, Change, Operation, WriteAnswer};
 use shardscope_io::{eprintln, println};
 use tokio::task::LocalSet;
@@ -18,10 +20,11 @@ use tokio::time::timeout;
 use tracing_subscriber::EnvFilter;
 
 use crate::addresses::{Addresses, HostPort};
-use crate::admin::{self, AdminRequest, AdminResponse, ClusterStatus};
+use crate::admin::AdminRequest;
 use crate::node::{NodeConfig, ProcessConfig};
 use crate::placement::PlacementConfig;
 use crate::secret::Secret;
+use crate::status::Health;
 use crate::{client, cluster, create, node, placement};
 
 /// A sharded key-value store whose keys and values are integers from 0 to 2^64 - 2.
@@ -81,8 +84,8 @@ pub struct ClusterArgs {
 pub struct ProcessArgs {
     /// The folder for the process's data
     ///
-    /// A node with an empty folder joins the existing cluster, and gets replicas from placement or from `move`. Never
-    /// restore one folder alone from a backup: that can lose acknowledged writes.
+    /// A node with an empty folder joins the existing cluster, and gets replicas from placement or from `move`.
+    /// Placement with an empty folder learns the shards from the nodes.
     #[arg(long, value_name = "FOLDER")]
     data: PathBuf,
     /// The address to listen on, if it differs from the one in --peers or --placement
@@ -106,7 +109,7 @@ pub struct ProcessArgs {
 pub enum Command {
     /// Run a whole cluster on this machine until Ctrl-C
     Cluster {
-        /// The folder of the cluster's data and logs. It is created if it does not exist
+        /// The folder of the cluster's data and logs. A missing or empty one gets a new cluster
         folder: PathBuf,
         /// What placement does by itself.
         #[command(flatten)]
@@ -125,8 +128,8 @@ pub enum Command {
     },
     /// Run a node
     Node {
-        /// The number of the node: its position in --peers
-        #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
+        /// The number of the node: its position in --peers, as `1` or `n1`
+        #[arg(long, value_parser = parse::node_number)]
         id: u16,
         /// Settings of the node.
         #[command(flatten)]
@@ -147,99 +150,81 @@ pub enum Command {
     /// Print the value of a key
     Get {
         /// The key
-        #[arg(value_parser = integer())]
+        #[arg(value_parser = parse::integer)]
         key: u64,
     },
     /// Set the value of a key
     Put {
         /// The key
-        #[arg(value_parser = integer())]
+        #[arg(value_parser = parse::integer)]
         key: u64,
         /// The new value
-        #[arg(value_parser = integer())]
+        #[arg(value_parser = parse::integer)]
         value: u64,
     },
     /// Delete a key
     Delete {
         /// The key
-        #[arg(value_parser = integer())]
+        #[arg(value_parser = parse::integer)]
         key: u64,
     },
     /// Set the value of a key if it has the expected value (compare-and-set)
     Cas {
         /// The key
-        #[arg(value_parser = integer())]
+        #[arg(value_parser = parse::integer)]
         key: u64,
         /// The expected value, or `none` if the key must not exist
         #[arg(value_parser = parse_expected)]
         expected: Expected,
         /// The new value
-        #[arg(value_parser = integer())]
+        #[arg(value_parser = parse::integer)]
         value: u64,
     },
     /// Print the keys from FIRST to LAST with their values
     Scan {
         /// The first key
-        #[arg(value_parser = integer(), default_value_t = 0)]
+        #[arg(value_parser = parse::integer, default_value_t = 0)]
         first: u64,
         /// The last key
-        #[arg(value_parser = integer(), default_value_t = u64::MAX - 1)]
+        #[arg(value_parser = parse::integer, default_value_t = u64::MAX - 1)]
         last: u64,
     },
-    /// Show all shards, their nodes and their leaders
+    /// Show all shards, and what is wrong with the cluster; fail if anything is
     Status {
         /// Print JSON
         #[arg(long)]
         json: bool,
     },
-    /// Split the shard that holds a key
-    Split {
-        /// The first key of the new shard
-        #[arg(value_parser = integer())]
-        key: u64,
+    /// Changes a shard.
+    #[command(flatten)]
+    Change(change::ChangeCommand),
+    /// Let stopped nodes use restored folders that they have rejected as old copies
+    ///
+    /// First delete or restore every folder that is newer than the backup, including placement's. Otherwise the nodes
+    /// reject their data again. Writes that only those folders had are lost.
+    AcceptOldData {
+        /// The folders of the nodes
+        #[arg(required = true, value_name = "FOLDER")]
+        folders: Vec<PathBuf>,
     },
-    /// Merge two neighbours: the one with the smaller keys absorbs the other, on its own nodes
-    Merge {
-        /// A shard's name in `status`: `a` or `shard_a`
-        #[arg(value_parser = parse_shard)]
-        shard: ShardId,
-        /// Its neighbour
-        #[arg(value_parser = parse_shard)]
-        neighbour: ShardId,
-    },
-    /// Move a shard to other nodes while it serves requests
-    Move {
-        /// The shard's name in `status`: `b` or `shard_b`
-        #[arg(value_parser = parse_shard)]
-        shard: ShardId,
-        /// The nodes that get a replica with a vote: `3,4,5`
-        ///
-        /// Nodes that you name neither here nor in --learners lose their replica.
-        #[arg(required = true, value_delimiter = ',', value_parser = parse_node)]
-        nodes: Vec<NodeId>,
-        /// The nodes that get a replica without a vote: `1,2`
-        #[arg(long, value_name = "NODES", value_delimiter = ',', value_parser = parse_node)]
-        learners: Vec<NodeId>,
-    },
-    /// Make another node the leader of a shard
-    Transfer {
-        /// The shard's name in `status`: `b` or `shard_b`
-        #[arg(value_parser = parse_shard)]
-        shard: ShardId,
-        /// The new leader, one of the shard's nodes
-        #[arg(value_parser = parse_node)]
-        node: NodeId,
-    },
+    // For callers of `run`. The command line parses these four as `Change`.
+    #[doc(hidden)]
+    #[command(skip)]
+    Split { key: u64 },
+    #[doc(hidden)]
+    #[command(skip)]
+    Merge { shard: ShardId, neighbour: ShardId },
+    #[doc(hidden)]
+    #[command(skip)]
+    Move { shard: ShardId, nodes: Vec<NodeId>, learners: Vec<NodeId> },
+    #[doc(hidden)]
+    #[command(skip)]
+    Transfer { shard: ShardId, node: NodeId },
 }
 
 /// The expected value of `cas`; `None` if the key must not exist.
 #[derive(Clone, Copy)]
 pub struct Expected(Option<u64>);
-
-/// Parses a key or a value. `u64::MAX` is excluded, because no range of keys can contain it.
-fn integer() -> clap::builder::RangedU64ValueParser {
-    clap::value_parser!(u64).range(..u64::MAX)
-}
 
 fn parse_expected(text: &str) -> Result<Expected, String> {
     match text.parse() {
@@ -247,24 +232,6 @@ fn parse_expected(text: &str) -> Result<Expected, String> {
         Err(_) if text == "none" => Ok(Expected(None)),
         Err(_) => Err("expected an integer or `none`".into()),
     }
-}
-
-/// Parses `b` or `shard_b`. After `shard_z` comes `shard_27`.
-fn parse_shard(text: &str) -> Result<ShardId, String> {
-    let name = text.strip_prefix("shard_").unwrap_or(text);
-    let id = match name.as_bytes() {
-        [letter @ b'a'..=b'z'] => u64::from(letter - b'a') + 1,
-        _ => {
-            name.parse().map_err(|_| "expected the name of a shard, such as shard_a".to_owned())?
-        }
-    };
-    Ok(ShardId(id))
-}
-
-/// Parses `3` or `n3`.
-fn parse_node(text: &str) -> Result<NodeId, String> {
-    let id = text.strip_prefix('n').unwrap_or(text).parse();
-    id.map(NodeId).map_err(|_| "expected the number of a node, such as 3".to_owned())
 }
 
 /// Runs the program `shardscope-server`.
@@ -280,6 +247,10 @@ pub fn run(cluster: ClusterArgs, command: Command) -> ExitCode {
     // Tokio catches panics in tasks. A process must not continue without one of its tasks, so a panic aborts it.
     let print_panic = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
+        if let Some(error) = crate::store::error_behind_panic() {
+            eprintln!("error: {error}");
+            std::process::exit(1);
+        }
         print_panic(panic);
         std::process::abort();
     }));
@@ -361,20 +332,20 @@ async fn execute_command(command: Command, addresses: &Addresses) -> CommandResu
         Command::Cas { key, expected: Expected(expected), value } => {
             write(addresses, key, Change::CompareAndSet { expected, value }).await
         }
+        Command::Scan { first, last } if last < first => {
+            Err(format!("the first key must not be after the last one: try `scan {last} {first}`")
+                .into())
+        }
         Command::Scan { first, last } => {
             execute(addresses, first, Operation::Scan { end: Key(last + 1) }).await
         }
-        Command::Status { json: true } => {
-            if let AdminResponse::Status(status) =
-                admin::request(addresses, AdminRequest::Status).await?
-            {
-                println!("{:#}", status_json(&status));
-            }
-            Ok(ExitCode::SUCCESS)
-        }
-        Command::Status { json: false } => request(addresses, AdminRequest::Status).await,
+        Command::Status { json } => show_status(addresses, json).await,
+        Command::AcceptOldData { folders } => accept_old_data(&folders).await,
+        Command::Change(change) => change.run(addresses).await.map(|()| ExitCode::SUCCESS),
         Command::Split { key } => request(addresses, AdminRequest::Split { key: Key(key) }).await,
-        Command::Merge { shard, neighbour } => merge(addresses, shard, neighbour).await,
+        Command::Merge { shard, neighbour: with } => {
+            request(addresses, AdminRequest::Merge { shard, with }).await
+        }
         Command::Move { shard, nodes, learners } => {
             request(addresses, AdminRequest::Move { shard, voters: nodes, learners }).await
         }
@@ -430,67 +401,27 @@ fn value_or_none(value: Option<u64>) -> String {
     value.map_or_else(|| "none".into(), |value| value.to_string())
 }
 
+/// Starts a change of a shard, without waiting.
 async fn request(addresses: &Addresses, request: AdminRequest) -> CommandResult {
-    match admin::request(addresses, request).await? {
-        AdminResponse::Status(status) => print_status(&status),
-        AdminResponse::Started { child: Some(child) } => {
-            println!("started to split off {child}: run `status` to see the progress");
-        }
-        AdminResponse::Started { child: None } => {
-            println!("started: run `status` to see the progress");
-        }
-        AdminResponse::Session(number) => println!("session {number}"),
-    }
+    change::run(addresses, request, change::Wait::default()).await?;
     Ok(ExitCode::SUCCESS)
 }
 
-async fn merge(addresses: &Addresses, shard: ShardId, with: ShardId) -> CommandResult {
-    admin::request(addresses, AdminRequest::Merge { shard, with }).await?;
-    println!(
-        "started to merge {shard} and {with}: run `status` to see the progress; if both remain, placement's log says why"
-    );
+async fn show_status(addresses: &Addresses, as_json: bool) -> CommandResult {
+    let health = Health::read(addresses).await?;
+    if as_json {
+        println!("{:#}", status::to_json(&health));
+    } else {
+        status::print(&health);
+    }
+    Ok(if health.problems.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+async fn accept_old_data(folders: &[PathBuf]) -> CommandResult {
+    for folder in folders {
+        println!("{}", node::accept_old_data(folder).await?);
+    }
     Ok(ExitCode::SUCCESS)
-}
-
-/// The status for scripts. Its names are stable.
-fn status_json(status: &ClusterStatus) -> serde_json::Value {
-    let shard = |located: &ShardLocation| {
-        let Descriptor { shard, range, members, .. } = &located.descriptor;
-        let nodes = |voter| -> Vec<u16> {
-            members.iter().filter(|m| m.voter == voter).map(|m| m.node.0).collect()
-        };
-        json!({
-            "shard": shard.to_string(),
-            "leader": located.leader.map(|node| node.0),
-            "firstKey": range.start.0,
-            "lastKey": range.last().0,
-            "voters": nodes(true),
-            "learners": nodes(false),
-        })
-    };
-    json!({
-        "shards": status.shards.iter().map(shard).collect::<Vec<_>>(),
-        "notResponding": status.silent_nodes.iter().map(|node| node.0).collect::<Vec<_>>(),
-        "placement": status.note,
-    })
-}
-
-fn print_status(status: &ClusterStatus) {
-    println!("{:<10} {:<8} {:<24} keys", "shard", "leader", "nodes");
-    for located in &status.shards {
-        let shard = &located.descriptor;
-        let leader = located.leader.map_or_else(|| "?".into(), |node| node.to_string());
-        let member = |m: &Member| format!("{}{}", m.node, if m.voter { "" } else { " (learner)" });
-        let members = shard.members.iter().map(member).collect::<Vec<_>>().join(" ");
-        let (name, range) = (shard.shard.to_string(), shard.range);
-        println!("{name:<10} {leader:<8} {members:<24} {} to {}", range.start, range.last());
-    }
-    if !status.silent_nodes.is_empty() {
-        let silent = status.silent_nodes.iter().map(ToString::to_string).collect::<Vec<_>>();
-        println!("not responding: {}", silent.join(" "));
-    }
-    let note = if status.note.is_empty() { "idle" } else { &status.note };
-    println!("placement: {note}");
 }
 
 #[cfg(test)]
@@ -502,9 +433,9 @@ mod tests {
     #[test]
     fn the_command_line_is_valid() {
         Cli::command().debug_assert();
-        assert_eq!(parse_shard("b"), Ok(ShardId(2)));
-        assert_eq!(parse_shard("shard_27"), Ok(ShardId(27)));
-        assert_eq!(parse_node("n3"), Ok(NodeId(3)));
+        assert_eq!(parse::shard("b"), Ok(ShardId(2)));
+        assert_eq!(parse::shard("shard_27"), Ok(ShardId(27)));
+        assert_eq!(parse::node("n3"), Ok(NodeId(3)));
         assert!(Cli::try_parse_from(["", "get", &u64::MAX.to_string()]).is_err());
     }
 

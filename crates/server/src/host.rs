@@ -13,7 +13,7 @@ use shardscope_core::network::{CallId, Dispatcher, Network, RequestHandler};
 use shardscope_core::runtime::{Clock, Owner, Runtime, Time};
 use shardscope_core::trace::Trace;
 use shardscope_core::traffic::Endpoint;
-use tokio::sync::Notify;
+use tokio::sync::{Notify, oneshot};
 use tracing::debug;
 
 use crate::wire::TcpWire;
@@ -46,6 +46,22 @@ impl RuntimeHandle {
     pub fn run_as(&self, owner: Owner, work: impl FnOnce()) {
         self.runtime.enter(owner, work);
         self.wakeup.notify_one();
+    }
+
+    /// Runs `work` as a task of the layer, and waits for its result. Never returns if the runtime drops the task.
+    pub(crate) async fn complete<T: 'static>(
+        &self,
+        owner: Owner,
+        work: impl Future<Output = T> + 'static,
+    ) -> T {
+        let (sender, result) = oneshot::channel();
+        self.run_as(owner, || {
+            _ = self.runtime.spawn(owner, async { drop(sender.send(work.await)) });
+        });
+        match result.await {
+            Ok(result) => result,
+            Err(_) => std::future::pending().await,
+        }
     }
 
     /// The time on the runtime's clock.

@@ -15,6 +15,7 @@
 //! host                      runs the layer's runtime as a tokio task, on the machine's clock
 //! wire                      carries the layer's messages over TCP
 //! admin                     requests to placement: status, split, move, transfer
+//! status                    asks all processes, and judges the health of the cluster
 //! watch                     watches the events and the status of a process
 //! metrics                   serves metrics to Prometheus
 //! process                   startup code that node and placement share
@@ -49,6 +50,7 @@ mod process;
 pub mod processes;
 pub mod secret;
 pub mod slow_link;
+mod status;
 pub mod store;
 pub mod watch;
 pub mod wire;

@@ -2,15 +2,17 @@
 
 use std::convert::Infallible;
 use std::ops::ControlFlow;
+use std::path::Path;
+use std::rc::Rc;
 use std::time::Duration;
 
-use shardscope_core::event::{Event, Origin};
+use shardscope_core::event::{Event, EventKind, Origin};
 use shardscope_core::id::{NodeId, ReplicaId};
 use shardscope_core::node::{Node, NodeOptions};
 use shardscope_core::probe::Probe;
 use shardscope_core::raft::config::{RaftOptions, raft_config};
 use shardscope_core::raft::rows;
-use shardscope_core::raft::types::RowKey;
+use shardscope_core::raft::types::{NodeDisk, RowKey};
 use shardscope_core::runtime::Owner;
 use shardscope_core::timeouts::Timeouts;
 use shardscope_core::traffic::Endpoint;
@@ -18,10 +20,11 @@ use tokio::task::spawn_local;
 use tracing::{debug, error, info};
 
 use crate::addresses::Addresses;
+use crate::frame::inspection::Inspection;
 use crate::host::{Host, stop_signal};
-use crate::process::bind;
 pub use crate::process::{ProcessConfig, ServeError};
-use crate::store::{DiskFailure, OpenedDisk, Store};
+use crate::process::{admission, bind, parent_ended};
+use crate::store::{DiskFailure, OpenedDisk, Store, StoreError};
 use crate::watch::ProcessStatus;
 use crate::wire::{Services, WatchSource};
 use crate::{flight, metrics};
@@ -101,6 +104,7 @@ pub async fn run(
     let OpenedDisk { disk, failure, damaged } =
         store.open_damaged_disk(host.handle.clone(), owner)?;
     let damaged = damaged_replicas(&damaged).ok_or_else(|| store.damaged())?;
+    host.wire.set_admission(admission(&store, disk.row_counts().0 > 0, addresses.node_count())?);
     let listener = bind(&process.listen).await?;
     let options = NodeOptions {
         raft: raft_config(&RAFT).map_err(ServeError::Raft)?,
@@ -119,16 +123,70 @@ pub async fn run(
         );
     }
     flight::record(&node, &host, &process.folder, RAFT);
-    node.fence_off(damaged);
-    host.handle.run_as(Owner::WORLD, || node.start(Origin::Restart, |_| false));
+    host.handle.run_as(Owner::WORLD, || {
+        node.fence_off(damaged);
+        node.guard_disk(addresses.node_count());
+        node.start(Origin::Restart, |_| false);
+    });
+    let inspected = node.clone();
+    let inspect = Rc::new(move || inspect(&inspected));
     let status = move || ProcessStatus::Node(node.report(LOG_ENTRIES_SHOWN));
     let watch = WatchSource::new(host.trace.clone(), status)?;
     metrics::start(process, &host.wire, &watch).await?;
     host.wire.connect(addresses);
-    let services = Services { watch, admin: None, breakable };
+    let services = Services { watch, inspect, admin: None, breakable };
     spawn_local(host.wire.clone().listen(listener, addresses.secret.clone(), services));
     info!("{id} listens on {}; its data is in {}", process.listen, process.folder.display());
-    run_until_stopped(&host, &failure, &store).await
+    run_until_stopped(&host, &failure, &store, |_| ()).await
+}
+
+fn inspect(node: &Node) -> Inspection {
+    let (id, replicas) = (node.id(), node.replica_statuses());
+    let obstacle = if node.is_checking_disk() {
+        Some(format!("{id} waits for other processes to confirm that its folder is no old copy"))
+    } else {
+        node.is_stalled().then(|| format!("{id} is stuck: it cannot store or apply entries"))
+    };
+    let shards = replicas.iter().filter_map(|replica| replica.descriptor.as_ref());
+    let frozen =
+        shards.filter(|shard| node.merge_target(shard).is_some()).map(|it| it.shard).collect();
+    Inspection {
+        obstacle,
+        replicas,
+        damaged: node.damaged(),
+        distrusted_by: rows::distrusted_by(node.disk()),
+        frozen,
+        ..Inspection::default()
+    }
+}
+
+/// Makes the stopped node in `folder` forget that its data are an old copy. Returns a sentence for the user.
+pub(crate) async fn accept_old_data(folder: &Path) -> Result<String, Box<dyn std::error::Error>> {
+    if !Store::exists_in(folder) {
+        return Err(format!(
+            "{0} is not the folder of a node: name folders such as {0}/n1",
+            folder.display()
+        )
+        .into());
+    }
+    let owner = match Store::open(folder, &Endpoint::Placement.to_string()) {
+        Err(StoreError::WrongOwner { owner, .. }) => owner,
+        Err(error) => return Err(error.into()),
+        Ok(_) => return Ok("placement needs no change".into()),
+    };
+    let (host, store) = (Host::new(Endpoint::Placement)?, Store::open(folder, &owner)?);
+    let (disk, failure): (NodeDisk, _) = store.open_disk(host.handle.clone(), Owner::WORLD)?;
+    let witness = rows::distrusted_by(&disk);
+    tokio::select! {
+        () = disk.write_durable(rows::trust(&disk)) => store.close().await?,
+        error = failure.wait() => return Err(error.into()),
+    }
+    Ok(match witness {
+        Some(witness) => format!(
+            "{owner} will use its data again, provided that no newer folder is left, such as that of {witness}"
+        ),
+        None => format!("{owner} needs no change"),
+    })
 }
 
 /// Runs the layer until Ctrl-C, SIGTERM or a failure of the disk. Then closes the file.
@@ -136,9 +194,20 @@ pub(crate) async fn run_until_stopped(
     host: &Host,
     failure: &DiskFailure,
     store: &Store,
+    mut on_event: impl FnMut(&Event),
 ) -> Result<(), ServeError> {
+    let admission = host.wire.admission();
+    let observe = |event: &Event| {
+        on_event(event);
+        log_event(event)
+    };
     tokio::select! {
-        never = host.run(log_event) => match never {},
+        never = host.run(observe) => match never {},
+        other = admission.outvoted() => {
+            store.close().await?;
+            return Err(ServeError::OtherCluster(admission.identity(), other));
+        }
+        () = parent_ended() => {}
         error = failure.wait() => return Err(error.into()),
         stopped = stop_signal() => stopped.map_err(ServeError::Signal)?,
     }
@@ -155,7 +224,9 @@ fn damaged_replicas(unreadable: &[RowKey]) -> Option<Vec<ReplicaId>> {
 
 /// Logs an event, and always continues.
 fn log_event(event: &Event) -> ControlFlow<Infallible> {
-    if event.kind.is_major() {
+    if matches!(event.kind, EventKind::OldDiskFound { .. } | EventKind::ReplicaLost { .. }) {
+        error!("{}", event.kind);
+    } else if event.kind.is_major() {
         info!("{}", event.kind);
     } else {
         debug!("{}", event.kind);

@@ -13,6 +13,7 @@ use shardscope_core::traffic::Endpoint;
 use crate::addresses::{Addresses, HostPort};
 use crate::node::NodeConfig;
 use crate::placement::PlacementConfig;
+use crate::process::STOPS_WITH_PARENT;
 
 /// How long a process may take to write its last changes.
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
@@ -118,7 +119,8 @@ impl Processes {
             command.args(["--listen", address.as_str()]);
         }
         let log = File::options().create(true).append(true).open(self.log_file(process))?;
-        command.arg("--data").arg(self.data_folder(process)).stdin(Stdio::null()).stderr(log);
+        command.arg("--data").arg(self.data_folder(process)).stderr(log);
+        command.env(STOPS_WITH_PARENT, "1").stdin(Stdio::piped());
         self.running.insert(process, command.spawn()?);
         Ok(())
     }

@@ -3,6 +3,7 @@
 //! The layer reads from an image in memory, which is built when the file is opened. All rows written since the last
 //! flush go into one transaction, which ends with an fsync.
 
+mod checksum;
 #[cfg(test)]
 mod power_cuts;
 mod rows;
@@ -11,13 +12,16 @@ mod tests;
 
 use std::cell::{Cell, RefCell};
 use std::fs::{self, File};
+use std::io::ErrorKind;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use redb::{Database, ReadableTable, RepairSession, TableDefinition, WriteTransaction};
+use redb::{
+    Database, ReadableDatabase, ReadableTable, RepairSession, TableDefinition, WriteTransaction,
+};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use shardscope_core::disk::{Batch, Disk, FlushCallback, Medium, RowChange};
@@ -29,20 +33,21 @@ use tokio::time::sleep;
 use tracing::info;
 
 use crate::blocking::run_blocking;
+use crate::frame::identity::Identity;
 use crate::host::RuntimeHandle;
 use rows::LargeKeys;
 
 #[doc(hidden)]
 pub use crate::deprecated::store::*;
 
-/// The owner and the format of the file.
+/// The owner, the format and the cluster of the file.
 const METADATA: TableDefinition<'_, &str, &str> = TableDefinition::new("about");
 /// For each sequence, the first number that is not reserved.
 const SEQUENCES: TableDefinition<'_, &str, u64> = TableDefinition::new("numbers");
 /// The file format that this version writes.
-pub(crate) const FORMAT: &str = "5";
-/// Older formats. In the first one, no client id exceeds 16 bits. The others differ in where large rows are.
-const OLDER_FORMATS: [&str; 4] = ["1", "2", "3", "4"];
+pub(crate) const FORMAT: &str = "6";
+/// Older formats, without checksums. In the first one, no client id exceeds 16 bits. The others differ in where large rows are.
+const OLDER_FORMATS: [&str; 5] = ["1", "2", "3", "4", "5"];
 const FILE_NAME: &str = "shardscope.redb";
 /// The size of redb's cache. The layer reads rows only once, when it starts, so a larger one would be of no use.
 /// (redb's default is 1 GiB.)
@@ -75,9 +80,9 @@ pub enum StoreError {
         "{0} has format {1}, but this version reads format {FORMAT}: use the version that wrote it"
     )]
     Format(PathBuf, String),
-    /// A row cannot be decoded.
+    /// The file is damaged.
     #[error(
-        "{0} is damaged: a row cannot be read. Start with an empty folder; the other nodes have the data"
+        "{0} is damaged. Move its folder aside and start with an empty one: the data are then copied from the other nodes"
     )]
     Damaged(PathBuf),
     /// The database reports an error.
@@ -97,6 +102,8 @@ pub struct Store {
     /// `None` once the file is closed.
     file: Arc<Mutex<Option<OpenFile>>>,
     flush_delay: FlushDelay,
+    /// Whether redb has found a wrong checksum somewhere in the file.
+    is_corrupt: bool,
 }
 
 /// The database in the file, and the keys of its large rows. One thread writes at a time.
@@ -145,20 +152,22 @@ impl Store {
         let path = folder.join(FILE_NAME);
         let error = |error| match error {
             redb::DatabaseError::DatabaseAlreadyOpen => StoreError::InUse(path.clone()),
-            error => StoreError::Database(path.clone(), error.into()),
+            error => describe(&path, error.into()),
         };
         if !path.exists() {
             create_file(folder, &path).map_err(error)?;
         }
         let mut builder = Database::builder();
         builder.set_cache_size(CACHE_BYTES).set_repair_callback(log_repair);
-        let database = builder.open(&path).map_err(error)?;
+        let is_corrupt = reading(&path, || is_corrupt(&path));
+        let database = reading(&path, || builder.open(&path)).map_err(error)?;
         let file = OpenFile { path: path.clone(), database, large_keys: LargeKeys::new() };
-        let found = read_or_create_metadata(&file, own);
+        let found = reading(&path, || read_or_create_metadata(&file, own, is_corrupt));
         let store = Self {
             path: Rc::new(path),
             file: Arc::new(Mutex::new(Some(file))),
             flush_delay: FlushDelay::default(),
+            is_corrupt,
         };
         let (owner, format) = found.map_err(|e| store.error(e))?;
         let path = || (*store.path).clone();
@@ -178,7 +187,32 @@ impl Store {
     }
 
     fn error(&self, error: redb::Error) -> StoreError {
-        StoreError::Database((*self.path).clone(), error)
+        describe(&self.path, error)
+    }
+
+    /// Whether `folder` has the file of a process.
+    pub(crate) fn exists_in(folder: &Path) -> bool {
+        folder.join(FILE_NAME).exists()
+    }
+
+    /// The cluster that the file belongs to.
+    pub(crate) fn identity(&self, has_rows: bool) -> Result<Identity, StoreError> {
+        let stored =
+            lock(&self.file).as_ref().map_or(Ok(None), |file| read_metadata(file, "cluster"));
+        match stored.map_err(|e| self.error(e))? {
+            Some(text) => serde_json::from_str(&text).map_err(|_| self.damaged()),
+            None => Ok(if has_rows { Identity::Legacy } else { Identity::Empty }),
+        }
+    }
+
+    pub(crate) async fn set_identity(&self, identity: Identity) -> Result<(), StoreError> {
+        let text = serde_json::to_string(&identity).expect("it consists of numbers");
+        let write = move |file: &mut OpenFile| {
+            let transaction = file.begin_write()?;
+            transaction.open_table(METADATA)?.insert("cluster", &*text)?;
+            Ok(transaction.commit()?)
+        };
+        self.write(write).await
     }
 
     /// Reads all rows into a disk of the layer, which writes its changes back to this file. The disk's callbacks run
@@ -220,9 +254,10 @@ impl Store {
             (Err(_), _) => has_damaged_key = true,
         };
         if let Some(file) = &mut *lock(&self.file) {
-            file.large_keys = rows::read(&file.database, on_row).map_err(|e| self.error(e))?;
+            file.large_keys = reading(&self.path, || rows::read(&file.database, on_row))
+                .map_err(|e| self.error(e))?;
         }
-        if has_damaged_key {
+        if has_damaged_key || self.is_corrupt && damaged.is_empty() {
             return Err(self.damaged());
         }
         let failure = DiskFailure::default();
@@ -286,9 +321,65 @@ fn lock(file: &Mutex<Option<OpenFile>>) -> MutexGuard<'_, Option<OpenFile>> {
     file.lock().expect("a panic ends the process")
 }
 
+thread_local! {
+    static READING: Cell<Option<PathBuf>> = const { Cell::new(None) };
+}
+
+/// Redb panics on some damaged pages. This is the error to report if the thread panics now.
+pub(crate) fn error_behind_panic() -> Option<StoreError> {
+    READING.take().map(StoreError::Damaged)
+}
+
+fn reading<T>(path: &Path, read: impl FnOnce() -> T) -> T {
+    READING.set(Some(path.to_owned()));
+    let result = read();
+    READING.take();
+    result
+}
+
+fn describe(path: &Path, error: redb::Error) -> StoreError {
+    match error {
+        redb::Error::Corrupted(_) => StoreError::Damaged(path.to_owned()),
+        redb::Error::Io(error)
+            if matches!(error.kind(), ErrorKind::InvalidData | ErrorKind::UnexpectedEof) =>
+        {
+            StoreError::Damaged(path.to_owned())
+        }
+        error => StoreError::Database(path.to_owned(), error),
+    }
+}
+
+/// Lets redb check a small file that was closed. That also covers the pages that lead to the rows.
+fn is_corrupt(path: &Path) -> bool {
+    let mut builder = Database::builder();
+    builder.set_cache_size(CACHE_BYTES).set_check_integrity_on_open(true);
+    fs::metadata(path).is_ok_and(|file| file.len() < QUICK_REPAIR_BYTES)
+        && matches!(
+            builder.open_read_only(path).map_err(redb::Error::from),
+            Err(redb::Error::Corrupted(_))
+        )
+}
+
+fn read_metadata(file: &OpenFile, name: &str) -> Result<Option<String>, redb::Error> {
+    match file.database.begin_read()?.open_table(METADATA) {
+        Err(redb::TableError::TableDoesNotExist(_)) => Ok(None),
+        table => Ok(table?.get(name)?.map(|value| value.value().to_owned())),
+    }
+}
+
 /// Returns the owner and the format of the file. A new file gets `own` and [`FORMAT`]. A file of the owner with an
 /// older format is migrated.
-fn read_or_create_metadata(file: &OpenFile, own: &str) -> Result<(String, String), redb::Error> {
+fn read_or_create_metadata(
+    file: &OpenFile,
+    own: &str,
+    is_corrupt: bool,
+) -> Result<(String, String), redb::Error> {
+    // A write would give damaged data a valid checksum.
+    match read_metadata(file, "owner")?.zip(read_metadata(file, "format")?) {
+        Some(found) if found.0 == own && found.1 == FORMAT => return Ok(found),
+        _ if is_corrupt => return Err(redb::Error::Corrupted("a checksum is wrong".into())),
+        _ => {}
+    }
     let transaction = file.begin_write()?;
     rows::create(&transaction)?;
     let mut metadata = transaction.open_table(METADATA)?;

@@ -6,6 +6,8 @@ mod cluster;
 mod counters;
 mod flight;
 mod merges;
+mod mistakes;
+mod status;
 mod upgrade;
 mod waiting;
 
@@ -305,7 +307,7 @@ fn a_client_without_the_secret_gets_no_answer() {
 fn change_snapshot(folder: &Path, replica: ReplicaId, change: impl FnOnce(&[u8]) -> Vec<u8>) {
     let database = Database::open(folder.join("shardscope.redb")).expect("the node is down");
     let transaction = database.begin_write().expect("the file is writable");
-    let rows = TableDefinition::<&[u8], &[u8]>::new("rows");
+    let rows = TableDefinition::<&[u8], &[u8]>::new("checked rows");
     let mut rows = transaction.open_table(rows).expect("the table exists");
     let key = memcomparable::to_vec(&replica.row(Part::Snapshot)).expect("a valid key");
     let before = rows.remove(&key[..]).expect("the file is writable");
@@ -317,12 +319,17 @@ fn change_snapshot(folder: &Path, replica: ReplicaId, change: impl FnOnce(&[u8])
         pieces.insert((&key[..], number), piece).expect("the file is writable");
     }
     drop(pieces);
+    // These pieces have format 5. The node adds their checksums when it migrates the file.
+    let mut about = transaction
+        .open_table(TableDefinition::<&str, &str>::new("about"))
+        .expect("the table exists");
+    about.insert("format", "5").expect("the file is writable");
+    drop(about);
     transaction.commit().expect("the file is writable");
 }
 
 /// Given two shards on three nodes, and a node with a replica of one of them that cannot be decoded: the node starts,
-/// serves the other shard, and gets a new replica in place of the damaged one. Damage that still decodes, such as a
-/// flipped bit in a value, goes unnoticed.
+/// serves the other shard, and gets a new replica in place of the damaged one.
 #[test]
 fn a_damaged_replica_is_replaced_while_its_node_serves_other_shards() {
     let mut cluster = Cluster::start();

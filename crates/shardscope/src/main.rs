@@ -58,7 +58,8 @@ fn command_line() -> clap::Command {
 fn with_cluster_args(command: clap::Command) -> clap::Command {
     // `augment_args` would replace the command's description with that of the arguments.
     let about = command.get_about().cloned().unwrap_or_default();
-    ClusterArgs::augment_args(command).about(about)
+    let long_about = command.get_long_about().unwrap_or(&about).clone();
+    ClusterArgs::augment_args(command).about(about).long_about(long_about)
 }
 
 fn main() -> ExitCode {

@@ -116,7 +116,7 @@ impl Property for ReplicaIds {
                 self.record(event, node, shard, replica);
                 Ok(())
             }
-            EventKind::DiskLost { node } => {
+            EventKind::DiskLost { node } | EventKind::DiskRestored { node } => {
                 let here = (node, ShardId(0))..=(node, ShardId(u64::MAX));
                 self.lost.extend(self.highest.range(here).map(|(at, replica)| (*at, *replica)));
                 Ok(())

@@ -70,6 +70,10 @@ impl Property for SplitCreatesChild {
         if let Fact::DiskLost { node } = fact {
             self.expected.retain(|(at, ..), _| at != node);
         }
+        if let Fact::ReplicaLost { replica, .. } = fact {
+            self.expected
+                .retain(|(_, parent, _), child| parent != replica && child.replica != *replica);
+        }
         let Fact::Durable { node, rows } = fact else { return Ok(()) };
         let Some(image) = disks.durable_on(*node) else { return Ok(()) };
         for row in rows.iter() {

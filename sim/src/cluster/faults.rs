@@ -11,7 +11,7 @@ use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::node::{FaultError, Node, NodeStatus};
 
 /// Refuses a command that does not fit the current state.
-fn not_now(text: String) -> Result<(), CommandError> {
+pub(super) fn not_now(text: String) -> Result<(), CommandError> {
     Err(CommandError::NotNow(text))
 }
 
@@ -32,6 +32,17 @@ impl Cluster {
             Command::FillDisk { node } => self.fill_disk(node, true),
             Command::FreeDisk { node } => self.fill_disk(node, false),
             Command::LoseDisk { node } => self.lose_disk(node),
+            Command::BackUp => {
+                self.back_up();
+                Ok(())
+            }
+            Command::RestoreDisk { node } => self.restore_disk(node),
+            Command::RestorePlacement => self.restore_placement(),
+            Command::LosePlacement => {
+                self.replace_placement_disk(None);
+                Ok(())
+            }
+            Command::FlipBit { node, shard } => self.flip_bit(node, shard),
             Command::SetClock { node, offset_ns, drift_ppm } => {
                 self.set_clock(node, offset_ns, drift_ppm)
             }
@@ -50,7 +61,7 @@ impl Cluster {
 
     fn crash(&self, id: NodeId) -> Result<(), CommandError> {
         let node = self.node(id)?;
-        if node.status() == NodeStatus::Down {
+        if node.status() == NodeStatus::Down && !node.is_checking_disk() {
             return Err(CommandError::NotUp(id));
         }
         if node.status() == NodeStatus::Paused {
@@ -60,10 +71,20 @@ impl Cluster {
         Ok(())
     }
 
+    /// Crashes a node, unless it is down.
+    pub(super) fn stop(&self, id: NodeId) {
+        drop(self.crash(id));
+    }
+
     fn restart(&self, id: NodeId) -> Result<(), CommandError> {
         let node = self.node(id)?;
         if node.status() != NodeStatus::Down {
             return Err(CommandError::NotDown(id));
+        }
+        if node.is_checking_disk() {
+            return not_now(format!(
+                "{id} is already starting: it waits for another node to vouch for its disk"
+            ));
         }
         node.start(Origin::Restart, |_| false);
         Ok(())
@@ -79,7 +100,9 @@ impl Cluster {
     }
 
     fn crash_placement(&self) -> Result<(), CommandError> {
-        self.check_placement_up()?;
+        if !self.placement.is_up() {
+            return Err(CommandError::PlacementDown);
+        }
         self.placement.crash();
         Ok(())
     }
@@ -92,8 +115,11 @@ impl Cluster {
         Ok(())
     }
 
-    /// Refuses a command that needs placement while it is down.
+    /// Refuses a command that needs placement while it is down or recovers.
     pub(crate) fn check_placement_up(&self) -> Result<(), CommandError> {
+        if self.placement.is_recovering() {
+            return not_now(format!("placement is {}", self.placement.note()));
+        }
         if self.placement.is_up() { Ok(()) } else { Err(CommandError::PlacementDown) }
     }
 
@@ -161,9 +187,9 @@ impl Cluster {
             NodeStatus::Down if disk.row_counts().0 == 0 => {
                 return not_now(format!("{id}'s disk is lost already: restart it"));
             }
-            NodeStatus::Down => {}
+            NodeStatus::Down => self.stop(id),
         }
-        disk.erase();
+        self.erase(self.node(id)?);
         self.trace.record(EventKind::DiskLost { node: id });
         Ok(())
     }

@@ -6,6 +6,7 @@
 
 mod faults;
 mod misplaced;
+mod wrong_disks;
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -50,6 +51,7 @@ pub(crate) struct Cluster {
     media: Vec<SimulatedMedium>,
     pub(crate) clients: Vec<Client>,
     pub(crate) placement: Placement,
+    disks: wrong_disks::Disks,
 }
 
 impl Cluster {
@@ -101,7 +103,7 @@ impl Cluster {
                 Client::new(ClientId(c), runtime, network, trace, load, &first)
             };
             let clients = (1..=options.clients.into()).map(client).collect();
-            let placement = start_placement(&runtime, &network, &trace, options, &first);
+            let (placement, disk) = start_placement(&runtime, &network, &trace, options, &first);
             Self {
                 options: options.clone(),
                 runtime,
@@ -113,6 +115,7 @@ impl Cluster {
                 media,
                 clients,
                 placement,
+                disks: wrong_disks::Disks::new(disk),
             }
         }))
     }
@@ -402,16 +405,22 @@ fn start_placement(
     trace: &Trace,
     options: &Options,
     shards: &[ShardLocation],
-) -> Placement {
+) -> (Placement, PlacementDisk) {
     let next_replica = u64::from(options.initial_shards) * u64::from(options.voters) + 1;
     let latency = Duration::from_nanos(options.flush_latency_ns);
     let medium = SimulatedMedium::new(runtime.clone(), placement::OWNER, latency);
     let disk = PlacementDisk::with_medium(Rc::new(medium));
-    let placement =
-        Placement::new(runtime.clone(), network.clone(), trace.clone(), disk, shards, next_replica);
+    let placement = Placement::new(
+        runtime.clone(),
+        network.clone(),
+        trace.clone(),
+        disk.clone(),
+        shards,
+        next_replica,
+    );
     placement.set_policy(options.placement_policy());
     placement.set_auto_merge(options.merge_after());
-    placement
+    (placement, disk)
 }
 
 /// The initial shards, with leaders spread over the nodes.

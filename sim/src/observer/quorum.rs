@@ -58,10 +58,21 @@ pub(crate) fn shard_without_quorum(cluster: &Cluster, up: &[NodeId]) -> Option<S
             known.found.push((index, membership.membership().clone()));
         }
     }
+    // Placement may take its targets from the nodes when it starts.
+    let is_starting = !cluster.placement.is_up() || cluster.placement.is_recovering();
+    let ledgers: Vec<_> = cluster
+        .nodes
+        .iter()
+        .filter(|_| is_starting)
+        .map(|node| rows::ledger(node.disk()))
+        .collect();
     let future_voters = |shard| {
+        let kept = ledgers
+            .iter()
+            .filter_map(move |it| Some(it.target_voters(shard)?.iter().copied().collect()));
         let ordered =
             ordered.iter().filter(move |(of, _)| *of == shard).map(|(_, voters)| voters.clone());
-        ordered.chain(cluster.placement.target_voters(shard))
+        ordered.chain(cluster.placement.target_voters(shard)).chain(kept)
     };
     let lacks = |(shard, known): &(&ShardId, &ShardMemberships)| {
         let is_live = |replica| known.held.get(&replica).is_some_and(|node| up.contains(node));

@@ -11,3 +11,4 @@ mod split_races;
 mod stuck;
 mod transfer;
 mod votes;
+mod wrong_disks;

@@ -139,7 +139,9 @@ impl Ledger {
             EventKind::NodePaused { node } => self.node(node).is_paused = true,
             EventKind::NodeResumed { node } => self.node(node).is_paused = false,
             EventKind::DiskFilled { node } => self.node(node).has_full_disk = true,
-            EventKind::DiskLost { node } => _ = self.emptied.insert(node.0),
+            EventKind::DiskLost { node } | EventKind::DiskRestored { node } => {
+                self.emptied.insert(node.0);
+            }
             EventKind::DiskFreed { node } => self.node(node).has_full_disk = false,
             EventKind::DiskHeld { node } | EventKind::StoreStuck { node } => {
                 self.node(node).has_stuck_disk = true;

@@ -81,6 +81,10 @@ struct Cli {
     /// Merge shards, with faults between the steps, in every run. By default this happens in one of three runs
     #[arg(long)]
     merges: bool,
+    /// Replace disks by old or empty ones, and flip bits, in every run. By default this happens in one of four runs from
+    /// seed 20001 on
+    #[arg(long)]
+    wrong_disks: bool,
     /// Print how often each command, event and property check occurred
     #[arg(long)]
     table: bool,
@@ -88,8 +92,8 @@ struct Cli {
 
 impl Cli {
     fn mode(&self) -> RunMode {
-        let &Self { lease_reads, sleep, races, sick, rest, merges, .. } = self;
-        RunMode { lease_reads, sleep, races, sick, rest, merges }
+        let &Self { lease_reads, sleep, races, sick, rest, merges, wrong_disks, .. } = self;
+        RunMode { lease_reads, sleep, races, sick, rest, merges, wrong_disks }
     }
 
     fn batch_config(&self) -> BatchConfig {
@@ -369,7 +373,7 @@ fn report(run: &SwarmRun, minimised: Option<&(RunScript, Recording)>, cli: &Cli)
             Err(why) => println!("  cannot write the report to {}: {why}", path.display()),
         }
     }
-    if let Verdict::Safety { .. } = run.verdict {
+    if cli.minimise > 0 && matches!(run.verdict, Verdict::Safety { .. }) {
         match ReplayStudy::of(recording, 0).and_then(|study| study.decided()) {
             Ok(decided) => print!("  {}", decided.trim_end().replace('\n', "\n  ") + "\n"),
             Err(why) => println!("  cannot find out when the outcome was decided: {why}"),

@@ -60,8 +60,13 @@ pub(super) const SLOW_STORAGE_NS: u64 = 250_000_000;
 
 impl Ending {
     /// Draws the end of a run from its current state. Without `faults_stay`, all unhealthy nodes are dead.
-    pub(super) fn draw(rng: &mut SwarmRng, simulation: &Simulation, faults_stay: bool) -> Self {
-        let mut ending = Self::draw_nodes(rng, simulation, usize::MAX, faults_stay);
+    pub(super) fn draw(
+        rng: &mut SwarmRng,
+        simulation: &Simulation,
+        unhealthy_max: usize,
+        faults_stay: bool,
+    ) -> Self {
+        let mut ending = Self::draw_nodes(rng, simulation, unhealthy_max, faults_stay);
         ending.placement_down = faults_stay && rng.chance(1, 4);
         ending.slow_storage = faults_stay && rng.chance(1, 4);
         ending
@@ -109,9 +114,8 @@ impl Ending {
             let id = NodeId(node.id);
             let fault = self.lasting.iter().find(|(n, _)| *n == id).map(|(_, fault)| *fault);
             if fault == Some(LastingFault::Dead) {
-                if node.status != NodeStatus::Down {
-                    commands.push(Command::Crash { node: id });
-                }
+                // A node that is down may be checking its disk.
+                commands.push(Command::Crash { node: id });
                 continue;
             }
             heal_node(&mut commands, node, view, options);

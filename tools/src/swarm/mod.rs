@@ -11,6 +11,7 @@
 //! ending                the faults that stay forever
 //! sick                  runs in which some machines are alive and useless
 //! rest                  runs in which everything comes to rest after a few faults
+//! wrong_disks           runs with old, empty and damaged disks
 //! liveness, operator    what must still work after that
 //! verdict, coverage     the result of a run, and what it has reached
 //! script                repeats a run from its commands
@@ -43,6 +44,7 @@ mod settings;
 mod sick;
 mod targets;
 mod verdict;
+mod wrong_disks;
 
 pub use batch::{BatchConfig, SwarmBatch, main, write_recording};
 pub use coverage::Coverage;

@@ -41,6 +41,9 @@ const MERGES_IN: u64 = 3;
 /// From this seed on, nodes are overloaded in one of [`OVERLOAD_IN`] runs without sleep, sick machines or rest.
 const OVERLOAD_FROM: u64 = 9_001;
 const OVERLOAD_IN: u64 = 5;
+/// From this seed on, there are wrong disks in one of [`WRONG_DISKS_IN`] runs without sick machines or rest.
+const WRONG_DISKS_FROM: u64 = 20_001;
+const WRONG_DISKS_IN: u64 = 4;
 
 /// Separate random streams, so that these draws do not change others.
 const SLEEP_SALT: u64 = 0x51ee_9000_0000_0000;
@@ -49,6 +52,7 @@ const SICK_SALT: u64 = 0x51c4_0000_0000_0000;
 const MERGES_SALT: u64 = 0x3e49_e000_0000_0000;
 const REST_SALT: u64 = 0x4e57_0000_0000_0000;
 const OVERLOAD_SALT: u64 = 0x10ad_0000_0000_0000;
+const WRONG_DISKS_SALT: u64 = 0xd15c_0000_0000_0000;
 const TIMEOUTS_SALT: u64 = 0x713e_0000_0000_0000;
 
 /// The maximum flush latency.
@@ -88,6 +92,8 @@ pub struct RunPlan {
     pub sick: bool,
     /// Whether the faults end early, and then nothing changes for most of a minute.
     pub rests: bool,
+    /// Whether disks are replaced by old or empty ones, and bits flip.
+    pub wrong_disks: bool,
 }
 
 impl RunPlan {
@@ -129,6 +135,7 @@ impl RunPlan {
             merges: false,
             sick: false,
             rests: false,
+            wrong_disks: false,
         };
         let breaks = plan.faults.iter().any(|fault| LEASE_BREAKING_FAULTS.contains(fault));
         if rng.chance(1, 2) && !breaks {
@@ -162,6 +169,10 @@ impl RunPlan {
             plan.merge_shards(seed);
         }
         plan.draw_overload(seed);
+        let is_drawn = SwarmRng::new(seed ^ WRONG_DISKS_SALT).chance(1, WRONG_DISKS_IN);
+        if seed >= WRONG_DISKS_FROM && is_drawn && !plan.sick && !plan.rests {
+            plan.use_wrong_disks();
+        }
         plan
     }
 
@@ -174,6 +185,11 @@ impl RunPlan {
                 rng.choose(&[(16, 10), (30, 20), (40, 40), (60, 150)]);
             self.options.last_key = 200;
         }
+    }
+
+    /// The phases need the names that placement gives to shards if it never restarts.
+    pub(super) fn use_wrong_disks(&mut self) {
+        (self.wrong_disks, self.phases, self.sick, self.rests) = (true, false, false, false);
     }
 
     /// Lets the operator merge shards, and sometimes placement too.

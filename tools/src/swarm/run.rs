@@ -75,6 +75,9 @@ pub fn run(seed: u64, settings: &RunSettings) -> SwarmRun {
     if settings.mode.merges {
         plan.merge_shards(seed);
     }
+    if settings.mode.wrong_disks {
+        plan.use_wrong_disks();
+    }
     let options = plan.options.clone();
     let (sender, report) = std::sync::mpsc::channel();
     let (verdict, recording) = catch_panics(move |recording| {
@@ -155,7 +158,7 @@ pub(super) struct Runner {
     /// The number of the last counted event.
     seen: u64,
     /// Whether a disk has been lost.
-    disk_lost: bool,
+    pub(super) disk_lost: bool,
     /// The scheduled commands, by their latest time and a unique number.
     scheduled: BTreeMap<(u64, u64), ScheduledCommands>,
     /// The number of commands scheduled so far.
@@ -258,7 +261,7 @@ impl Runner {
     }
 
     /// Schedules `commands` for a random time or event. Afterwards they are undone and repeated `left` times.
-    fn schedule(&mut self, commands: Vec<Command>, undo: Vec<Command>, left: u8) {
+    pub(super) fn schedule(&mut self, commands: Vec<Command>, undo: Vec<Command>, left: u8) {
         let (shortest, longest) = FAULT_DURATION_NS;
         let sleeps = self.plan.options.sleep_after_ms > 0;
         // Shards need time to fall asleep.
@@ -291,7 +294,12 @@ impl Runner {
     fn safety_phase(&mut self) -> Option<Verdict> {
         let first = if self.plan.phases { Command::NextPhase } else { Command::Load { on: true } };
         self.submit(first);
-        let end_ns = u64::try_from(self.plan.length.as_nanos()).unwrap_or(u64::MAX);
+        if let Some(found) = self.plan.wrong_disks.then(|| self.back_up()).flatten() {
+            return Some(found);
+        }
+        let end_ns = self
+            .now_ns()
+            .saturating_add(u64::try_from(self.plan.length.as_nanos()).unwrap_or(u64::MAX));
         while self.now_ns() < end_ns {
             // Half of the commands follow the previous one almost at once.
             let at_once = self.rng.chance(1, 2);
@@ -322,8 +330,15 @@ impl Runner {
 
     /// Whether a fault may happen. If it loses a disk, the other disks must still hold a quorum of every shard. A run
     /// loses at most one disk, because the lost replicas may not have been replaced yet.
-    fn may_happen(&mut self, fault: &Action) -> bool {
-        let [Command::LoseDisk { node }] = fault.begin[..] else { return true };
+    pub(super) fn may_happen(&mut self, fault: &Action) -> bool {
+        let [
+            Command::LoseDisk { node }
+            | Command::RestoreDisk { node }
+            | Command::FlipBit { node, .. },
+        ] = fault.begin[..]
+        else {
+            return true;
+        };
         let others: Vec<_> = nodes(&self.simulation.view());
         let others: Vec<_> = others.into_iter().filter(|other| *other != node).collect();
         let is_allowed = !self.disk_lost && self.simulation.shard_without_quorum(&others).is_none();
@@ -335,6 +350,9 @@ impl Runner {
     fn draw(&mut self) -> Option<Verdict> {
         if self.clients_are_paused() {
             return None;
+        }
+        if self.plan.wrong_disks && self.rng.chance(1, 12) {
+            return self.use_wrong_disk();
         }
         if self.plan.merges && self.rng.chance(1, 3) {
             return self.merge_shards();
@@ -459,7 +477,10 @@ impl Runner {
                 return found;
             }
         }
-        let ending = Ending::draw(&mut self.rng, &self.simulation, self.plan.faults_stay);
+        // With guarded disks, placement needs a majority of the nodes.
+        let unhealthy_max = if self.plan.wrong_disks { self.spare_nodes() } else { usize::MAX };
+        let ending =
+            Ending::draw(&mut self.rng, &self.simulation, unhealthy_max, self.plan.faults_stay);
         self.ending = Some((self.now_ns(), ending.clone()));
         let options = &self.plan.options;
         let found = script::check_progress(&mut self.simulation, &ending, options, &self.recording);

@@ -34,12 +34,14 @@ pub struct RunMode {
     pub rest: bool,
     /// Whether shards are merged.
     pub merges: bool,
+    /// Whether disks are replaced by old or empty ones, and bits flip.
+    pub wrong_disks: bool,
 }
 
 impl RunMode {
     /// The modes that tests and `cargo xtask verify` use, the usual one first. Some bugs and properties need races,
     /// sleeping shards or sick machines.
-    pub const ALL: [Self; 7] = [
+    pub const ALL: [Self; 8] = [
         Self::NONE,
         Self { races: true, ..Self::NONE },
         Self { sleep: true, ..Self::NONE },
@@ -47,6 +49,7 @@ impl RunMode {
         Self { sick: true, ..Self::NONE },
         Self { rest: true, ..Self::NONE },
         Self { merges: true, ..Self::NONE },
+        Self { wrong_disks: true, ..Self::NONE },
     ];
 
     const NONE: Self = Self {
@@ -56,6 +59,7 @@ impl RunMode {
         sick: false,
         rest: false,
         merges: false,
+        wrong_disks: false,
     };
 }
 
@@ -68,6 +72,7 @@ impl fmt::Display for RunMode {
             (self.sick, "--sick"),
             (self.rest, "--rest"),
             (self.merges, "--merges"),
+            (self.wrong_disks, "--wrong-disks"),
         ];
         let set: Vec<_> = options.iter().filter(|(is_set, _)| *is_set).map(|(_, o)| *o).collect();
         f.write_str(&set.join(" "))

@@ -1,5 +1,6 @@
 //! Injects faults into real processes, and rearranges shards. It kills, freezes or isolates one process at a time,
-//! slows its disk or its link, or restarts placement many times. It splits, merges, moves and transfers shards.
+//! slows its disk or its link, gives it a wrong folder, or restarts placement many times.
+//! It splits, merges, moves and transfers shards.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -17,6 +18,7 @@ use shardscope_server::wire::{cut_links, slow_disk};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::cluster::Cluster;
+use super::mistakes::Mistake;
 use super::{KEYS, NODES};
 use crate::real::VOTERS;
 use crate::swarm::rng::SwarmRng;
@@ -43,6 +45,7 @@ enum Fault {
     Isolate,
     SlowDisk,
     RestartInARow,
+    WrongFolder,
 }
 
 /// The faults to choose from. A fault that is listed twice happens twice as often.
@@ -60,8 +63,19 @@ const ALL_FAULTS: FaultSet = FaultSet {
         Fault::SlowLink,
         Fault::Isolate,
         Fault::SlowDisk,
+        Fault::WrongFolder,
+        Fault::WrongFolder,
+        Fault::WrongFolder,
     ],
-    placement: &[Fault::Kill, Fault::Kill, Fault::Freeze, Fault::RestartInARow],
+    placement: &[
+        Fault::Kill,
+        Fault::Kill,
+        Fault::Freeze,
+        Fault::RestartInARow,
+        Fault::WrongFolder,
+        Fault::WrongFolder,
+        Fault::WrongFolder,
+    ],
 };
 
 /// The faults before an upgrade. This program cannot ask older nodes to isolate themselves or to slow their disks. And
@@ -80,6 +94,7 @@ pub(super) struct FaultCounts {
     slow_disks: u32,
     slow_links: u32,
     placement_restarts: u32,
+    wrong_folders: u32,
     upgrades: u32,
     splits: u32,
     merges: u32,
@@ -173,6 +188,12 @@ impl FaultInjector<'_> {
                 self.pause(8_000).await;
                 set_flush_delay(node, Duration::ZERO, self.cluster.processes.addresses()).await?;
             }
+            (Fault::WrongFolder, _) => {
+                counts.wrong_folders += 1;
+                let mistake = self.rng.choose(&Mistake::ALL);
+                self.cluster.log_fault(&format!("{process}: {mistake:?}"))?;
+                mistake.make(process, &mut self.cluster.processes, &mut self.rng).await?;
+            }
             (Fault::RestartInARow, _) => {
                 counts.placement_restarts += PLACEMENT_RESTARTS;
                 for _ in 0..PLACEMENT_RESTARTS {
@@ -260,6 +281,10 @@ async fn rearrange(end: Instant, mut rng: SwarmRng, addresses: &Addresses) -> Fa
         else {
             continue;
         };
+        // Placement may have started with an empty folder.
+        if status.shards.is_empty() {
+            continue;
+        }
         let shard = rng.choose(&status.shards).descriptor.shard;
         let mut nodes: Vec<NodeId> = (1..=NODES).map(NodeId).collect();
         rng.shuffle(&mut nodes);
@@ -288,12 +313,12 @@ async fn rearrange(end: Instant, mut rng: SwarmRng, addresses: &Addresses) -> Fa
 impl fmt::Display for FaultCounts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { kills, freezes, cuts, slow_disks, slow_links, placement_restarts, .. } = self;
-        let Self { upgrades, splits, merges, moves, transfers, .. } = self;
+        let Self { wrong_folders, upgrades, splits, merges, moves, transfers, .. } = self;
         write!(
             f,
             "{kills} kills, {freezes} freezes, {cuts} cuts, {slow_disks} slow disks, {slow_links} slow links, \
-             {placement_restarts} restarts of placement in a row, {upgrades} upgrades, {splits} splits, {merges} merges, \
-             {moves} moves, {transfers} transfers"
+             {placement_restarts} restarts of placement in a row, {wrong_folders} wrong folders, {upgrades} upgrades, \
+             {splits} splits, {merges} merges, {moves} moves, {transfers} transfers"
         )
     }
 }

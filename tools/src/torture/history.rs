@@ -9,10 +9,13 @@ use shardscope_core::id::ClientId;
 use shardscope_core::runtime::Time;
 use shardscope_sim::LinearizabilityChecker;
 
+use super::second_opinion::SecondOpinion;
+
 /// The history of all clients.
 #[derive(Default)]
 pub(super) struct History {
     checker: LinearizabilityChecker,
+    pub(super) second_opinion: SecondOpinion,
     /// When each client started its current operation, on its own clock.
     started: BTreeMap<ClientId, Time>,
     longest: Duration,
@@ -37,6 +40,7 @@ impl History {
             }
             _ => {}
         }
+        self.second_opinion.record(&event.kind);
         self.checker.check(event)
     }
 

@@ -6,11 +6,14 @@
 //!
 //! The approach is that of Jepsen: real processes, real signals, and a check of the clients' histories.
 //!
-//! Only one process has a fault at a time, and no data folder is damaged or replaced. The nightly tests run for 60 s.
+//! Only one process has a fault at a time, which can be an old, empty, foreign or damaged folder.
+//! The nightly tests run for 60 s.
 
 mod cluster;
 mod faults;
 mod history;
+mod mistakes;
+mod second_opinion;
 
 use std::cell::{Cell, RefCell};
 use std::error::Error;
@@ -114,6 +117,7 @@ async fn run(cli: &Cli, cluster: &mut Cluster) -> Result<(), Box<dyn Error>> {
     short_clients.await??;
     read_all_keys(&addresses, &history).await?;
     println!("{faults}\n{}", history.borrow());
+    println!("todc-utils agrees: {} operations checked", history.borrow().second_opinion.check()?);
     let (compared, wanted) = (history.borrow().compared(), cli.seconds * ANSWERS_PER_SECOND_MIN);
     if compared < wanted {
         return Err(

@@ -108,8 +108,15 @@ fn modes(plant: Plant, before: Option<RunMode>) -> Vec<RunMode> {
         needs(&["T8", "T10"]),
         needs(&["S24", "S25", "S26"]),
     );
+    let needs_wrong_disks = (Plant::OldDiskTrusted..=Plant::StraysKept).contains(&plant);
     let mut modes = RunMode::ALL.to_vec();
-    modes.sort_by_key(|mode| (Some(*mode) != before, (mode.sick, mode.rest, mode.merges) != best));
+    modes.sort_by_key(|mode| {
+        (
+            Some(*mode) != before,
+            mode.wrong_disks != needs_wrong_disks,
+            (mode.sick, mode.rest, mode.merges) != best,
+        )
+    });
     modes
 }
 

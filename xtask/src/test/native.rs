@@ -48,8 +48,8 @@ const EXAMPLE: [&str; 5] = [
     "--config=build.incremental=false",
 ];
 
-/// The commits of the servers from which a running cluster can be upgraded. They send frames of formats 2 and 4.
-const OLD_COMMITS: [&str; 2] = ["9a94c08", "4009e41"];
+/// The commits of the servers from which a running cluster can be upgraded. They send frames of formats 2, 4 and 7.
+const OLD_COMMITS: [&str; 3] = ["9a94c08", "4009e41", "0b14323"];
 /// The names of the tests that need that server contain this.
 const UPGRADE_TESTS: &str = "upgrade::";
 /// The names of the tests that take a minute or more contain one of these. They run only at night.
@@ -174,11 +174,11 @@ pub(super) fn example(context: &Context<'_>) -> Result<Tally> {
 
 pub(super) fn upgrades(&Context { project, .. }: &Context<'_>) -> Result<Tally> {
     let (runner, command) = test_command(project, &WORKSPACE, &["--ignored", UPGRADE_TESTS])?;
-    let [first, second] = OLD_COMMITS.map(|commit| {
+    let [first, second, third] = OLD_COMMITS.map(|commit| {
         let old = history::sources(project, commit)?.join("target/debug").join(SERVER);
         Tally::of(&command.env("SHARDSCOPE_OLD_SERVER", old), runner).map(Tally::settled)
     });
-    Ok(first? + second?)
+    Ok(first? + second? + third?)
 }
 
 /// Kills, pauses and isolates real processes for a minute, while clients check their replies.
@@ -187,9 +187,9 @@ pub(super) fn torture(&Context { project, .. }: &Context<'_>) -> Result<Tally> {
     run_program(project, "torture", &[&server, "--seconds=60"])
 }
 
-/// From seed 9001 on, each seed draws its own modes.
+/// From seed 20001 on, each seed draws from all modes.
 pub(super) fn long_swarm(context: &Context<'_>) -> Result<Tally> {
-    run_program(context.project, "swarm", &["--seeds=9001..9501"])
+    run_program(context.project, "swarm", &["--seeds=20001..20501"])
 }
 
 pub(super) fn verify(context: &Context<'_>) -> Result<Tally> {

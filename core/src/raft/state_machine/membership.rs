@@ -45,4 +45,9 @@ impl StateMachine {
     pub fn report_expelled(&self) {
         (self.0.notify)(ToNode::Expelled(self.0.address));
     }
+
+    /// Reports to the node that a follower lacks entries that it has acknowledged.
+    pub(crate) fn report_lost_entries(&self, follower: crate::id::ReplicaAddress) {
+        (self.0.notify)(ToNode::LostEntries(follower));
+    }
 }

@@ -296,6 +296,24 @@ pub enum Command {
         /// Its neighbour.
         with: ShardId,
     },
+    /// Copy the disks of all nodes and of placement. The copies replace those of an earlier backup.
+    BackUp,
+    /// Crash a node, and replace its disk by its copy from the last [backup](Self::BackUp).
+    RestoreDisk {
+        /// On which node.
+        node: NodeId,
+    },
+    /// Crash placement, and replace its disk by its copy from the last [backup](Self::BackUp).
+    RestorePlacement,
+    /// Crash placement, and replace its disk by an empty one.
+    LosePlacement,
+    /// Crash a node, and flip a bit in the stored rows of one of its replicas.
+    FlipBit {
+        /// On which node.
+        node: NodeId,
+        /// The shard of the replica.
+        shard: ShardId,
+    },
 }
 
 const NODES: &str = "Nodes";
@@ -351,6 +369,11 @@ commands! {
         "fill_disk": FillDisk { node } => "fill_disk n1", "fills the disk: writes wait until there is space";
         "free_disk": FreeDisk { node } => "free_disk n1", "makes space on the disk";
         "lose_disk": LoseDisk { node } => "lose_disk n1", "crashes n1 and deletes its data";
+        "lose_placement": LosePlacement {} => "lose_placement", "crashes placement and deletes its data";
+        "back_up": BackUp {} => "back_up", "copies all disks";
+        "restore_disk": RestoreDisk { node } => "restore_disk n1", "crashes n1 and gives it the copy of its disk";
+        "restore_placement": RestorePlacement {} => "restore_placement", "crashes placement and gives it the copy of its disk";
+        "flip_bit": FlipBit { node, shard } => "flip_bit n1 shard_a", "crashes n1 and damages its replica of shard_a";
         "hold_apply": HoldApply { node, shard } => "hold_apply n2 shard_a", "lets n2 store new entries of shard_a, but apply none";
         "release_apply": ReleaseApply { node, shard } => "release_apply n2 shard_a", "lets n2 apply entries again";
         "set_clock": SetClock { node, offset_ns; drift_ppm } =>
@@ -410,6 +433,8 @@ impl Command {
             | Self::FillDisk { node }
             | Self::FreeDisk { node }
             | Self::LoseDisk { node }
+            | Self::RestoreDisk { node }
+            | Self::FlipBit { node, .. }
             | Self::SetClock { node, .. }
             | Self::TransferLeader { node, .. } => Some(node),
             _ => None,
@@ -465,7 +490,10 @@ impl Command {
     /// The node on which the command injects a fault.
     pub fn harmed_node(&self) -> Option<NodeId> {
         match self {
-            Self::SlowDisk { node, .. } | Self::LoseDisk { node } => Some(*node),
+            Self::SlowDisk { node, .. }
+            | Self::LoseDisk { node }
+            | Self::RestoreDisk { node }
+            | Self::FlipBit { node, .. } => Some(*node),
             _ => self.inverse()?.node_mut().copied(),
         }
     }
@@ -474,7 +502,13 @@ impl Command {
     pub(crate) fn is_fault(&self) -> bool {
         self.harmed_node().is_some()
             || self.inverse().is_some()
-            || matches!(self, Self::Separate { .. } | Self::SetClock { .. })
+            || matches!(
+                self,
+                Self::Separate { .. }
+                    | Self::SetClock { .. }
+                    | Self::LosePlacement
+                    | Self::RestorePlacement
+            )
     }
 
     /// Whether it ends a fault.

@@ -227,7 +227,8 @@ impl Availability {
             EventKind::ElectionForced { node, shard, .. } => {
                 self.ordered.insert(shard, (node, event.time));
             }
-            EventKind::ReplicaDestroyed { node, shard, .. } => self.forget(node, shard),
+            EventKind::ReplicaDestroyed { node, shard, .. }
+            | EventKind::ReplicaLost { node, shard, .. } => self.forget(node, shard),
             EventKind::NodeCrashed { node, .. } | EventKind::ProcessEnded { node, .. } => {
                 self.forget_node(node);
             }

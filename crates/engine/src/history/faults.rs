@@ -29,7 +29,9 @@ impl Fault {
                 disk(node, DiskFault::Stuck)
             }
             EventKind::DiskFilled { node } => disk(node, DiskFault::Full),
-            EventKind::DiskLost { node } => disk(node, DiskFault::Lost),
+            EventKind::DiskLost { node } | EventKind::DiskRestored { node } => {
+                disk(node, DiskFault::Lost)
+            }
             EventKind::DiskSlowed { node, flush_latency_ns }
                 if flush_latency_ns > Command::FAST_FLUSH_NS =>
             {

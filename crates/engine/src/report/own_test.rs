@@ -159,7 +159,9 @@ fn for_one_group(command: &Command) -> Option<Command> {
     match *command {
         C::FillDisk { node } => Some(C::HoldDisk { node }),
         C::FreeDisk { node } => Some(C::ReleaseDisk { node }),
-        C::LoseDisk { node } => Some(C::Crash { node }),
+        C::LoseDisk { node } | C::RestoreDisk { node } | C::FlipBit { node, .. } => {
+            Some(C::Crash { node })
+        }
         C::Cut(link) | C::Hold(link) | C::Release(link) | C::HealLink(link) => {
             link.is_whole().then(|| command.clone())
         }

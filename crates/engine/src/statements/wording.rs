@@ -339,7 +339,7 @@ fn over(fault: &Fault, is_behind: bool) -> String {
             format!("The link from **n{from}** to **n{to}** is healthy again.")
         }
         Fault::Disk { node, state: DiskFault::Lost } => {
-            format!("**n{node}** is back. Its disk was **empty**.")
+            format!("**n{node}** is back. It had **lost** its replicas.")
         }
         Fault::Disk { node, state: DiskFault::Slow } => {
             format!("The disk of **n{node}** is fast again.")

@@ -85,6 +85,13 @@ impl Disks {
                 let lost = std::mem::take(&mut disk.durable);
                 *disk = DiskState { lost, ..DiskState::default() };
             }
+            Fact::ReplicaLost { node, replica } => {
+                let disk = self.node(*node);
+                disk.written.remove(replica);
+                if let Some(rows) = disk.durable.remove(replica) {
+                    disk.lost.insert(*replica, rows);
+                }
+            }
             _ => {}
         }
     }

@@ -136,7 +136,9 @@ impl Topic {
             Fact::Written { .. } => Self::OtherRowsWritten,
             Fact::Durable { rows, .. } if only_extend_log(rows) => Self::LogRowsDurable,
             Fact::Durable { .. } => Self::OtherRowsDurable,
-            Fact::Crashed { .. } | Fact::DiskLost { .. } => Self::DiskReset,
+            Fact::Crashed { .. } | Fact::DiskLost { .. } | Fact::ReplicaLost { .. } => {
+                Self::DiskReset
+            }
             Fact::Applied { .. } => Self::EntryDigest,
             Fact::ReplySent { .. } => Self::ReplySent,
             Fact::NodeStarted { .. } => Self::NodeStarted,

@@ -126,11 +126,11 @@ fn frames_of_version_2_are_understood() {
     }
 }
 
-/// Given frames that a program with format 4, 5 or 6 has encoded: this version reads them, and sends that program the
+/// Given frames that a program with format 4 to 7 has encoded: this version reads them, and sends that program the
 /// same bytes and no other kind of frame.
 #[test]
-fn frames_of_versions_4_to_6_are_understood() {
-    [4, 5, 6].into_iter().for_each(understand_frames);
+fn frames_of_versions_4_to_7_are_understood() {
+    [4, 5, 6, 7].into_iter().for_each(understand_frames);
 }
 
 fn understand_frames(version: u8) {
@@ -143,7 +143,9 @@ fn understand_frames(version: u8) {
     for (variants, frame) in samples::<Frame>() {
         let sent = version_4::translate(version, &frame.to_bytes().expect("it is short"));
         let sent = sent.expect("it is valid");
-        if let Frame::Message(Envelope { payload: Message::Retry(retry), .. }) = frame {
+        if version < version_4::RETRIES_SINCE
+            && let Frame::Message(Envelope { payload: Message::Retry(retry), .. }) = frame
+        {
             let sent = Frame::from_bytes(&sent.expect("it becomes a plain request"));
             assert!(
                 matches!(sent, Ok(Frame::Message(Envelope { payload: Message::Forward(same), .. })) if same == retry.request)
@@ -198,11 +200,21 @@ fn write_file(folder: &Path, number: &str, owner: &str, process: &str) -> usize 
         transaction.open_table(TableDefinition::<&str, u64>::new("numbers")).expect("it is new");
     numbers.insert("sessions", 5).expect("the file is writable");
     drop(numbers);
+    let has_checksums = number.parse().is_ok_and(|number: u32| number >= 6);
+    let table = if has_checksums { "checked rows" } else { "rows" };
     let mut rows =
-        transaction.open_table(TableDefinition::<&[u8], &[u8]>::new("rows")).expect("it is new");
+        transaction.open_table(TableDefinition::<&[u8], &[u8]>::new(table)).expect("it is new");
+    if has_checksums {
+        transaction
+            .open_table(TableDefinition::<(&[u8], u32), &[u8]>::new("checked pieces"))
+            .expect("it is new");
+    }
     let mut count = 0;
     for (key, row) in of("key").zip(of("row").cycle()) {
-        rows.insert(key, row).expect("the file is writable");
+        let [of_row, of_key] =
+            [row, key].map(|bytes| xxhash_rust::xxh3::xxh3_64(bytes).to_le_bytes());
+        let sealed = [row, &of_row[..4], &of_key[..4]].concat();
+        rows.insert(key, if has_checksums { &sealed } else { row }).expect("the file is writable");
         count += 1;
     }
     drop(rows);

@@ -42,6 +42,11 @@ pub enum AdminRequest {
         /// Its neighbour.
         with: ShardId,
     },
+    /// Asks how the last requested change of a shard is going.
+    Progress {
+        /// The shard; of a merge, the left one.
+        shard: ShardId,
+    },
 }
 
 /// Placement's answer to an accepted request.
@@ -56,6 +61,13 @@ pub enum AdminResponse {
     Started {
         /// The shard that a split creates.
         child: Option<ShardId>,
+    },
+    /// Answers [`AdminRequest::Progress`].
+    Progress {
+        /// Whether placement is splitting, merging or moving the shard.
+        is_changing: bool,
+        /// The last refusal or cancellation since the request.
+        failure: Option<String>,
     },
 }
 
@@ -127,4 +139,12 @@ pub enum AdminError {
         "no merge starts until all nodes can merge, and {0} is down or runs an older version: start it with this version"
     )]
     NotUpgraded(NodeId),
+    /// Placement cannot give out ids now, for this reason.
+    #[error("placement is {0}")]
+    Waiting(String),
+    /// The shard has no quorum, so it cannot agree on a change.
+    #[error(
+        "{0} cannot be changed without a majority of its voters: run `status` to see which are missing"
+    )]
+    Unavailable(ShardId),
 }

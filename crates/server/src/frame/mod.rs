@@ -5,6 +5,8 @@
 //! An invalid frame closes its connection, and has no other effect.
 
 pub mod admin;
+pub(crate) mod identity;
+pub(crate) mod inspection;
 pub mod watch;
 
 use std::collections::BTreeSet;
@@ -20,6 +22,8 @@ use thiserror::Error;
 use tokio_util::codec::LengthDelimitedCodec;
 
 use self::admin::{AdminError, AdminRequest, AdminResponse};
+use self::identity::Identity;
+use self::inspection::Inspection;
 use self::watch::{WatchCursor, WatchUpdate};
 use crate::pieces;
 use crate::secret::Challenge;
@@ -27,9 +31,9 @@ use crate::secret::Challenge;
 #[doc(hidden)]
 pub use crate::deprecated::frame::*;
 
-/// The protocol version. A process also understands version 2 (`wire/version_2.rs`) and versions 4 to 6
+/// The protocol version. A process also understands version 2 (`wire/version_2.rs`) and versions 4 to 7
 /// (`wire/version_4.rs`), but no others.
-pub const VERSION: u8 = 7;
+pub const VERSION: u8 = 8;
 
 /// The oldest version whose frames are decoded like the current ones. Later versions only add variants.
 pub(crate) const VERSION_4: u8 = 4;
@@ -76,6 +80,12 @@ pub enum Frame {
         /// Whether the frame is complete now.
         is_last: bool,
     },
+    /// Both ends send this after [`Hello`](Self::Hello).
+    Identity(Identity),
+    /// Opens a connection that asks a process about itself.
+    Inspect,
+    /// The answer. The connection ends after it.
+    Inspection(Inspection),
 }
 
 /// Why bytes are not a valid frame, or why a frame cannot be sent.

@@ -6,21 +6,30 @@ use std::ops::Bound;
 
 use bytes::Bytes;
 use redb::{
-    Database, Error, ReadableDatabase, ReadableTable, Table, TableDefinition, WriteTransaction,
+    Database, Error, ReadableDatabase, ReadableTable, ReadableTableMetadata, Table,
+    TableDefinition, WriteTransaction,
 };
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use shardscope_core::disk::RowChange;
 
+use super::checksum::{self, Damage, seal};
 use crate::pieces;
 
 /// Rows with up to [`SMALL_ROW_BYTES`].
-pub(super) const SMALL_ROWS: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("rows");
+pub(super) const SMALL_ROWS: TableDefinition<'_, &[u8], &[u8]> =
+    TableDefinition::new("checked rows");
 
 /// All other rows, such as snapshots, in numbered pieces. Redb rewrites a whole page when one of its rows changes,
 /// however large the page is, so these rows must not be next to small ones. It also keeps a row in memory while it is
 /// being written.
-pub(super) const PIECES: TableDefinition<'_, (&[u8], u32), &[u8]> = TableDefinition::new("pieces");
+pub(super) const PIECES: TableDefinition<'_, (&[u8], u32), &[u8]> =
+    TableDefinition::new("checked pieces");
+
+/// The same two tables before format 6, without checksums.
+pub(super) const UNCHECKED_ROWS: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("rows");
+pub(super) const UNCHECKED_PIECES: TableDefinition<'_, (&[u8], u32), &[u8]> =
+    TableDefinition::new("pieces");
 
 /// Where format 3 has its large rows, each in one piece.
 pub(super) const WHOLE_LARGE_ROWS: TableDefinition<'_, &[u8], &[u8]> =
@@ -72,7 +81,7 @@ impl Tables<'_> {
     fn put(&mut self, key: &[u8], row: &impl Serialize) -> Result<(), Error> {
         let (mut count, mut failure) = (0, None);
         let rest = pieces::encode(row, PIECE_BYTES, |piece| {
-            failure = self.pieces.insert((key, count), &piece[..]).err();
+            failure = self.pieces.insert((key, count), &seal(key, count, &piece)[..]).err();
             count += 1;
             failure.is_none()
         });
@@ -81,13 +90,13 @@ impl Tables<'_> {
         }
         let rest = rest.expect("a row in memory can be encoded");
         if count == 0 && rest.len() <= SMALL_ROW_BYTES {
-            self.small.insert(key, &rest[..])?;
+            self.small.insert(key, &seal(key, 0, &rest)[..])?;
             if self.large_keys.remove(key) {
                 self.delete_pieces(key, 0)?;
             }
             return Ok(());
         }
-        self.pieces.insert((key, count), &rest[..])?;
+        self.pieces.insert((key, count), &seal(key, count, &rest)[..])?;
         if self.large_keys.insert(key.to_vec()) {
             self.small.remove(key)?;
         } else {
@@ -113,56 +122,91 @@ fn encode_key(key: &impl Serialize) -> Vec<u8> {
     memcomparable::to_vec(key).expect("keys consist of integers and variants")
 }
 
-/// Passes each row with its encoded key to `on_row`; `None` if the row cannot be decoded. Returns the keys of large
-/// rows.
+/// Passes each row with its encoded key to `on_row`; `None` if the row is damaged. Returns the keys of large rows. Fails
+/// if rows are missing, or if it is unknown to which key a damaged row belongs.
 pub(super) fn read<V: DeserializeOwned>(
     database: &Database,
     mut on_row: impl FnMut(&[u8], Option<V>),
 ) -> Result<LargeKeys, Error> {
     let transaction = database.begin_read()?;
-    for row in transaction.open_table(SMALL_ROWS)?.range(..)? {
+    let (small, large) = (transaction.open_table(SMALL_ROWS)?, transaction.open_table(PIECES)?);
+    let (mut count, mut large_keys) = (0, LargeKeys::new());
+    for row in small.range(..)? {
         let (key, row) = row?;
-        on_row(key.value(), postcard::from_bytes(row.value()).ok());
+        let row = checked(key.value(), 0, row.value())?;
+        on_row(key.value(), row.and_then(|row| postcard::from_bytes(row).ok()));
+        count += 1;
     }
-    let (table, mut large_keys) = (transaction.open_table(PIECES)?, LargeKeys::new());
     let mut from = Vec::new();
-    while let Some(first) = table.range((&from[..], 0)..)?.next() {
+    while let Some(first) = large.range((&from[..], 0)..)?.next() {
         let key = first?.0.value().0.to_vec();
-        let mut failure = None;
-        let pieces = table.range((&key[..], 0)..=(&key[..], u32::MAX))?.map_while(|piece| {
-            let piece = piece.map_err(|error| failure = Some(error)).ok()?;
-            Some(Bytes::copy_from_slice(piece.1.value()))
-        });
-        let row = pieces::decode(pieces).ok().filter(|(_, rest)| *rest == 0);
-        if let Some(error) = failure {
-            return Err(error.into());
+        let (mut failure, mut is_whole) = (None, true);
+        let mut pieces = large
+            .range((&key[..], 0)..=(&key[..], u32::MAX))?
+            .map_while(|piece| {
+                let piece = piece.map_err(Error::from).and_then(|(at, piece)| {
+                    let (key, number) = at.value();
+                    Ok(checked(key, number, piece.value())?.map(Bytes::copy_from_slice))
+                });
+                let piece = piece.map_err(|error| failure = Some(error)).ok()?;
+                (count, is_whole) = (count + 1, is_whole && piece.is_some());
+                Some(piece.filter(|_| is_whole))
+            })
+            .flatten()
+            .fuse();
+        let row = pieces::decode(&mut pieces).ok().filter(|(_, rest)| *rest == 0);
+        pieces.for_each(drop);
+        if let Some(error) =
+            failure.or_else(|| (key < from).then(|| corrupted("rows are out of order")))
+        {
+            return Err(error);
         }
-        on_row(&key, row.map(|(row, _)| row));
+        on_row(&key, row.filter(|_| is_whole).map(|(row, _)| row));
         // The smallest key after this one.
         from = [&key[..], &[0]].concat();
         large_keys.insert(key);
     }
-    Ok(large_keys)
+    if count == small.len()? + large.len()? {
+        Ok(large_keys)
+    } else {
+        Err(corrupted("rows are missing"))
+    }
 }
 
-/// Moves the large rows of older formats to the current table.
+fn checked<'a>(key: &[u8], piece: u32, stored: &'a [u8]) -> Result<Option<&'a [u8]>, Error> {
+    match checksum::open(key, piece, stored) {
+        Err(Damage::Key) => Err(corrupted("a key is damaged")),
+        value => Ok(value.ok()),
+    }
+}
+
+fn corrupted(what: &str) -> Error {
+    Error::Corrupted(what.into())
+}
+
+/// Moves the rows of older formats to the current tables, with checksums.
 pub(super) fn migrate(transaction: &WriteTransaction) -> Result<(), Error> {
-    let mut pieces = transaction.open_table(PIECES)?;
-    let mut put = |key: &[u8], row: &[u8]| -> Result<(), Error> {
-        for (number, piece) in (0..).zip(row.chunks(PIECE_BYTES)) {
-            pieces.insert((key, number), piece)?;
+    let (mut small, mut pieces) =
+        (transaction.open_table(SMALL_ROWS)?, transaction.open_table(PIECES)?);
+    for table in [UNCHECKED_ROWS, WHOLE_LARGE_ROWS] {
+        for row in transaction.open_table(table)?.range(..)? {
+            let (key, row) = row?;
+            let (key, row) = (key.value(), row.value());
+            if row.len() <= SMALL_ROW_BYTES {
+                small.insert(key, &seal(key, 0, row)[..])?;
+                continue;
+            }
+            for (number, piece) in (0..).zip(row.chunks(PIECE_BYTES)) {
+                pieces.insert((key, number), &seal(key, number, piece)[..])?;
+            }
         }
-        Ok(())
-    };
-    for row in transaction.open_table(WHOLE_LARGE_ROWS)?.range(..)? {
-        let (key, row) = row?;
-        put(key.value(), row.value())?;
+        transaction.delete_table(table)?;
     }
-    transaction.delete_table(WHOLE_LARGE_ROWS)?;
-    let mut small = transaction.open_table(SMALL_ROWS)?;
-    for row in small.extract_if(.., |_, row| row.len() > SMALL_ROW_BYTES)? {
-        let (key, row) = row?;
-        put(key.value(), row.value())?;
+    for piece in transaction.open_table(UNCHECKED_PIECES)?.range(..)? {
+        let (at, piece) = piece?;
+        let (key, number) = at.value();
+        pieces.insert((key, number), &seal(key, number, piece.value())[..])?;
     }
+    transaction.delete_table(UNCHECKED_PIECES)?;
     Ok(())
 }

@@ -182,7 +182,7 @@ fn a_row_can_change_its_length() -> Result<(), StoreError> {
 fn large_rows_of_older_formats_are_moved() -> Result<(), StoreError> {
     let large = "large".repeat(30_000);
     let row = postcard::to_stdvec(&large).expect("it can be encoded");
-    for (format, table) in [("2", rows::SMALL_ROWS), ("3", rows::WHOLE_LARGE_ROWS)] {
+    for (format, table) in [("2", rows::UNCHECKED_ROWS), ("3", rows::WHOLE_LARGE_ROWS)] {
         let folder = tempfile::tempdir().expect("a temporary folder");
         with_disk(folder.path(), "n1", async |disk: &Disk<(u64, u8), String>| {
             let mut batch = Batch::default();
@@ -250,5 +250,45 @@ fn a_file_of_format_1_is_migrated() -> Result<(), StoreError> {
     assert_eq!(format(None).as_deref(), Some("1"));
     with_disk(folder.path(), "n1", async |disk| assert_eq!(rows(disk), before))?;
     assert_eq!(format(None).as_deref(), Some(FORMAT));
+    Ok(())
+}
+
+/// Given a file that was closed: whichever bit flips, its rows are read unchanged or reported as damaged, even at the
+/// second attempt.
+#[test]
+fn no_flipped_bit_changes_a_row_silently() -> Result<(), StoreError> {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let mut written = Rows::new();
+    with_disk(folder.path(), "n1", async |disk| {
+        let mut batch = Batch::default();
+        (0..150).for_each(|n| _ = batch.put((n, 1), format!("row {n}")));
+        batch.put((7, 2), "large".repeat(900));
+        disk.write_durable(batch).await;
+        written = rows(disk);
+    })?;
+    let path = folder.path().join(FILE_NAME);
+    let whole = fs::read(&path).expect("the file exists");
+    let used: Vec<_> = (0..whole.len()).filter(|at| ![0, 0xff].contains(&whole[*at])).collect();
+    let mut refused = 0;
+    for at in used.iter().step_by(used.len() / 150) {
+        let mut flipped = whole.clone();
+        flipped[*at] ^= 1 << (at % 8);
+        fs::write(&path, flipped).expect("the file is writable");
+        for _ in 0..2 {
+            let read = std::panic::catch_unwind(|| {
+                with_disk(folder.path(), "n1", async |disk| assert_eq!(rows(disk), written))
+            });
+            assert!(read.is_ok() || error_behind_panic().is_some(), "byte {at}");
+            refused += usize::from(!matches!(read, Ok(Ok(()))));
+        }
+    }
+    assert!(refused > 100, "only {refused} flips hit data");
+    for length in [0, 100, whole.len() / 2] {
+        fs::write(&path, &whole[..length]).expect("the file is writable");
+        assert!(
+            matches!(Store::open(folder.path(), "n1"), Err(StoreError::Damaged(_))),
+            "{length} bytes"
+        );
+    }
     Ok(())
 }

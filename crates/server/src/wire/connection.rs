@@ -24,6 +24,7 @@ use super::parts::{Arrivals, Departures};
 use super::{version_2, version_4};
 use crate::addresses::HostPort;
 use crate::frame::admin::AdminRequest;
+use crate::frame::identity::Identity;
 use crate::frame::{
     FRAME_BYTES_MAX, Frame, FrameError, HANDSHAKE_FRAME_BYTES_MAX, VERSION, VERSION_4, codec,
 };
@@ -85,13 +86,33 @@ pub enum CloseReason {
     /// The connection served one request, which has been answered.
     #[error("the request has been answered")]
     Answered,
+    /// The data of the two processes belong to different clusters.
+    #[error(
+        "{peer} has the data of {other}, but this process belongs to {own}: check the folders and the addresses"
+    )]
+    OtherCluster {
+        /// The other process.
+        peer: Endpoint,
+        /// Its cluster.
+        other: Identity,
+        /// The cluster of this process.
+        own: Identity,
+    },
+    /// One of the processes has yet to learn to which cluster it belongs.
+    #[error("one of the two processes does not know its cluster yet")]
+    ClusterUnknown,
 }
 
 impl CloseReason {
     /// Whether another attempt would fail for the same reason.
     #[must_use]
     pub fn is_permanent(&self) -> bool {
-        matches!(self, Self::WrongSecret | Self::InvalidFrame(FrameError::Version(_)))
+        matches!(
+            self,
+            Self::WrongSecret
+                | Self::OtherCluster { .. }
+                | Self::InvalidFrame(FrameError::Version(_))
+        )
     }
 
     /// Whether an operator has to correct something.
@@ -202,6 +223,21 @@ impl Connection {
     /// The version of the protocol that the other process speaks.
     pub(super) fn version(&self) -> u8 {
         self.version
+    }
+
+    /// Tells the other process the own identity, and returns that of the other one, if its version has any.
+    pub(super) async fn exchange_identities(
+        &mut self,
+        own: Identity,
+    ) -> Result<Option<Identity>, CloseReason> {
+        if self.version < version_4::GUARDS_SINCE {
+            return Ok(None);
+        }
+        self.send(&Frame::Identity(own)).await?;
+        match self.receive().await? {
+            Frame::Identity(other) => Ok(Some(other)),
+            _ => Err(CloseReason::UnexpectedFrame),
+        }
     }
 
     /// Sends a frame.

@@ -5,6 +5,7 @@
 //! Messages can be lost: when an outbox is full, and when a connection ends while they are under way. The
 //! layer expects this, and its requests time out.
 
+mod admission;
 mod connection;
 mod outbox;
 mod parts;
@@ -31,9 +32,11 @@ use tracing::{debug, error, info, warn};
 use crate::addresses::{Addresses, HostPort};
 use crate::blocking::run_blocking;
 use crate::frame::admin::{AdminError, AdminRequest, AdminResponse};
+use crate::frame::inspection::Inspection;
 pub use crate::frame::watch::SentTotals;
 use crate::frame::{Frame, VERSION};
 use crate::secret::{Secret, Side};
+pub(crate) use admission::Admission;
 pub use connection::CloseReason;
 pub(crate) use connection::{Connection, WRITE_TIMEOUT};
 pub(crate) use outbox::Outbox;
@@ -72,6 +75,7 @@ struct WireState {
     /// For fault tests: messages to these endpoints are dropped.
     cut_off: RefCell<BTreeSet<Endpoint>>,
     observer: RefCell<MessageObserver>,
+    admission: RefCell<Rc<Admission>>,
 }
 
 /// Sees each message that the process sends or receives. It must not send any.
@@ -90,6 +94,8 @@ pub struct PendingRequest {
 pub(crate) struct Services {
     /// Streams the state of the process.
     pub(crate) watch: WatchSource,
+    /// Describes the process to the command `status`.
+    pub(crate) inspect: Rc<dyn Fn() -> Inspection>,
     /// Receives administrative requests; `Some` only in placement's process.
     pub(crate) admin: Option<mpsc::Sender<PendingRequest>>,
     /// `Some` if clients may cut the links of this process, and slow its disk.
@@ -116,12 +122,21 @@ impl TcpWire {
             links: RefCell::default(),
             sent: RefCell::default(),
             cut_off: RefCell::default(),
+            admission: RefCell::default(),
             observer: RefCell::new(Box::new(|_| ())),
         }))
     }
 
     pub(crate) fn set_observer(&self, observer: MessageObserver) {
         *self.0.observer.borrow_mut() = observer;
+    }
+
+    pub(crate) fn set_admission(&self, admission: Admission) {
+        self.0.admission.replace(Rc::new(admission));
+    }
+
+    pub(crate) fn admission(&self) -> Rc<Admission> {
+        self.0.admission.borrow().clone()
     }
 
     /// The messages and bytes sent so far.
@@ -167,32 +182,50 @@ impl TcpWire {
 
     async fn stay_connected(self, peer: Endpoint, address: HostPort, secret: Secret, link: Link) {
         let mut delay = RECONNECT_DELAY_MIN;
-        // An unreachable peer is logged once; later attempts appear only in debug logs.
-        let mut logged = false;
+        // An unreachable peer is logged once, and once more if it is refused; later attempts appear only in debug logs.
+        let mut logged = None;
         loop {
-            match Connection::connect(&address, &secret).await {
-                Ok(mut connection) => {
-                    let hello = Frame::Hello { from: self.0.own, to: peer };
-                    let reason = match connection.send(&hello).await {
-                        Ok(()) => self.exchange(connection, peer, &link, &mut delay).await,
-                        Err(reason) => reason,
-                    };
+            let opened = self.open(peer, &address, &secret).await;
+            self.admission().note_attempt(peer);
+            match opened {
+                Ok(connection) => {
+                    let reason = self.exchange(connection, peer, &link, &mut delay).await;
                     info!("the connection to {peer} at {address} ended: {reason}");
-                    logged = false;
+                    logged = None;
                 }
-                Err(reason) if logged => debug!("cannot reach {peer} at {address}: {reason}"),
+                Err(reason) if logged >= Some(reason.is_permanent()) => {
+                    debug!("cannot reach {peer} at {address}: {reason}");
+                }
                 Err(reason) if reason.is_permanent() => {
                     error!("cannot connect to {peer} at {address}: {reason}");
-                    logged = true;
+                    logged = Some(true);
                 }
                 Err(reason) => {
                     warn!("cannot reach {peer} at {address}, retrying: {reason}");
-                    logged = true;
+                    logged = Some(false);
                 }
             }
             tokio::time::sleep(delay).await;
             delay = (delay * 2).min(RECONNECT_DELAY_MAX);
         }
+    }
+
+    async fn open(
+        &self,
+        peer: Endpoint,
+        address: &HostPort,
+        secret: &Secret,
+    ) -> Result<Connection, CloseReason> {
+        let mut connection = Connection::connect(address, secret).await?;
+        connection.send(&Frame::Hello { from: self.0.own, to: peer }).await?;
+        self.admit(&mut connection, peer).await?;
+        Ok(connection)
+    }
+
+    async fn admit(&self, connection: &mut Connection, peer: Endpoint) -> Result<(), CloseReason> {
+        let admission = self.admission();
+        let claimed = connection.exchange_identities(admission.identity()).await?;
+        admission.admit(self.0.own, peer, claimed).await
     }
 
     /// Exchanges messages with `peer` until the connection ends. The first frame that arrives resets the reconnect
@@ -286,12 +319,15 @@ impl TcpWire {
 
     /// Serves an incoming connection. Its first frame says what it is for.
     async fn serve(&self, mut connection: Connection, services: Services) -> CloseReason {
-        let Services { watch, admin, breakable } = services;
+        let Services { watch, inspect, admin, breakable } = services;
         match (connection.receive().await, admin) {
             (Err(reason), _) => reason,
             // Placement's orders count only on a connection that this process has opened to placement's address.
             (Ok(Frame::Hello { from, to }), _) if to == self.0.own && connects_to(from, to) => {
-                self.accept_peer(connection, from).await
+                match self.admit(&mut connection, from).await {
+                    Ok(()) => self.accept_peer(connection, from).await,
+                    Err(reason) => reason,
+                }
             }
             (Ok(Frame::Hello { from, to }), _) if to == self.0.own => CloseReason::Forbidden {
                 sender: from,
@@ -306,6 +342,14 @@ impl TcpWire {
                 CloseReason::UnexpectedFrame
             }
             (Ok(Frame::Watch(cursor)), _) => watch.serve(connection, cursor, &|| self.sent()).await,
+            (Ok(Frame::Inspect), _) => {
+                let inspection = Inspection { identity: self.admission().identity(), ..inspect() };
+                connection
+                    .send(&Frame::Inspection(inspection))
+                    .await
+                    .err()
+                    .unwrap_or(CloseReason::Answered)
+            }
             (Ok(Frame::CutLinks(cut_off)), _) if breakable.is_some() => {
                 self.0.cut_off.replace(cut_off);
                 connection.acknowledge().await
@@ -413,6 +457,11 @@ impl Wire<Message> for TcpWire {
         };
         if link.version.get() == Some(version_2::VERSION)
             && let Some(answer) = version_2::answer_for_peer(&envelope)
+        {
+            return self.deliver(answer);
+        }
+        if link.version.get().is_some_and(|version| version < version_4::GUARDS_SINCE)
+            && let Some(answer) = version_4::answer_for_peer(&envelope)
         {
             return self.deliver(answer);
         }

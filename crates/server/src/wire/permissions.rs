@@ -35,6 +35,11 @@ pub(super) fn check(sender: Endpoint, message: &Message) -> Result<(), CloseReas
         | Message::SleepReply(_)
         | Message::NodeUp { .. }
         | Message::Wake => ("a message of a node", "nodes", is_node),
+        Message::Guard(message) => match message.senders() {
+            (true, true) => ("evidence about a disk", "nodes and placement", |s| !is_client(s)),
+            (true, false) => ("an order to a node", "placement", |s| s == Endpoint::Placement),
+            (false, _) => ("a message of a node", "nodes", is_node),
+        },
         Message::Order(_) | Message::DestroyReplicas(_) | Message::JoinReply(_) => {
             ("an order to a node", "placement", |s| s == Endpoint::Placement)
         }

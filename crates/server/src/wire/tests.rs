@@ -14,6 +14,7 @@ use tokio::net::TcpStream;
 use tokio::task::LocalSet;
 
 use super::*;
+use crate::frame::identity::Identity;
 use crate::secret::Side;
 use crate::watch::{ProcessStatus, WatchCursor};
 
@@ -144,7 +145,7 @@ async fn start_node() -> (HostPort, Rc<RefCell<Vec<Message>>>) {
 fn services() -> Services {
     let status = || ProcessStatus::Placement { note: String::new(), unsettled: Vec::new() };
     let watch = WatchSource::new(Trace::observed(), status).expect("random numbers");
-    Services { watch, admin: None, breakable: None }
+    Services { watch, inspect: Rc::new(Inspection::default), admin: None, breakable: None }
 }
 
 /// Connects to the node, sends `frames`, and waits until the node closes the connection.
@@ -168,7 +169,11 @@ fn only_placement_gives_orders() {
         for from in [CLIENT, Endpoint::Placement] {
             let hello = Frame::Hello { from, to: N1 };
             let question = message(from, Message::Locate(Key(1)));
-            send_until_closed(&address, &[hello, question, message(from, order())]).await;
+            send_until_closed(
+                &address,
+                &[hello, Frame::Identity(Identity::Empty), question, message(from, order())],
+            )
+            .await;
         }
         let received = received.take();
         assert!(matches!(received[..], [Message::Locate(Key(1))]), "{received:?}");

@@ -230,7 +230,7 @@ impl From<message::Message> for Message {
             M::SleepReply(shards) => Self::SleepReply(shards),
             M::NodeUp { min_replica_id } => Self::NodeUp { min_replica_id },
             M::Wake => Self::Wake,
-            M::Restarted | M::CancelMerge(_) => {
+            M::Restarted | M::CancelMerge(_) | M::Guard(_) => {
                 unreachable!("`encode` drops the messages that this version lacks")
             }
         }
@@ -315,7 +315,7 @@ impl From<message::OrderReply> for OrderReply {
                 R::Behind { entries } => Refusal::Behind { entries },
                 R::Learner => Refusal::Learner,
                 R::NotAMember => Refusal::NotAMember,
-                R::ChangePending => Refusal::ChangePending,
+                R::ChangePending | R::IdInUse => Refusal::ChangePending,
             }),
         }
     }

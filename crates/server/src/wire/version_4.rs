@@ -1,4 +1,4 @@
-//! Versions 4 to 6 of the protocol. Their frames are the current ones, with another version byte and without the newer
+//! Versions 4 to 7 of the protocol. Their frames are the current ones, with another version byte and without the newer
 //! variants.
 //!
 //! A cluster with mixed versions is less available in two ways. A sleeping shard can take an election timeout to wake
@@ -6,12 +6,13 @@
 //! does not transfer leadership when it is slow or when placement cannot reach it.
 
 use bytes::Bytes;
-use shardscope_core::event::EntryKind;
+use shardscope_core::event::{EntryKind, Refusal};
 use shardscope_core::message::{Message, OrderReply, PlacementOrder};
+use shardscope_core::network::Envelope;
 use shardscope_core::raft::entry::entry_kind;
 use shardscope_core::raft::message::{RaftMessage, Rpc};
 
-use crate::frame::admin::{AdminError, AdminRequest};
+use crate::frame::admin::{AdminError, AdminRequest, AdminResponse};
 use crate::frame::watch::{ProcessStatus, WatchUpdate};
 use crate::frame::{Frame, FrameError};
 
@@ -19,11 +20,43 @@ use crate::frame::{Frame, FrameError};
 const HAND_OVERS_SINCE: u8 = 5;
 /// The first version with merges.
 pub(crate) const MERGES_SINCE: u8 = 6;
+/// The first version in which a retry carries its age.
+pub(crate) const RETRIES_SINCE: u8 = 7;
+/// The first version with cluster ids, and with guards against old disks.
+pub(super) const GUARDS_SINCE: u8 = 8;
 
 /// Whether `frame` is newer than `version`. The sender of such a message gets no reply.
 pub(super) fn lacks(version: u8, frame: &Frame) -> bool {
     (version < HAND_OVERS_SINCE && is_about_hand_overs(frame))
         || (version < MERGES_SINCE && is_about_merges(frame))
+        || (version < GUARDS_SINCE && is_about_guards(frame))
+}
+
+fn is_about_guards(frame: &Frame) -> bool {
+    matches!(
+        frame,
+        Frame::Message(Envelope {
+            payload: Message::Guard(_) | Message::OrderReply(OrderReply::Refused(Refusal::IdInUse)),
+            ..
+        }) | Frame::Identity(_)
+            | Frame::Inspect
+            | Frame::Inspection(_)
+            | Frame::AdminRequest(AdminRequest::Progress { .. })
+            | Frame::AdminResponse(
+                Ok(AdminResponse::Progress { .. })
+                    | Err(AdminError::Waiting(_) | AdminError::Unavailable(_))
+            )
+    )
+}
+
+/// The answer to assume from a process without guards, so that nobody waits for it.
+pub(super) fn answer_for_peer(envelope: &Envelope<Message>) -> Option<Envelope<Message>> {
+    let Message::Guard(question) = &envelope.payload else { return None };
+    let answer = Message::Guard(question.answer_without_guards()?);
+    Some(Envelope {
+        in_reply_to: envelope.call,
+        ..Envelope::new(envelope.to, envelope.from, envelope.shard, answer)
+    })
 }
 
 fn is_about_hand_overs(frame: &Frame) -> bool {
@@ -70,7 +103,8 @@ fn is_about_merges(frame: &Frame) -> bool {
 pub(crate) fn translate(version: u8, frame: &[u8]) -> Result<Option<Bytes>, FrameError> {
     let with_version = |bytes: &[u8]| [&[version], &bytes[1..]].concat().into();
     let mut decoded = Frame::from_bytes(frame)?;
-    if let Frame::Message(envelope) = &mut decoded
+    if version < RETRIES_SINCE
+        && let Frame::Message(envelope) = &mut decoded
         && let Message::Retry(retry) = envelope.payload
     {
         envelope.payload = retry.plain();

@@ -94,7 +94,7 @@ impl Cluster {
         wait_for(description, || {
             let output = self.processes.command().arg("status").output().expect("the program runs");
             let status = Status(text(&output.stdout));
-            if output.status.success() && condition(&status) {
+            if !status.0.is_empty() && condition(&status) {
                 return Ok(status);
             }
             Err(format!("{}{}\n{}", status.0, text(&output.stderr), self.logs()))
@@ -136,6 +136,14 @@ impl Status {
     pub(crate) fn leader(&self, name: &str) -> Option<Endpoint> {
         let leader = self.shard(name)?.leader;
         leader.strip_prefix('n')?.parse().ok().map(node)
+    }
+
+    pub(crate) fn says(&self, text: &str) -> bool {
+        self.0.contains(text)
+    }
+
+    pub(crate) fn is_healthy(&self) -> bool {
+        self.is_idle() && self.all_nodes_respond() && !self.says("problem:")
     }
 
     pub(crate) fn is_idle(&self) -> bool {

@@ -1,6 +1,6 @@
-//! Upgrades a cluster that sends frames of format 2 or 4, process by process while clients write.
+//! Upgrades a cluster that sends frames of format 2, 4 or 7, process by process while clients write.
 //!
-//! These tests need the old program in `SHARDSCOPE_OLD_SERVER`. `cargo xtask test --all` builds both and runs them with
+//! These tests need the old program in `SHARDSCOPE_OLD_SERVER`. `cargo xtask test --all` builds all three and runs them with
 //! each.
 //!
 //! They inject no faults. `cargo xtask torture --upgrade-from` does, but no suite runs it.
@@ -34,10 +34,11 @@ fn placement_can_be_upgraded_first() {
 
 /// Given a cluster of the old version with three shards, one of them unused so that it sleeps, and clients that write
 /// all the time: each process is replaced by one of this version. No write is lost, repeated or refused, and a shard
-/// moves between nodes of both versions. Shards merge only after the last upgrade.
+/// moves between nodes of both versions. If the old version cannot merge, nothing merges before the last upgrade.
 fn upgrade(order: impl Iterator<Item = Endpoint>) {
     let old = old_program();
     let mut cluster = Cluster::start_with(&old);
+    let can_merge = cluster.run(&["--help"]).contains("Merge two");
     // Processes and commands from now on have this version.
     cluster.processes.set_program(PROGRAM.into());
     cluster.processes.set_node_config(NodeConfig { sleep_after: 2, ..NodeConfig::default() });
@@ -52,12 +53,14 @@ fn upgrade(order: impl Iterator<Item = Endpoint>) {
     let counters = Counters::start(cluster.processes.addresses(), COUNTERS);
 
     for (step, process) in order.enumerate() {
-        let refusal = cluster.refusal(&["merge", "a", "b"]);
-        assert!(
-            refusal.contains("upgrade that process")
-                || refusal.contains("until all nodes can merge"),
-            "{refusal}"
-        );
+        if !can_merge {
+            let refusal = cluster.refusal(&["merge", "a", "b"]);
+            assert!(
+                refusal.contains("upgrade that process")
+                    || refusal.contains("until all nodes can merge"),
+                "{refusal}"
+            );
+        }
         cluster.processes.kill(process);
         cluster.processes.start(process).expect("the program runs");
         cluster.wait_until("all nodes respond", is_at_rest);
@@ -79,6 +82,9 @@ fn upgrade(order: impl Iterator<Item = Endpoint>) {
         assert!(longest_write < OUTAGE_MAX, "a write of key {key} took {longest_write:?}");
     }
     assert_eq!(cluster.run(&["get", "1500"]), "7");
+    for id in 1..=5 {
+        assert!(cluster.log_of(node(id)).contains("its data now belong to cluster "), "n{id}");
+    }
 
     let addresses = cluster.processes.addresses();
     let session = run_clients(addresses, async |addresses| allocate_session(&addresses).await.ok());
@@ -117,5 +123,5 @@ fn old_program() -> String {
 }
 
 fn is_at_rest(status: &Status) -> bool {
-    status.is_idle() && status.all_nodes_respond()
+    status.is_healthy()
 }

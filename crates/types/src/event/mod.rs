@@ -348,6 +348,20 @@ pub enum EventKind {
     MergeCancelled { left: ShardId, right: ShardId, why: MergeFailure },
     /// Placement abandoned a leadership transfer, because no leader answered or the leader changed meanwhile.
     TransferDropped { shard: ShardId, to: NodeId },
+    /// A node's disk was replaced by an old copy of it.
+    DiskRestored { node: NodeId },
+    /// Placement's disk was replaced by an empty one, or by an old copy.
+    PlacementDiskReplaced { is_empty: bool },
+    /// A bit flipped in the stored rows of a replica.
+    BitFlipped { node: NodeId, shard: ShardId, replica: ReplicaId },
+    /// A node began to ask whether its disk is an old copy. It starts once it knows.
+    DiskCheckStarted { node: NodeId },
+    /// A node learned from `witness` that its disk is an old copy.
+    OldDiskFound { node: NodeId, witness: Endpoint },
+    /// A node gave up a replica whose rows are damaged or old.
+    ReplicaLost { node: NodeId, shard: ShardId, replica: ReplicaId },
+    /// Placement found its disk empty or old, and has learned its state from the nodes.
+    PlacementRebuilt {},
 }
 
 /// A single change that placement orders.
@@ -401,4 +415,6 @@ pub enum Refusal {
     NotAMember,
     /// Another membership change is in progress.
     ChangePending,
+    /// The order gives a new shard or replica an id that is already in use.
+    IdInUse,
 }

@@ -70,6 +70,11 @@ impl EventKind {
             | Self::DiskFilled { node }
             | Self::DiskFreed { node }
             | Self::DiskLost { node }
+            | Self::DiskRestored { node }
+            | Self::DiskCheckStarted { node }
+            | Self::BitFlipped { node, .. }
+            | Self::OldDiskFound { node, .. }
+            | Self::ReplicaLost { node, .. }
             | Self::NodeJoined { node, .. }
             | Self::ClockSet { node, .. }
             | Self::NodeCutOff { node, .. }
@@ -119,6 +124,8 @@ impl EventKind {
             | Self::PlacementReached { shard }
             | Self::StepRefused { shard, .. }
             | Self::TransferDropped { shard, .. }
+            | Self::BitFlipped { shard, .. }
+            | Self::ReplicaLost { shard, .. }
             | Self::ElectionForced { shard, .. }
             | Self::ApplyHeld { shard, .. }
             | Self::ApplyReleased { shard, .. }
@@ -233,6 +240,13 @@ names! {
     MergeCompleted: "merge_completed",
     MergeCancelled: "merge_cancelled",
     TransferDropped: "transfer_dropped",
+    DiskRestored: "disk_restored",
+    PlacementDiskReplaced: "placement_disk_replaced",
+    BitFlipped: "bit_flipped",
+    DiskCheckStarted: "disk_check_started",
+    OldDiskFound: "old_disk_found",
+    ReplicaLost: "replica_lost",
+    PlacementRebuilt: "placement_rebuilt",
 }
 
 #[cfg(test)]

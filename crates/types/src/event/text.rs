@@ -19,6 +19,7 @@ impl Display for EventKind {
             .or_else(|| merge(self, f))
             .or_else(|| message(self, f))
             .or_else(|| fault(self, f))
+            .or_else(|| wrong_disk(self, f))
             .unwrap_or_else(|| f.write_str(self.name()))
     }
 }
@@ -304,6 +305,37 @@ fn fault(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
     })
 }
 
+/// Old, empty and damaged disks.
+fn wrong_disk(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
+    use EventKind as E;
+    Some(match event {
+        E::DiskRestored { node } => write!(f, "{node}'s disk was replaced by an old copy"),
+        E::PlacementDiskReplaced { is_empty: true } => {
+            write!(f, "placement's disk lost all its data")
+        }
+        E::PlacementDiskReplaced { .. } => {
+            write!(f, "placement's disk was replaced by an old copy")
+        }
+        E::BitFlipped { node, shard, .. } => write!(f, "a bit of {shard} flipped on {node}'s disk"),
+        E::DiskCheckStarted { node } => {
+            write!(f, "{node} asks the others whether its data are up to date")
+        }
+        E::OldDiskFound { node, witness } => {
+            write!(f, "{node}'s data are an old copy: {witness} has seen a later state")
+        }
+        E::ReplicaLost { node, shard, replica } => {
+            write!(
+                f,
+                "{node} does not use its replica {replica} of {shard}, which is damaged or old"
+            )
+        }
+        E::PlacementRebuilt {} => {
+            write!(f, "placement's data were missing or old, so it has rebuilt them from the nodes")
+        }
+        _ => return None,
+    })
+}
+
 /// Messages and client operations.
 fn message(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
     use EventKind as E;
@@ -398,6 +430,7 @@ impl Display for Refusal {
             Self::NotAMember => {
                 write!(f, "the target is not a member, or its replica has been replaced")
             }
+            Self::IdInUse => write!(f, "one of the new ids is already in use"),
             Self::ChangePending => write!(f, "a membership change is in progress"),
         }
     }

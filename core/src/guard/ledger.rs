@@ -1,0 +1,79 @@
+//! The part of placement's state that it cannot learn from the shards.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::id::{NodeId, ShardId};
+use crate::key::{Descriptor, Epoch};
+
+/// The ids that may be in use, and the changes under way.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Ledger {
+    /// Counts placement's starts, and the changes of its plans since the last start.
+    pub(crate) version: (u64, u64),
+    /// The first ids that are not reserved.
+    pub(crate) shard_ids: u64,
+    pub(crate) replica_ids: u64,
+    pub(crate) client_ids: u64,
+    /// The nodes that keep the ledger. A node that has never started is not among them.
+    pub(crate) keepers: BTreeSet<NodeId>,
+    /// The same, with the nodes that are becoming keepers. As in joint consensus, both sets need a majority.
+    pub(crate) next_keepers: BTreeSet<NodeId>,
+    pub(crate) targets: Vec<Target>,
+    pub(crate) merges: Vec<OpenMerge>,
+}
+
+/// A layout that a shard may not have reached yet.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Target {
+    pub(crate) shard: ShardId,
+    pub(crate) voters: Vec<NodeId>,
+    pub(crate) learners: Vec<NodeId>,
+}
+
+/// A merge whose right shard may be frozen: the left and the right shard, and their epochs at its start.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct OpenMerge {
+    pub(crate) shards: [Descriptor; 2],
+    pub(crate) epochs: [Epoch; 2],
+}
+
+impl Ledger {
+    /// The voters that a shard is to get, if it is changing.
+    #[must_use]
+    pub fn target_voters(&self, shard: ShardId) -> Option<&[NodeId]> {
+        self.targets.iter().find(|target| target.shard == shard).map(|target| &target.voters[..])
+    }
+
+    /// Adds what `other` knows. The order in which ledgers arrive does not matter.
+    pub(crate) fn absorb(&mut self, other: Self) {
+        self.shard_ids = self.shard_ids.max(other.shard_ids);
+        self.replica_ids = self.replica_ids.max(other.replica_ids);
+        self.client_ids = self.client_ids.max(other.client_ids);
+        self.keepers.extend(other.keepers);
+        self.next_keepers.extend(other.next_keepers);
+        if other.version > self.version {
+            (self.version, self.targets, self.merges) =
+                (other.version, other.targets, other.merges);
+        }
+    }
+
+    /// Whether it knows all that `other` does.
+    pub(crate) fn covers(&self, other: &Self) -> bool {
+        self.version >= other.version
+            && self.shard_ids >= other.shard_ids
+            && self.replica_ids >= other.replica_ids
+            && self.client_ids >= other.client_ids
+            && other.keepers.iter().all(|node| self.keepers.contains(node))
+            && other.next_keepers.iter().all(|node| self.next_keepers.contains(node))
+    }
+
+    /// Whether the nodes that `agree` are a majority. Nodes after `last` have left the cluster.
+    pub(crate) fn has_majority(&self, last: NodeId, agree: &dyn Fn(NodeId) -> bool) -> bool {
+        [&self.keepers, &self.next_keepers].iter().all(|nodes| {
+            let nodes = nodes.iter().filter(|node| **node <= last);
+            2 * nodes.clone().filter(|node| agree(**node)).count() > nodes.count()
+        })
+    }
+}

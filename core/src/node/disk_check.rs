@@ -1,0 +1,195 @@
+//! Finds out whether the node's own disk is an old copy. Its replicas would then have forgotten votes and entries.
+//!
+//! Before the node starts any replica, it asks its witnesses. While it runs, it announces its progress to them, and
+//! their answers can still reveal an old copy. The node treats one like a lost disk, but keeps the rows until placement
+//! has replaced the replicas: they may be the last copy of a shard.
+
+use std::cell::{Cell, RefCell};
+use std::time::Duration;
+
+use super::Node;
+use crate::event::{EventKind, Origin};
+use crate::guard::{GuardMessage, Lineage, Stamp, Verdict};
+use crate::id::{NodeId, ReplicaId};
+use crate::message::Message;
+use crate::network::Envelope;
+use crate::raft::rows;
+use crate::raft::types::{NodeBatch, Part, ReplicaRows, Row};
+use crate::traffic::Endpoint;
+
+/// The interval of announcements. Only a leader can recognize a copy that is younger than this.
+const INTERVAL: Duration = Duration::from_millis(500);
+/// How long a node that is starting waits for all witnesses. After that, one other node is enough.
+const WAIT_FOR_ALL: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+
+#[derive(Default)]
+pub(super) struct DiskCheck {
+    /// The number of nodes in the cluster; 0 if the disk is not guarded.
+    nodes: Cell<u16>,
+    /// Whether the node waits for its witnesses, and has not started its replicas.
+    pub(super) is_waiting: Cell<bool>,
+    /// The witnesses that have answered the last question, or know the last announcement.
+    answered: RefCell<Vec<Endpoint>>,
+    /// The guards' own writes are no progress. Otherwise idle nodes would keep each other busy.
+    own_writes: Cell<u64>,
+}
+
+impl Node {
+    /// Makes the node check its disk from now on, with the other nodes and placement as witnesses.
+    #[doc(hidden)]
+    pub fn guard_disk(&self, nodes: u16) {
+        self.0.disk_check.nodes.set(nodes);
+        if self.status() != super::NodeStatus::Down {
+            self.0.context.spawn(self.clone().announce_progress());
+        }
+    }
+
+    pub(super) fn is_guarded(&self) -> bool {
+        self.0.disk_check.nodes.get() > 0
+    }
+
+    /// Whether the node was started but still counts as down, because it does not know whether its disk is an old copy.
+    #[doc(hidden)]
+    pub fn is_checking_disk(&self) -> bool {
+        self.0.disk_check.is_waiting.get()
+    }
+
+    /// Asks the witnesses, and then starts the node.
+    pub(super) async fn check_and_start(self) {
+        let (runtime, check) = (&self.0.context.runtime, &self.0.disk_check);
+        let (began, mut next_question) = (runtime.now(), runtime.now());
+        check.answered.take();
+        self.fence_off_lost_replicas();
+        while self.must_wait(runtime.now().since(began)) {
+            if runtime.now() >= next_question {
+                next_question = runtime.now() + INTERVAL;
+                self.tell_witnesses(&GuardMessage::AskStamps);
+            }
+            runtime.sleep(POLL_INTERVAL).await;
+        }
+        // A split before this could give its child ids that the disk then refuses.
+        if self.must_rejoin() {
+            self.clone().join().await;
+        }
+        check.is_waiting.set(false);
+        self.start_replicas(Origin::Restart, &|_| false);
+        self.deliver_inbox();
+        self.announce_progress().await;
+    }
+
+    /// Whether the node has used another disk since this one, and has not joined again.
+    pub(super) fn must_rejoin(&self) -> bool {
+        rows::lineage(self.disk()).is_some_and(|lineage| lineage.must_rejoin())
+    }
+
+    fn must_wait(&self, waited: Duration) -> bool {
+        plant!(OldDiskTrusted => return false);
+        let (answered, disk) = (self.0.disk_check.answered.borrow(), self.disk());
+        // Without another node, only a shard with one voter can do anything.
+        let votes_alone = || {
+            let live = rows::live(self.id(), disk).into_iter();
+            let mut shards = live.filter_map(|address| rows::descriptor(disk, address.replica));
+            shards.any(|shard| shard.members.iter().all(|m| !m.voter || m.node == self.id()))
+        };
+        let has_heard_node = answered.iter().any(|witness| *witness != Endpoint::Placement);
+        rows::min_replica_id(disk).is_some()
+            && answered.len() < self.witnesses().count()
+            && (waited < WAIT_FOR_ALL || !(has_heard_node || votes_alone()))
+    }
+
+    async fn announce_progress(self) {
+        let (context, check) = (&self.0.context, &self.0.disk_check);
+        let run =
+            context.runtime.rng("run", &[self.id().0.into(), self.starts().into()]).next_u64();
+        let mut announced = None;
+        loop {
+            let progress = Some(self.disk().write_count() - check.own_writes.get());
+            let Some(mut lineage) = rows::lineage(self.disk()) else {
+                context.runtime.sleep(POLL_INTERVAL).await;
+                continue;
+            };
+            if std::mem::replace(&mut announced, progress) != progress {
+                lineage.advance(run);
+                self.write_own_row(Part::Lineage, Row::Lineage(lineage.clone().into())).await;
+                check.answered.take();
+            }
+            self.tell_witnesses(&GuardMessage::Announce(lineage.into()));
+            context.runtime.sleep(INTERVAL).await;
+        }
+    }
+
+    fn witnesses(&self) -> impl Iterator<Item = Endpoint> {
+        let others = (1..=self.0.disk_check.nodes.get()).map(NodeId).filter(|id| *id != self.id());
+        others.map(Endpoint::Node).chain([Endpoint::Placement])
+    }
+
+    fn tell_witnesses(&self, message: &GuardMessage) {
+        let answered = self.0.disk_check.answered.borrow().clone();
+        for witness in self.witnesses().filter(|witness| !answered.contains(witness)) {
+            self.send_guard_message(witness, message.clone());
+        }
+    }
+
+    pub(super) fn send_guard_message(&self, to: Endpoint, message: GuardMessage) {
+        let from = Endpoint::Node(self.id());
+        self.0.context.network.send(Envelope::new(from, to, None, Message::Guard(message)));
+    }
+
+    /// Writes a row of the guards at once. The future completes when it is durable.
+    pub(super) fn write_own_row(&self, part: Part, row: Row) -> impl Future<Output = ()> + use<> {
+        self.0.disk_check.own_writes.update(|writes| writes + 1);
+        let mut batch = NodeBatch::default();
+        batch.put(rows::NODE.row(part), row);
+        self.disk().write_durable(batch)
+    }
+
+    pub(super) fn receive_stamps(&self, witness: Endpoint, stamps: &[Stamp]) {
+        let Some(lineage) = rows::lineage(self.disk()) else { return };
+        if self.is_checking_disk() || lineage.stamp().is_some_and(|own| stamps.contains(&own)) {
+            let mut answered = self.0.disk_check.answered.borrow_mut();
+            answered.retain(|other| *other != witness);
+            answered.push(witness);
+        }
+        match lineage.judge(stamps) {
+            Verdict::Current => {}
+            Verdict::OldCopy => self.distrust_disk(witness),
+            Verdict::SetAside(from) => self.refuse_ids_of_other_disk(lineage, from),
+        }
+    }
+
+    /// Announces the lineage to a witness again, which has started and may have lost its stamps.
+    pub(super) fn remind(&self, witness: Endpoint) {
+        if !self.is_checking_disk() {
+            self.0.disk_check.answered.borrow_mut().retain(|other| *other != witness);
+        }
+    }
+
+    fn refuse_ids_of_other_disk(&self, mut lineage: Lineage, from: ReplicaId) {
+        if !lineage.must_rejoin() && !self.is_checking_disk() {
+            self.0.context.spawn(self.clone().join());
+        }
+        lineage.set_aside(from);
+        drop(self.write_own_row(Part::Lineage, Row::Lineage(lineage.into())));
+    }
+
+    /// Gives up all replicas, and joins the cluster as if the disk were empty.
+    pub(super) fn distrust_disk(&self, witness: Endpoint) {
+        let context = &self.0.context;
+        context.trace.record(EventKind::OldDiskFound { node: context.node, witness });
+        drop(self.disk().write_durable(rows::distrust(self.disk(), witness)));
+        self.fence_off_lost_replicas();
+        if !self.is_checking_disk() {
+            context.spawn(self.clone().join());
+        }
+    }
+
+    fn fence_off_lost_replicas(&self) {
+        for address in rows::live(self.id(), self.disk()) {
+            if !self.may_hold(address.replica) {
+                self.stop_replica(address);
+                self.fence(address);
+            }
+        }
+    }
+}

@@ -1,0 +1,280 @@
+//! Lets placement start from an empty or an old disk.
+//!
+//! Before placement uses an id or freezes a shard, a majority of the nodes has stored its [`Ledger`]. After each start,
+//! it reads the ledger back from a majority, and changes nothing until then. If their ledger is newer than its own, it
+//! takes their plans. Descriptors need no ledger, because the nodes have them anyway.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+use std::time::Duration;
+
+use litemap::LiteMap;
+
+use super::{ORDER_TTL, OWNER, Placement};
+use crate::event::EventKind;
+use crate::guard::{GuardMessage, Inventory, Ledger};
+use crate::id::{NodeId, ShardId};
+use crate::message::Message;
+use crate::network::Envelope;
+use crate::traffic::Endpoint;
+
+/// The pause between two looks at whether a majority has the ledger. It doubles each time, up to the maximum.
+const POLL_DELAY: Duration = Duration::from_millis(2);
+const POLL_DELAY_MAX: Duration = Duration::from_millis(128);
+
+/// What placement knows about the ledgers on the nodes, since it started.
+#[derive(Default)]
+pub(super) struct Recovery {
+    /// The ledgers of the nodes that have answered, combined. `None` once they are a majority.
+    pub(super) collected: Option<Ledger>,
+    keepers: LiteMap<NodeId, Keeper>,
+    /// The nodes that a task is talking to.
+    busy: BTreeSet<NodeId>,
+}
+
+/// A node that has sent its inventory.
+struct Keeper {
+    has_forgotten: bool,
+    /// The last ledger that it has confirmed.
+    stored: Ledger,
+}
+
+impl Placement {
+    /// Keeps the ledger on these many nodes from now on. Returns the first ledger, which the host must put on their
+    /// disks. A host that starts placement with [`open_guarded`](Self::open_guarded) does not need this.
+    #[doc(hidden)]
+    pub fn guard_disk(&self, nodes: u16) -> Ledger {
+        self.0.guarded_nodes.set(nodes);
+        let keepers: BTreeSet<_> = (1..=nodes).map(NodeId).collect();
+        self.0.store.begin_ledger(Ledger {
+            next_keepers: keepers.clone(),
+            keepers,
+            ..Ledger::default()
+        });
+        self.ledger_with_plans()
+    }
+
+    pub(super) fn is_guarded(&self) -> bool {
+        self.0.guarded_nodes.get() > 0
+    }
+
+    fn last_node(&self) -> NodeId {
+        NodeId(self.0.guarded_nodes.get())
+    }
+
+    /// Whether placement has yet to learn which ids are in use.
+    #[doc(hidden)]
+    pub fn is_recovering(&self) -> bool {
+        self.0.recovery.borrow().collected.is_some()
+    }
+
+    /// If placement cannot give out ids now, what it waits for.
+    #[doc(hidden)]
+    pub fn awaited_nodes(&self) -> Option<String> {
+        let recovery = self.0.recovery.borrow();
+        let ledger = recovery.collected.clone().unwrap_or_else(|| self.0.store.ledger());
+        let answers = |node| match recovery.collected {
+            Some(_) => recovery.keepers.contains_key(&node),
+            None => self.is_live(node),
+        };
+        if !self.is_guarded()
+            || !self.is_recovering() && ledger.has_majority(self.last_node(), &answers)
+        {
+            return None;
+        }
+        let missing = ledger
+            .next_keepers
+            .iter()
+            .filter(|node| **node <= self.last_node() && !answers(**node));
+        let missing: Vec<_> = missing.map(ToString::to_string).collect();
+        Some(if missing.is_empty() {
+            "waiting for a node that has data and runs this version".into()
+        } else {
+            format!(
+                "waiting for more nodes to confirm which ids are free: no answer from {}",
+                missing.join(", ")
+            )
+        })
+    }
+
+    pub(super) fn begin_recovery(&self) {
+        self.0.recovery.borrow_mut().collected = Some(self.0.store.ledger());
+        self.finish_recovery();
+        self.sync_all();
+    }
+
+    /// Reserves ids for clients, none of them below `first`.
+    #[doc(hidden)]
+    pub async fn reserve_client_ids(&self, first: u64, count: u64) -> Range<u64> {
+        self.wait_until_recovered().await;
+        let first = first.max(self.0.store.ledger().client_ids);
+        self.0.store.raise_ledger(Ledger { client_ids: first + count, ..Ledger::default() });
+        self.wait_until_recorded().await;
+        first..first + count
+    }
+
+    pub(super) async fn wait_until_recovered(&self) {
+        self.poll_until(&|| !self.is_recovering()).await;
+    }
+
+    /// Waits until the ids and plans so far would survive the loss of placement's disk.
+    pub(super) async fn wait_until_recorded(&self) {
+        self.0.store.wait_until_durable().await;
+        if self.is_guarded() {
+            let wanted = self.0.store.ledger();
+            self.sync_all();
+            self.poll_until(&|| self.is_recorded(&wanted)).await;
+        }
+    }
+
+    fn is_recorded(&self, wanted: &Ledger) -> bool {
+        let keepers = &self.0.recovery.borrow().keepers;
+        let has_it = |node| keepers.get(&node).is_some_and(|keeper| keeper.stored.covers(wanted));
+        self.0.store.ledger().has_majority(self.last_node(), &has_it)
+    }
+
+    async fn poll_until(&self, is_met: &dyn Fn() -> bool) {
+        let mut delay = POLL_DELAY;
+        while !is_met() {
+            self.0.runtime.sleep(delay).await;
+            delay = (delay * 2).min(POLL_DELAY_MAX);
+        }
+    }
+
+    pub(super) fn sync_all(&self) {
+        (1..=self.last_node().0).map(NodeId).for_each(|node| self.sync(node));
+    }
+
+    /// Gets the inventory of a node again, because it may have another disk now.
+    pub(super) fn resync(&self, node: NodeId) {
+        self.0.recovery.borrow_mut().keepers.remove(&node);
+        self.sync(node);
+    }
+
+    /// Gets a node's inventory, and gives it the ledger. If that fails, the node's next heartbeat repeats it.
+    pub(super) fn sync(&self, node: NodeId) {
+        if self.is_guarded() && self.0.recovery.borrow_mut().busy.insert(node) {
+            let placement = self.clone();
+            self.0.runtime.spawn(OWNER, async move {
+                while placement.sync_step(node).await.is_some() {}
+                placement.0.recovery.borrow_mut().busy.remove(&node);
+            });
+        }
+    }
+
+    async fn sync_step(&self, node: NodeId) -> Option<()> {
+        let stored =
+            self.0.recovery.borrow().keepers.get(&node).map(|keeper| keeper.stored.clone());
+        let Some(stored) = stored else {
+            let GuardMessage::Inventory(inventory) =
+                self.ask(node, None, GuardMessage::AskInventory).await?
+            else {
+                return None;
+            };
+            self.take_inventory(node, *inventory);
+            return Some(());
+        };
+        if self.is_recovering() || stored.covers(&self.0.store.ledger()) {
+            return None;
+        }
+        let (stored, ledger) = (self.0.store.ledger(), self.ledger_with_plans());
+        // Otherwise a crash would make placement's own disk look old.
+        self.0.store.wait_until_durable().await;
+        self.ask(node, None, GuardMessage::StoreLedger(ledger.into())).await?;
+        if let Some(keeper) = self.0.recovery.borrow_mut().keepers.get_mut(&node) {
+            keeper.stored = stored.clone();
+        }
+        if stored.keepers != stored.next_keepers && self.is_recorded(&stored) {
+            self.0.store.raise_ledger(Ledger { keepers: stored.next_keepers, ..Ledger::default() });
+        }
+        Some(())
+    }
+
+    fn ledger_with_plans(&self) -> Ledger {
+        let active = self.0.active.borrow();
+        self.0.store.ledger_with_plans(&|shard| active.drivers.contains_key(&shard))
+    }
+
+    fn take_inventory(
+        &self,
+        node: NodeId,
+        Inventory { has_forgotten, mut ledger, shards }: Inventory,
+    ) {
+        shards.iter().for_each(|shard| self.learn_shard(shard));
+        let mut recovery = self.0.recovery.borrow_mut();
+        recovery.keepers.insert(node, Keeper { has_forgotten, stored: Ledger::default() });
+        let Some(collected) = &mut recovery.collected else {
+            plant!(LedgerIgnored => return);
+            ledger.next_keepers.insert(node);
+            return self.0.store.raise_ledger(ledger);
+        };
+        collected.absorb(ledger);
+        drop(recovery);
+        self.finish_recovery();
+    }
+
+    /// Resumes placement's work, if enough nodes have answered.
+    fn finish_recovery(&self) {
+        let (store, mut recovery) = (&self.0.store, self.0.recovery.borrow_mut());
+        let Recovery { collected: Some(ledger), keepers, .. } = &mut *recovery else { return };
+        let is_first = ledger.version.0 == 0;
+        if is_first {
+            for shard in store.shards() {
+                ledger.keepers.extend(shard.members.iter().map(|member| member.node));
+            }
+            ledger.next_keepers.clone_from(&ledger.keepers);
+        }
+        let remembers = |node| keepers.get(&node).is_some_and(|keeper| !keeper.has_forgotten);
+        let mut all = ledger.next_keepers.iter().filter(|node| **node <= self.last_node());
+        let have_all_answered = all.all(|node| keepers.contains_key(node));
+        let is_sure = if is_first && store.is_empty() {
+            // Without a ledger, each disk may be the only one with some id.
+            have_all_answered && ledger.shard_ids > 1 && !ledger.keepers.is_empty()
+        } else {
+            have_all_answered || ledger.has_majority(self.last_node(), &remembers)
+        };
+        if !is_sure {
+            return;
+        }
+        ledger.next_keepers.extend(keepers.keys());
+        let ledger = recovery.collected.take().unwrap_or_default();
+        drop(recovery);
+        plant!(LedgerIgnored => let ledger = Ledger { shard_ids: 0, replica_ids: 0, ..ledger.clone() });
+        if store.is_empty() || ledger.version > store.ledger().version {
+            self.0.trace.record(EventKind::PlacementRebuilt {});
+            ledger
+                .merges
+                .iter()
+                .flat_map(|merge| &merge.shards)
+                .for_each(|shard| self.learn_shard(shard));
+            store.replace_plans(&ledger);
+        }
+        store.begin_ledger(ledger);
+        self.resume_work();
+        self.sync_all();
+    }
+
+    pub(super) async fn ask(
+        &self,
+        node: NodeId,
+        shard: Option<ShardId>,
+        question: GuardMessage,
+    ) -> Option<GuardMessage> {
+        let (from, to) = (Endpoint::Placement, Endpoint::Node(node));
+        match self.0.network.call(from, to, shard, Message::Guard(question), ORDER_TTL).await {
+            Ok(Message::Guard(answer)) => Some(answer),
+            _ => None,
+        }
+    }
+
+    /// Acts as a witness of a node's disk.
+    pub(super) fn testify(&self, node: NodeId, message: &GuardMessage) {
+        let stamps = match message {
+            GuardMessage::AskStamps => self.0.store.stamps(node, None),
+            GuardMessage::Announce(lineage) => self.0.store.stamps(node, Some(lineage)),
+            _ => return,
+        };
+        let answer = Message::Guard(GuardMessage::Stamps(stamps));
+        self.0.network.send(Envelope::new(Endpoint::Placement, Endpoint::Node(node), None, answer));
+    }
+}

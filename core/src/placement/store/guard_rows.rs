@@ -1,0 +1,124 @@
+//! The rows of the guards: placement's own ledger, and its stamps of the nodes' disks.
+
+use std::sync::Arc;
+
+use super::{MergeIntent, PlacementRow as Row, PlacementRowKey as RowKey, Store};
+use crate::disk::Batch;
+use crate::guard::{Ledger, Lineage, OpenMerge, Stamp, Target};
+use crate::id::{NodeId, ReplicaId, ShardId};
+use crate::placement::plan::Layout;
+use crate::raft::entry::Merge;
+
+impl Store {
+    /// Whether the disk has never reserved an id.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.disk.get(&RowKey::ShardIds).is_none()
+    }
+
+    /// The ledger, without targets and merges.
+    pub(crate) fn ledger(&self) -> Ledger {
+        let stored = match self.disk.get(&RowKey::Ledger) {
+            Some(Row::Ledger(ledger)) => *ledger,
+            _ => Ledger::default(),
+        };
+        let [shard_ids, replica_ids] =
+            [&self.shard_ids, &self.replica_ids].map(|ids| ids.reserved(&self.disk));
+        Ledger { shard_ids, replica_ids, ..stored }
+    }
+
+    /// The whole ledger. It leaves out the targets that are reached, because there can be thousands.
+    pub(crate) fn ledger_with_plans(&self, is_changing: &dyn Fn(ShardId) -> bool) -> Ledger {
+        let layouts = RowKey::Layout(ShardId(0))..=RowKey::Layout(ShardId(u64::MAX));
+        let targets = self.rows(layouts, |row| {
+            let (&RowKey::Layout(shard), Row::Layout(layout)) = row else { return None };
+            let is_reached =
+                self.shard(shard).is_some_and(|known| layout.is_reached(&known.members));
+            (!is_reached || is_changing(shard)).then(|| Target {
+                shard,
+                voters: layout.voters.clone(),
+                learners: layout.learners.clone(),
+            })
+        });
+        let open = |intent: MergeIntent| {
+            let Merge { left, left_epoch, right, right_epoch } = intent.attempt?;
+            let shards = [self.shard(left)?, self.shard(right)?].map(Arc::unwrap_or_clone);
+            Some(OpenMerge { shards, epochs: [left_epoch, right_epoch] })
+        };
+        Ledger {
+            targets,
+            merges: self.merges().into_iter().filter_map(open).collect(),
+            ..self.ledger()
+        }
+    }
+
+    /// Continues after `found`, with a version that no earlier start has used.
+    pub(crate) fn begin_ledger(&self, found: Ledger) {
+        self.raise_ledger(Ledger { version: (found.version.0 + 1, 0), ..found });
+    }
+
+    /// Adds what another ledger knows, except its plans.
+    pub(crate) fn raise_ledger(&self, other: Ledger) {
+        let (mut ledger, mut batch) = (self.ledger(), Batch::default());
+        // A node replaces its plans only for a higher version.
+        let version = if other.version > ledger.version {
+            (other.version.0, other.version.1 + 1)
+        } else {
+            ledger.version
+        };
+        ledger.absorb(Ledger { version, targets: Vec::new(), merges: Vec::new(), ..other });
+        for (ids, end) in
+            [(&self.shard_ids, ledger.shard_ids), (&self.replica_ids, ledger.replica_ids)]
+        {
+            if end > ids.reserved(&self.disk) {
+                ids.next.set(end);
+            }
+            batch.put(ids.reservation, Row::Ids(end));
+        }
+        batch.put(RowKey::Ledger, Row::Ledger(ledger.into()));
+        self.disk.write(batch, None);
+    }
+
+    /// Writes a batch that changes placement's plans, and counts that in the ledger, if there is one.
+    pub(super) fn write_plans(&self, mut batch: Batch<RowKey, Row>) {
+        if let Some(Row::Ledger(mut ledger)) = self.disk.get(&RowKey::Ledger) {
+            ledger.version.1 += 1;
+            batch.put(RowKey::Ledger, Row::Ledger(ledger));
+        }
+        self.disk.write(batch, None);
+    }
+
+    /// Drops the plans of an old disk, which may have been carried out and undone since, and takes those of `ledger`.
+    pub(crate) fn replace_plans(&self, ledger: &Ledger) {
+        let mut batch = Batch::default();
+        for key in [RowKey::Layout, RowKey::Split, RowKey::Merge] {
+            batch.delete_range(key(ShardId(0))..=key(ShardId(u64::MAX)));
+        }
+        batch.delete_range(
+            RowKey::LearnerOrder(ReplicaId(0))..=RowKey::LearnerOrder(ReplicaId(u64::MAX)),
+        );
+        for Target { shard, voters, learners } in ledger.targets.iter().cloned() {
+            batch.put(RowKey::Layout(shard), Row::Layout(Arc::new(Layout { voters, learners })));
+        }
+        for OpenMerge { shards, epochs } in &ledger.merges {
+            let ([left, right], [left_epoch, right_epoch]) =
+                (shards.each_ref().map(|it| it.shard), *epochs);
+            let attempt = Some(Merge { left, left_epoch, right, right_epoch });
+            batch.put(RowKey::Merge(left), Row::Merge(MergeIntent { left, right, attempt }));
+        }
+        self.disk.write(batch, None);
+    }
+
+    /// The stamps of a node's disks, after recording the one that it has `announced`.
+    pub(crate) fn stamps(&self, node: NodeId, announced: Option<&Lineage>) -> Vec<Stamp> {
+        let mut stamps = match self.disk.get(&RowKey::Stamps(node)) {
+            Some(Row::Stamps(stamps)) => stamps,
+            _ => Vec::new(),
+        };
+        if announced.is_some_and(|lineage| lineage.record_in(&mut stamps)) {
+            let mut batch = Batch::default();
+            batch.put(RowKey::Stamps(node), Row::Stamps(stamps.clone()));
+            drop(self.disk.write_durable(batch));
+        }
+        stamps
+    }
+}

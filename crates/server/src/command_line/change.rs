@@ -1,0 +1,264 @@
+//! The commands that split, merge, move and transfer shards, and wait for the result.
+
+use std::error::Error;
+use std::time::Duration;
+
+use clap::{Args, Subcommand};
+use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::key::{Descriptor, Key};
+use shardscope_core::message::ShardLocation;
+use shardscope_core::placement::Layout;
+use shardscope_io::{eprintln, println};
+use tokio::time::{Instant, sleep};
+
+use super::parse;
+use crate::addresses::Addresses;
+use crate::admin::{self, AdminRequest, AdminResponse, ClusterStatus, RequestError};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// Placement learns the outcome of a change from a heartbeat, and perhaps only after an election.
+const REPORTED_WITHIN: Duration = Duration::from_secs(5);
+
+/// A command that changes a shard.
+#[derive(Subcommand)]
+pub enum ChangeCommand {
+    /// Split the shard that holds a key
+    #[command(allow_missing_positional = true)]
+    Split {
+        /// Split only if this shard holds the key
+        #[arg(value_parser = parse::shard)]
+        shard: Option<ShardId>,
+        /// The first key of the new shard
+        #[arg(value_parser = parse::integer)]
+        key: u64,
+        /// Whether to wait.
+        #[command(flatten)]
+        wait: Wait,
+    },
+    /// Merge two neighbours: the one with the smaller keys absorbs the other, on its own nodes
+    Merge {
+        /// A shard's name in `status`: `a` or `shard_a`
+        #[arg(value_parser = parse::shard)]
+        shard: ShardId,
+        /// Its neighbour
+        #[arg(value_parser = parse::shard)]
+        neighbour: ShardId,
+        /// Whether to wait.
+        #[command(flatten)]
+        wait: Wait,
+    },
+    /// Move a shard to other nodes while it serves requests
+    Move {
+        /// The shard's name in `status`: `b` or `shard_b`
+        #[arg(value_parser = parse::shard)]
+        shard: ShardId,
+        /// The nodes that get a replica with a vote: `3,4,5`
+        ///
+        /// Nodes that you name neither here nor in --learners lose their replica.
+        #[arg(required = true, value_delimiter = ',', value_parser = parse::node)]
+        nodes: Vec<NodeId>,
+        /// The nodes that get a replica without a vote: `1,2`
+        #[arg(long, value_name = "NODES", value_delimiter = ',', value_parser = parse::node)]
+        learners: Vec<NodeId>,
+        /// Whether to wait.
+        #[command(flatten)]
+        wait: Wait,
+    },
+    /// Make another node the leader of a shard
+    Transfer {
+        /// The shard's name in `status`: `b` or `shard_b`
+        #[arg(value_parser = parse::shard)]
+        shard: ShardId,
+        /// The new leader, one of the shard's nodes
+        #[arg(value_parser = parse::node)]
+        node: NodeId,
+        /// Whether to wait.
+        #[command(flatten)]
+        wait: Wait,
+    },
+}
+
+/// Whether a command waits for its result.
+#[derive(Args, Clone, Copy, Default)]
+pub struct Wait {
+    /// Wait for the result, for at most this many seconds (120 if left out); fail unless the change is complete
+    #[arg(long, value_name = "SECONDS", num_args = 0..=1, require_equals = true, default_missing_value = "120")]
+    wait: Option<u32>,
+}
+
+impl ChangeCommand {
+    pub(super) async fn run(self, addresses: &Addresses) -> Result<(), Box<dyn Error>> {
+        let (request, wait) = match self {
+            Self::Split { shard, key, wait } => {
+                if let Some(named) = shard
+                    && let Some(holder) = holder_of(&list(addresses).await?, Key(key))
+                    && holder != named
+                {
+                    return Err(format!("key {key} is in {holder}, not in {named}").into());
+                }
+                (AdminRequest::Split { key: Key(key) }, wait)
+            }
+            Self::Merge { shard, neighbour: with, wait } => {
+                (AdminRequest::Merge { shard, with }, wait)
+            }
+            Self::Move { shard, nodes: voters, learners, wait } => {
+                (AdminRequest::Move { shard, voters, learners }, wait)
+            }
+            Self::Transfer { shard, node, wait } => (AdminRequest::Transfer { shard, node }, wait),
+        };
+        run(addresses, request, wait).await
+    }
+}
+
+pub(super) async fn run(
+    addresses: &Addresses,
+    request: AdminRequest,
+    Wait { wait }: Wait,
+) -> Result<(), Box<dyn Error>> {
+    let before = list(addresses).await?;
+    let response = admin::request(addresses, request.clone()).await?;
+    if let Some((shard, from, to)) =
+        voter_counts(&request, &before).filter(|(_, from, to)| to < from)
+    {
+        let survived = match (to - 1) / 2 {
+            0 => "any one of their nodes".into(),
+            spare => format!("{} of their nodes", spare + 1),
+        };
+        eprintln!(
+            "warning: the keys of {shard} go from {from} voters to {to}, and become unavailable without {survived}"
+        );
+    }
+    match (wait, &request, response) {
+        (Some(seconds), ..) => {
+            println!("{}", wait_for(addresses, &request, &before, seconds).await?);
+        }
+        (_, _, AdminResponse::Started { child: Some(child) }) => {
+            println!("started to split off {child}: run `status` to see the progress");
+        }
+        (_, AdminRequest::Merge { shard, with }, _) => println!(
+            "started to merge {shard} and {with}: run `status` to see the progress; if both remain, placement's log says why"
+        ),
+        _ => println!("started: run `status` to see the progress"),
+    }
+    Ok(())
+}
+
+async fn list(addresses: &Addresses) -> Result<ClusterStatus, RequestError> {
+    match admin::request(addresses, AdminRequest::Status).await? {
+        AdminResponse::Status(status) => Ok(status),
+        _ => Err(RequestError::NoAnswer(addresses.placement.clone())),
+    }
+}
+
+fn find(status: &ClusterStatus, shard: ShardId) -> Option<&ShardLocation> {
+    status.shards.iter().find(|it| it.descriptor.shard == shard)
+}
+
+fn holder_of(status: &ClusterStatus, key: Key) -> Option<ShardId> {
+    status
+        .shards
+        .iter()
+        .map(|it| &it.descriptor)
+        .find(|it| it.range.contains(key))
+        .map(|it| it.shard)
+}
+
+/// The left and the right shard of a merge.
+fn in_order(status: &ClusterStatus, one: ShardId, other: ShardId) -> Option<[&Descriptor; 2]> {
+    let mut both = [&find(status, one)?.descriptor, &find(status, other)?.descriptor];
+    both.sort_by_key(|shard| shard.range);
+    Some(both)
+}
+
+/// The shard whose keys get other voters, and their number before and after.
+fn voter_counts(request: &AdminRequest, status: &ClusterStatus) -> Option<(ShardId, usize, usize)> {
+    let count = |shard: &Descriptor| Layout::of(shard).voters.len();
+    match *request {
+        AdminRequest::Move { shard, ref voters, .. } => {
+            Some((shard, count(&find(status, shard)?.descriptor), voters.len()))
+        }
+        AdminRequest::Merge { shard, with } => in_order(status, shard, with)
+            .map(|[left, right]| (right.shard, count(right), count(left))),
+        _ => None,
+    }
+}
+
+/// Returns the sentence that says what was done, or why not.
+async fn wait_for(
+    addresses: &Addresses,
+    request: &AdminRequest,
+    before: &ClusterStatus,
+    seconds: u32,
+) -> Result<String, String> {
+    let shard = match *request {
+        AdminRequest::Split { key } => holder_of(before, key),
+        AdminRequest::Merge { shard, with } => {
+            in_order(before, shard, with).map(|[left, _]| left.shard)
+        }
+        AdminRequest::Move { shard, .. } | AdminRequest::Transfer { shard, .. } => Some(shard),
+        _ => None,
+    };
+    let shard = shard.unwrap_or_default();
+    let (started, mut last_busy) = (Instant::now(), Instant::now());
+    loop {
+        let progress = admin::request(addresses, AdminRequest::Progress { shard }).await;
+        let state = match (progress, list(addresses).await) {
+            (Ok(AdminResponse::Progress { is_changing: false, failure }), Ok(status)) => {
+                if let Some(result) = result_of(request, &status) {
+                    return Ok(result);
+                }
+                let is_over = last_busy.elapsed() > REPORTED_WITHIN;
+                if let Some(why) =
+                    failure.or_else(|| is_over.then(|| "placement no longer works on it".into()))
+                {
+                    return Err(format!("the change has not happened: {why}"));
+                }
+                "placement has not heard of a result".into()
+            }
+            (Err(error @ RequestError::Refused(..)), _) => {
+                return Err(format!("the change has started, but waiting failed: {error}"));
+            }
+            (_, status) => {
+                last_busy = Instant::now();
+                status.map_or_else(|_| "placement does not respond".into(), |status| status.note)
+            }
+        };
+        if started.elapsed().as_secs() >= seconds.into() {
+            return Err(format!(
+                "the change is not complete after {seconds} s, and may still happen: {state}"
+            ));
+        }
+        sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// The sentence about a change that is complete.
+fn result_of(request: &AdminRequest, status: &ClusterStatus) -> Option<String> {
+    let holds = |it: &Descriptor| {
+        format!("{} holds keys {} to {}", it.shard, it.range.start, it.range.last())
+    };
+    match *request {
+        AdminRequest::Split { key } => status
+            .shards
+            .iter()
+            .map(|it| &it.descriptor)
+            .find(|it| it.range.start == key)
+            .map(holds),
+        AdminRequest::Merge { shard, with } => {
+            find(status, shard).xor(find(status, with)).map(|it| holds(&it.descriptor))
+        }
+        AdminRequest::Move { shard, ref voters, ref learners } => {
+            let now = Layout::of(&find(status, shard)?.descriptor);
+            let is_same = |one: &[NodeId], other: &[NodeId]| {
+                one.len() == other.len() && one.iter().all(|it| other.contains(it))
+            };
+            let names: Vec<_> = voters.iter().chain(learners).map(ToString::to_string).collect();
+            (is_same(voters, &now.voters) && is_same(learners, &now.learners))
+                .then(|| format!("{shard} is on {}", names.join(" ")))
+        }
+        AdminRequest::Transfer { shard, node } => {
+            (find(status, shard)?.leader == Some(node)).then(|| format!("{node} leads {shard}"))
+        }
+        _ => None,
+    }
+}

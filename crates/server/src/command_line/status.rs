@@ -1,0 +1,87 @@
+//! Prints the health of a cluster.
+
+use serde_json::{Value, json};
+use shardscope_core::key::{Descriptor, KeyRange, Member};
+use shardscope_io::println;
+
+use crate::frame::identity::Identity;
+use crate::status::{Health, ShardHealth};
+
+/// The status for scripts. Its names are stable.
+pub(super) fn to_json(health: &Health) -> Value {
+    let shard = |health: &ShardHealth| {
+        let Descriptor { shard, range, members, .. } = &health.descriptor;
+        let nodes = |voter| -> Vec<u16> {
+            members.iter().filter(|m| m.voter == voter).map(|m| m.node.0).collect()
+        };
+        let replica = |(at, member): (usize, &Member)| json!({ "node": member.node.0, "lag": health.lags[at], "problem": health.faults[at] });
+        json!({
+            "shard": shard.to_string(),
+            "leader": health.leader.map(|node| node.0),
+            "firstKey": range.start.0,
+            "lastKey": range.last().0,
+            "voters": nodes(true),
+            "learners": nodes(false),
+            "writable": health.obstacle.is_none(),
+            "whyNotWritable": health.obstacle,
+            "replicas": members.iter().enumerate().map(replica).collect::<Vec<_>>(),
+        })
+    };
+    let keys = |range: &KeyRange| json!({ "firstKey": range.start.0, "lastKey": range.last().0 });
+    let id = if let Identity::Cluster { id, .. } = health.identity {
+        Some(format!("{id:016x}"))
+    } else {
+        None
+    };
+    json!({
+        "cluster": id,
+        "shards": health.shards.iter().map(shard).collect::<Vec<_>>(),
+        "keysWithoutShard": health.keys_without_shard.iter().map(keys).collect::<Vec<_>>(),
+        "notResponding": health.not_responding.iter().map(|node| node.0).collect::<Vec<_>>(),
+        "placement": health.note,
+        "problems": health.problems,
+    })
+}
+
+pub(super) fn print(health: &Health) {
+    let header = ["shard", "leader", "nodes", "keys", "writable", "lag"].map(String::from);
+    let rows: Vec<_> = [header].into_iter().chain(health.shards.iter().map(row)).collect();
+    let [nodes_width, keys_width] =
+        [2, 3].map(|column| rows.iter().map(|row| row[column].len() + 2).max().unwrap_or(0));
+    for [name, leader, nodes, keys, writable, lag] in &rows {
+        println!(
+            "{name:<10} {leader:<8} {nodes:<nodes_width$} {keys:<keys_width$} {writable:<10} {lag}"
+        );
+    }
+    if !health.not_responding.is_empty() {
+        println!(
+            "not responding: {}",
+            spaced(health.not_responding.iter().map(ToString::to_string))
+        );
+    }
+    println!("placement: {}", if health.note.is_empty() { "idle" } else { &health.note });
+    for problem in &health.problems {
+        println!("problem: {problem}");
+    }
+}
+
+fn row(health: &ShardHealth) -> [String; 6] {
+    let Descriptor { shard, range, members, .. } = &health.descriptor;
+    let member = |m: &Member| format!("{}{}", m.node, if m.voter { "" } else { " (learner)" });
+    [
+        shard.to_string(),
+        or_unknown(health.leader),
+        spaced(members.iter().map(member)),
+        format!("{} to {}", range.start, range.last()),
+        if health.obstacle.is_none() { "yes" } else { "no" }.into(),
+        spaced(health.lags.iter().copied().map(or_unknown)),
+    ]
+}
+
+fn or_unknown(value: Option<impl ToString>) -> String {
+    value.map_or_else(|| "?".into(), |value| value.to_string())
+}
+
+fn spaced(words: impl Iterator<Item = String>) -> String {
+    words.collect::<Vec<_>>().join(" ")
+}

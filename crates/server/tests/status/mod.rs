@@ -1,0 +1,77 @@
+//! Commands say what has happened, and fail if it is not what the user wanted.
+
+use serde_json::{Value, json};
+
+use crate::cluster::{Cluster, Status, node};
+
+#[test]
+fn status_fails_and_says_why_when_a_shard_has_no_quorum() {
+    let mut cluster = Cluster::start();
+    cluster.wait_until("the cluster is healthy", Status::is_healthy);
+    assert_eq!(cluster.run(&["transfer", "a", "n1", "--wait"]), "n1 leads shard_a");
+    assert!(cluster.run(&["status"]).contains(" yes "));
+    cluster.processes.kill(node(2));
+    let refusal = cluster.refusal(&["transfer", "a", "2", "--wait"]);
+    assert!(refusal.contains("has not happened"), "{refusal}");
+    cluster.processes.kill(node(1));
+
+    let output = cluster.processes.command().args(["status", "--json"]).output().expect("it runs");
+    let status: Value = serde_json::from_slice(&output.stdout).expect("it prints JSON");
+    assert!(!output.status.success());
+    assert_eq!(
+        (&status["shards"][0]["leader"], &status["shards"][0]["writable"]),
+        (&Value::Null, &json!(false))
+    );
+    let problems = [
+        "shard_a cannot be written: it needs 2 of its 3 voters, and has 1",
+        "n1 does not respond",
+        "n2 does not respond",
+    ];
+    assert_eq!(status["problems"], json!(problems));
+
+    for id in [1, 2] {
+        std::fs::remove_dir_all(cluster.processes.data_folder(node(id)))
+            .expect("the folder exists");
+    }
+    cluster.processes.start_all().expect("the processes start");
+    cluster.wait_until("the loss is named", |it| {
+        (1..=2).all(|n| it.says(&format!("n{n} lacks the data of shard_a")))
+    });
+    crate::waiting::wait_for("placement refuses changes", || {
+        let refusal = cluster.refusal(&["move", "a", "3,4,5", "--wait=0"]);
+        refusal.contains("without a majority").then_some(()).ok_or(refusal)
+    });
+}
+
+#[test]
+fn changes_end_with_their_result_and_warn_of_fewer_voters() {
+    let cluster = Cluster::start();
+    cluster.wait_until("the cluster is healthy", Status::is_healthy);
+    for (command, result, warning) in [
+        ("split shard_a 500", "shard_b holds keys 500 to ", ""),
+        ("split shard_a 600", "", "error: key 600 is in shard_b, not in shard_a"),
+        ("move a 4", "shard_a is on n4", "warning: the keys of shard_a go from 3 voters to 1"),
+        (
+            "merge b a",
+            "shard_a holds keys 0 to 1844",
+            "warning: the keys of shard_b go from 3 voters to 1",
+        ),
+    ] {
+        let output = cluster
+            .processes
+            .command()
+            .args(command.split(' '))
+            .arg("--wait")
+            .output()
+            .expect("it runs");
+        for (printed, expected) in [(&output.stdout, result), (&output.stderr, warning)] {
+            assert!(
+                printed.starts_with(expected.as_bytes())
+                    && printed.is_empty() == expected.is_empty(),
+                "{output:?}"
+            );
+        }
+    }
+    assert!(cluster.refusal(&["scan", "10", "1"]).contains("scan 1 10"));
+    assert!(cluster.refusal(&["put", "foo", "bar"]).contains("keys and values are integers"));
+}

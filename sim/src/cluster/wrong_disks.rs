@@ -1,0 +1,141 @@
+//! The commands that give a node or placement an old, empty or damaged disk.
+//!
+//! The first of them switches on the layer's guards, which real processes always use. Other runs do without them, so
+//! that their pictures show no messages that have nothing to do with the story, and their recordings stay valid.
+
+use std::cell::{Cell, RefCell};
+
+use super::Cluster;
+use super::faults::not_now;
+use crate::error::CommandError;
+use shardscope_core::event::EventKind;
+use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::node::Node;
+use shardscope_core::placement::PlacementDisk;
+use shardscope_core::raft::types::{NodeBatch, NodeDisk, Part, ReplicaRows, Row};
+use shardscope_core::raft::{row_facts, rows};
+
+/// Placement's disk, and the last backup.
+pub(super) struct Disks {
+    placement: PlacementDisk,
+    placement_copy: RefCell<Option<PlacementDisk>>,
+    /// Each node's copy, and whether an original that is gone had come further.
+    node_copies: RefCell<Vec<(NodeDisk, Option<bool>)>>,
+    are_guarded: Cell<bool>,
+}
+
+impl Disks {
+    pub(super) fn new(placement: PlacementDisk) -> Self {
+        Self {
+            placement,
+            placement_copy: RefCell::default(),
+            node_copies: RefCell::default(),
+            are_guarded: Cell::default(),
+        }
+    }
+}
+
+const NO_BACKUP: &str = "there is no copy to restore: make one with back_up";
+
+impl Cluster {
+    fn guard_disks(&self) {
+        if self.disks.are_guarded.replace(true) {
+            return;
+        }
+        let ledger = self.placement.guard_disk(self.options.nodes);
+        for node in &self.nodes {
+            let mut batch = NodeBatch::default();
+            batch.put(rows::NODE.row(Part::Ledger), Row::Ledger(ledger.clone().into()));
+            node.disk().tamper(batch);
+            node.guard_disk(self.options.nodes);
+        }
+    }
+
+    pub(super) fn back_up(&self) {
+        self.guard_disks();
+        let copy = PlacementDisk::immediate();
+        copy.format(self.disks.placement.durable_rows());
+        self.disks.placement_copy.replace(Some(copy));
+        self.disks
+            .node_copies
+            .replace(self.nodes.iter().map(|node| (copy_of(node), None)).collect());
+    }
+
+    /// The copy of a node's disk, and whether it lacks a vote, an entry or a snapshot of the original.
+    fn backup_of(&self, node: &Node) -> Option<(NodeDisk, bool)> {
+        let (copy, is_old) =
+            self.disks.node_copies.borrow().get(usize::from(node.id().0) - 1)?.clone();
+        let replicas = |disk: &NodeDisk| row_facts::found(disk, &rows::live(node.id(), disk));
+        let is_old = is_old.unwrap_or_else(|| replicas(&copy) != replicas(&copy_of(node)));
+        Some((copy, is_old))
+    }
+
+    /// Erases the disk of a node that is down.
+    pub(super) fn erase(&self, node: &Node) {
+        if let Some((_, is_old)) = self.backup_of(node) {
+            self.disks.node_copies.borrow_mut()[usize::from(node.id().0) - 1].1 = Some(is_old);
+        }
+        node.disk().erase();
+    }
+
+    pub(super) fn restore_disk(&self, id: NodeId) -> Result<(), CommandError> {
+        let node = self.node(id)?;
+        let Some((copy, is_old)) = self.backup_of(node) else { return not_now(NO_BACKUP.into()) };
+        if !is_old {
+            return not_now(format!(
+                "the copy of {id}'s disk is not old: {id} has stored nothing since"
+            ));
+        }
+        self.stop(id);
+        // To the checkers, the disk is lost: the node must not use any of these replicas.
+        self.erase(node);
+        node.disk().tamper(copy.durable_rows());
+        self.trace.record(EventKind::DiskRestored { node: id });
+        Ok(())
+    }
+
+    pub(super) fn restore_placement(&self) -> Result<(), CommandError> {
+        let Some(copy) = &*self.disks.placement_copy.borrow() else {
+            return not_now(NO_BACKUP.into());
+        };
+        self.replace_placement_disk(Some(copy));
+        Ok(())
+    }
+
+    pub(super) fn replace_placement_disk(&self, copy: Option<&PlacementDisk>) {
+        self.guard_disks();
+        if self.placement.is_up() {
+            self.placement.crash();
+        }
+        self.disks.placement.erase();
+        self.disks.placement.format(copy.map(PlacementDisk::durable_rows).unwrap_or_default());
+        self.trace.record(EventKind::PlacementDiskReplaced { is_empty: copy.is_none() });
+    }
+
+    /// Flips a bit of the replica's term. Simulated rows have no bytes, so this also plays the part of the store that
+    /// finds the wrong checksum.
+    pub(super) fn flip_bit(&self, id: NodeId, shard: ShardId) -> Result<(), CommandError> {
+        let node = self.node(id)?;
+        let durable = copy_of(node);
+        let address = rows::live(id, &durable).into_iter().find(|address| address.shard == shard);
+        let replica = address.map(|address| address.replica).unwrap_or_default();
+        let Some(Row::Vote(mut vote)) = durable.get(&replica.row(Part::Vote)) else {
+            return not_now(format!("{id} stores no replica of {shard}: name a node that does"));
+        };
+        self.guard_disks();
+        self.stop(id);
+        vote.leader_id.term ^= 1;
+        let mut batch = NodeBatch::default();
+        batch.put(replica.row(Part::Vote), Row::Vote(vote));
+        node.disk().tamper(batch);
+        self.trace.record(EventKind::BitFlipped { node: id, shard, replica });
+        node.fence_off(vec![replica]);
+        Ok(())
+    }
+}
+
+fn copy_of(node: &Node) -> NodeDisk {
+    let copy = NodeDisk::immediate();
+    copy.format(node.disk().durable_rows());
+    copy
+}
