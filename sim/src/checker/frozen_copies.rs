@@ -22,6 +22,8 @@ struct Freeze {
     index: u64,
     /// The replicas that a restart would find frozen, with all their data in the snapshot.
     durable: Vec<ReplicaId>,
+    /// Those of them whose rows were damaged later. There is nothing left to keep.
+    lost: Vec<ReplicaId>,
     /// The left shard, and the index of the merge in its log.
     merge: Option<(ShardId, u64)>,
 }
@@ -56,6 +58,11 @@ impl Property for FrozenCopies {
                     *freeze = Freeze { index, ..Freeze::default() };
                 }
             }
+            EventKind::ReplicaLost { shard, replica, .. } => {
+                if let Some(freeze) = self.freezes.get_mut(&shard) {
+                    freeze.lost.push(replica);
+                }
+            }
             EventKind::MergeApplied { ref merged, ref absorbed, index, .. } => {
                 let (left, right) = (merged.shard, absorbed.shard);
                 let freeze = self.freezes.entry(right).or_default();
@@ -86,7 +93,10 @@ impl Property for FrozenCopies {
             match *row {
                 RowFact::Snapshot { replica, .. } => self.note_snapshot(*node, replica, disks),
                 RowFact::Record { replica, shard, destroyed: true } => {
-                    let freeze = self.freezes.get(&shard).filter(|f| f.durable.contains(&replica));
+                    let freeze = self
+                        .freezes
+                        .get(&shard)
+                        .filter(|f| f.durable.contains(&replica) && !f.lost.contains(&replica));
                     let Some((left, index)) = freeze.and_then(|freeze| freeze.merge) else {
                         continue;
                     };
