@@ -29,7 +29,7 @@ impl Placement {
     async fn destroy(self, replica: ReplicaId) {
         // No need to wait until this row is durable: a removed replica never becomes a member
         // again, and after a crash placement would detect its removal again.
-        if let Some(location) = self.0.store.removed_replica(replica) {
+        if let Some(location) = self.destroyable(replica) {
             let step = PlacementStep::Destroy { node: location.node, replica };
             self.0.trace.record(EventKind::PlacementStep { shard: location.shard, step });
             let order =

@@ -12,6 +12,7 @@ use futures::future::select;
 use litemap::LiteMap;
 
 use super::outages::Outages;
+use super::store::ReplicaLocation;
 use super::{Layout, ORDER_TTL, OWNER, Placement};
 use crate::id::{NodeId, ReplicaId, ShardId};
 use crate::key::{Descriptor, Key, Member};
@@ -140,15 +141,30 @@ impl Placement {
         descriptor.members.iter().filter(lost).map(|m| m.replica).collect()
     }
 
-    /// The number of voters that are on a live node, and have not lost their data.
+    /// Whether a majority of the voters are on live nodes, and have not lost their data.
     #[doc(hidden)]
-    pub fn usable_voters(&self, descriptor: &Descriptor) -> usize {
-        let lost = self.lost_with_disk(descriptor);
-        descriptor
-            .members
-            .iter()
-            .filter(|m| m.voter && self.is_live(m.node) && !lost.contains(&m.replica))
-            .count()
+    pub fn has_quorum(&self, descriptor: &Descriptor) -> bool {
+        let (lost, voters) =
+            (self.lost_with_disk(descriptor), descriptor.members.iter().filter(|m| m.voter));
+        let usable = voters.clone().filter(|m| self.is_live(m.node) && !lost.contains(&m.replica));
+        2 * usable.count() > voters.count()
+    }
+
+    /// The location of a removed replica that may be destroyed now. An old or damaged one stays until the shard that has
+    /// its keys works, because it may be part of the only backup.
+    pub(super) fn destroyable(&self, replica: ReplicaId) -> Option<ReplicaLocation> {
+        let store = &self.0.store;
+        let location = store.removed_replica(replica)?;
+        if !self.is_guarded()
+            || !self.0.heartbeats.borrow().damaged.get(&location.node)?.contains(&replica)
+        {
+            return Some(location);
+        }
+        let works =
+            |shard: &Arc<Descriptor>| self.leader(shard.shard).is_some() && self.has_quorum(shard);
+        // Any shard may have the keys of one that was absorbed.
+        let heirs = store.shard(location.shard).map_or_else(|| store.shards(), |shard| vec![shard]);
+        heirs.iter().all(works).then_some(location)
     }
 
     pub(super) fn receive(&self, envelope: &Envelope<Message>) {
@@ -221,7 +237,7 @@ impl Placement {
         self.merge_cold_shards();
         let held = heartbeat.holds.iter().copied();
         let gone: Vec<(ShardId, ReplicaId)> =
-            held.filter(|(_, replica)| self.0.store.removed_replica(*replica).is_some()).collect();
+            held.filter(|(_, replica)| self.destroyable(*replica).is_some()).collect();
         if !gone.is_empty() {
             let (from, to) = (Endpoint::Placement, Endpoint::Node(node));
             self.0.network.send(Envelope::new(from, to, None, Message::DestroyReplicas(gone)));

@@ -48,9 +48,7 @@ pub enum OperationError {
     #[error("the system provides no random numbers: {0}")]
     Random(#[from] getrandom::Error),
     /// The operation was not carried out.
-    #[error(
-        "no node served key {0} within 30 s; nothing was changed. Run `status` to see which nodes are missing"
-    )]
+    #[error("no node served key {0}; nothing was changed. Run `status` to see what is wrong")]
     Failed(Key),
     /// The outcome is unknown.
     #[error(

@@ -200,8 +200,8 @@ pub enum Command {
     Change(change::ChangeCommand),
     /// Let stopped nodes use restored folders that they have rejected as old copies
     ///
-    /// First delete or restore every folder that is newer than the backup, including placement's. Otherwise the nodes
-    /// reject their data again. Writes that only those folders had are lost.
+    /// First move placement's folder aside, and all others that are newer than the backup. Otherwise the nodes reject
+    /// their data again. Writes that only those folders had are lost.
     AcceptOldData {
         /// The folders of the nodes
         #[arg(required = true, value_name = "FOLDER")]
@@ -382,7 +382,7 @@ async fn execute(addresses: &Addresses, key: u64, operation: Operation) -> Comma
     let answer = if let Ok(answer) = timeout(SLOW_OPERATION, &mut execute).await {
         answer?
     } else {
-        eprintln!("no answer yet, still trying; run `status` to see which nodes are missing");
+        eprintln!("no answer yet, still trying; run `status` to see what is wrong");
         execute.await?
     };
     match answer {

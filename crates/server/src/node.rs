@@ -164,7 +164,7 @@ fn inspect(node: &Node) -> Inspection {
 pub(crate) async fn accept_old_data(folder: &Path) -> Result<String, Box<dyn std::error::Error>> {
     if !Store::exists_in(folder) {
         return Err(format!(
-            "{0} is not the folder of a node: name folders such as {0}/n1",
+            "{} has no data of a node: name the restored folders, such as data/n1",
             folder.display()
         )
         .into());
@@ -172,7 +172,9 @@ pub(crate) async fn accept_old_data(folder: &Path) -> Result<String, Box<dyn std
     let owner = match Store::open(folder, &Endpoint::Placement.to_string()) {
         Err(StoreError::WrongOwner { owner, .. }) => owner,
         Err(error) => return Err(error.into()),
-        Ok(_) => return Ok("placement needs no change".into()),
+        Ok(_) => {
+            return Ok("move placement's folder aside: it may have learned of later shards".into());
+        }
     };
     let (host, store) = (Host::new(Endpoint::Placement)?, Store::open(folder, &owner)?);
     let (disk, failure): (NodeDisk, _) = store.open_disk(host.handle.clone(), Owner::WORLD)?;
@@ -183,7 +185,7 @@ pub(crate) async fn accept_old_data(folder: &Path) -> Result<String, Box<dyn std
     }
     Ok(match witness {
         Some(witness) => format!(
-            "{owner} will use its data again, provided that no newer folder is left, such as that of {witness}"
+            "{owner} will use its data again, once all newer folders are gone, such as that of {witness}"
         ),
         None => format!("{owner} needs no change"),
     })

@@ -69,7 +69,7 @@ pub(crate) fn admission(
     nodes: u16,
 ) -> Result<Admission, StoreError> {
     let (identity, store) = (store.identity(has_rows)?, store.clone());
-    tracing::info!("its data belong to {identity}");
+    tracing::info!("its folder belongs to {identity}");
     Ok(Admission::new(
         identity,
         nodes,

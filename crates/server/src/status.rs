@@ -1,6 +1,7 @@
 //! The health of a cluster, from what its processes say about themselves. Placement's own view can be seconds old.
 
 use std::collections::BTreeMap;
+use std::error::Error;
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -63,8 +64,8 @@ impl Health {
     /// Asks all processes.
     ///
     /// # Errors
-    /// If placement refuses the connection, or no process answers.
-    pub(crate) async fn read(addresses: &Addresses) -> Result<Self, RequestError> {
+    /// If placement refuses the connection, no process answers, or the addresses are not those of the cluster.
+    pub(crate) async fn read(addresses: &Addresses) -> Result<Self, Box<dyn Error>> {
         let ask = async |(process, address)| {
             Some((
                 process,
@@ -74,7 +75,7 @@ impl Health {
         let listing =
             match timeout(ANSWER_WITHIN, admin::request(addresses, AdminRequest::Status)).await {
                 Ok(Ok(AdminResponse::Status(status))) => Ok(status),
-                Ok(Err(error @ RequestError::Refused(..))) => return Err(error),
+                Ok(Err(error @ RequestError::Refused(..))) => return Err(error.into()),
                 Ok(Err(error)) => Err(error),
                 _ => Err(RequestError::Unreachable(
                     addresses.placement.clone(),
@@ -83,9 +84,27 @@ impl Health {
             };
         let all: BTreeMap<_, _> =
             join_all(addresses.all().map(ask)).await.into_iter().flatten().collect();
-        match listing {
-            Err(error) if all.is_empty() => Err(error),
-            listing => Ok(Self::of(listing.ok(), all, addresses.node_count())),
+        for (expected, inspection) in &all {
+            if let Some(found) =
+                inspection.as_ref().and_then(|it| it.process).filter(|it| it != expected)
+            {
+                return Err(format!(
+                    "{found} answers at the address of {expected}: check the order of --peers"
+                )
+                .into());
+            }
+        }
+        let health = match listing {
+            Err(error) if all.is_empty() => return Err(error.into()),
+            listing => Self::of(listing.ok(), all, addresses.node_count()),
+        };
+        let members = health.shards.iter().flat_map(|shard| &shard.descriptor.members);
+        match members.map(|member| member.node).max().filter(|node| addresses.node(*node).is_none())
+        {
+            Some(node) => {
+                Err(format!("--peers has no address for {node}, which has replicas").into())
+            }
+            None => Ok(health),
         }
     }
 
@@ -189,6 +208,9 @@ impl ShardHealth {
                 voters / 2 + 1
             )),
             None => unseen_leader.is_none().then(|| "it has no leader".into()),
+            Some(it) if it.descriptor.as_ref().is_some_and(|own| own.range != descriptor.range) => {
+                Some("its leader has not applied its last split or merge".into())
+            }
             Some(it) if is_frozen(it.address.node) => Some("it is frozen for a merge".into()),
             Some(it) => (voters > 1 && !it.is_asleep && !is_recent(it.since_quorum_ack))
                 .then(|| "no majority answers its leader".into()),

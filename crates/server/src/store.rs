@@ -200,8 +200,10 @@ impl Store {
         let stored =
             lock(&self.file).as_ref().map_or(Ok(None), |file| read_metadata(file, "cluster"));
         match stored.map_err(|e| self.error(e))? {
+            // A process that has stored nothing may have taken the id of a stranger.
+            _ if !has_rows => Ok(Identity::Empty),
             Some(text) => serde_json::from_str(&text).map_err(|_| self.damaged()),
-            None => Ok(if has_rows { Identity::Legacy } else { Identity::Empty }),
+            None => Ok(Identity::Legacy),
         }
     }
 

@@ -211,7 +211,7 @@ async fn wait_for(
                 if let Some(why) =
                     failure.or_else(|| is_over.then(|| "placement no longer works on it".into()))
                 {
-                    return Err(format!("the change has not happened: {why}"));
+                    return Err(format!("the change was not completed: {why}"));
                 }
                 "placement has not heard of a result".into()
             }

@@ -10,6 +10,8 @@ use super::identity::Identity;
 /// The state of a process. Placement has no replicas.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Inspection {
+    /// `None` for an older version.
+    pub(crate) process: Option<Endpoint>,
     pub(crate) identity: Identity,
     /// Why the process cannot do its work now, as a sentence.
     pub(crate) obstacle: Option<String>,

@@ -129,8 +129,7 @@ impl AdminHandler {
 
     /// Refuses to change a shard without a quorum. Otherwise forgets how its last change failed.
     fn begin_change(&self, shard: ShardId) -> Result<(), AdminError> {
-        let descriptor = self.descriptor(shard)?;
-        if 2 * self.placement.usable_voters(&descriptor) <= Layout::of(&descriptor).voters.len() {
+        if !self.placement.has_quorum(&self.descriptor(shard)?) {
             return Err(AdminError::Unavailable(shard));
         }
         self.failures.borrow_mut().remove(&shard);

@@ -93,7 +93,7 @@ impl Admission {
         if let Some(adopted) = adopted.filter(|adopted| *adopted != own) {
             save(adopted).await?;
             self.own.set(adopted);
-            info!("its data now belong to {adopted}");
+            info!("its folder now belongs to {adopted}");
         }
         // Both ends judge by what was said, so that they agree. The next attempt follows within half a second.
         let is_decided = match (process, peer) {

@@ -343,7 +343,11 @@ impl TcpWire {
             }
             (Ok(Frame::Watch(cursor)), _) => watch.serve(connection, cursor, &|| self.sent()).await,
             (Ok(Frame::Inspect), _) => {
-                let inspection = Inspection { identity: self.admission().identity(), ..inspect() };
+                let inspection = Inspection {
+                    process: Some(self.0.own),
+                    identity: self.admission().identity(),
+                    ..inspect()
+                };
                 connection
                     .send(&Frame::Inspection(inspection))
                     .await

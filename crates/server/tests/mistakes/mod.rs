@@ -201,6 +201,34 @@ fn a_backup_is_used_only_when_no_newer_folder_is_left() {
     assert_eq!(cluster.scan(), [(1, 1), (4, 4)]);
 }
 
+/// The forgotten node knows that the second shard was merged away, but has no majority to serve its keys.
+#[test]
+fn a_forgotten_folder_destroys_nothing_in_the_restored_ones() {
+    let mut cluster = Cluster::start();
+    cluster.put(600, 6);
+    cluster.run(&["split", "500", "--wait"]);
+    cluster.wait_until_healthy();
+    let backup = cluster.back_up("backup");
+    cluster.wait_until_healthy();
+    cluster.run(&["merge", "a", "b", "--wait"]);
+    cluster.wait_for_log(node(1), "destroyed shard_b");
+    cluster.put(7, 7);
+    cluster.processes.stop_all();
+    cluster.processes.start(node(1)).expect("the process starts");
+    cluster.wait_until("n1 is waiting", |it| it.says("n1 waits for other processes"));
+    cluster.replace(&everyone()[1..], Some(&backup));
+    cluster
+        .wait_until("placement has heard from all", |it| it.says("no leader of shard_a answers"));
+    cluster.processes.stop_all();
+    for id in 2..=5 {
+        let folder = cluster.processes.data_folder(node(id));
+        cluster.run(&["accept-old-data", &folder.display().to_string()]);
+    }
+    cluster.replace(&[node(1), Placement], None);
+    cluster.processes.start_all().expect("the processes start");
+    assert_eq!(cluster.scan(), [(600, 6)]);
+}
+
 #[test]
 fn the_command_cluster_needs_free_addresses_and_takes_its_children_with_it() {
     let mut cluster = Cluster::start();

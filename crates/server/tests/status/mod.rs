@@ -1,6 +1,7 @@
 //! Commands say what has happened, and fail if it is not what the user wanted.
 
 use serde_json::{Value, json};
+use shardscope_server::addresses::HostPort;
 
 use crate::cluster::{Cluster, Status, node};
 
@@ -12,7 +13,7 @@ fn status_fails_and_says_why_when_a_shard_has_no_quorum() {
     assert!(cluster.run(&["status"]).contains(" yes "));
     cluster.processes.kill(node(2));
     let refusal = cluster.refusal(&["transfer", "a", "2", "--wait"]);
-    assert!(refusal.contains("has not happened"), "{refusal}");
+    assert!(refusal.contains("was not completed"), "{refusal}");
     cluster.processes.kill(node(1));
 
     let output = cluster.processes.command().args(["status", "--json"]).output().expect("it runs");
@@ -72,6 +73,13 @@ fn changes_end_with_their_result_and_warn_of_fewer_voters() {
             );
         }
     }
+    let peers: Vec<_> =
+        cluster.processes.addresses().nodes.iter().rev().map(HostPort::as_str).collect();
+    assert!(
+        cluster
+            .refusal(&["status", "--peers", &peers.join(",")])
+            .contains("n5 answers at the address of n1")
+    );
     assert!(cluster.refusal(&["scan", "10", "1"]).contains("scan 1 10"));
     assert!(cluster.refusal(&["put", "foo", "bar"]).contains("keys and values are integers"));
 }

@@ -83,7 +83,7 @@ fn upgrade(order: impl Iterator<Item = Endpoint>) {
     }
     assert_eq!(cluster.run(&["get", "1500"]), "7");
     for id in 1..=5 {
-        assert!(cluster.log_of(node(id)).contains("its data now belong to cluster "), "n{id}");
+        assert!(cluster.log_of(node(id)).contains("its folder now belongs to cluster "), "n{id}");
     }
 
     let addresses = cluster.processes.addresses();
