@@ -173,6 +173,8 @@ impl Node {
         let context = &self.0.context;
         let held = self.replica(shard);
         let here = held.clone().filter(|held| held.address() == address);
+        // Its loss is already on record, and a second event would seem to be about its successor.
+        let is_replaced = held.is_some() && rows::is_damaged(&context.disk, replica);
         let has_older = held.is_some_and(|held| held.address().replica < replica);
         let descriptor = here.as_ref().and_then(Replica::descriptor);
         let epoch = descriptor.map_or_else(Epoch::default, |d| d.epoch);
@@ -185,7 +187,9 @@ impl Node {
         plant!(RemovedReplicaStays => let needs_tombstone = false);
         let mut batch = NodeBatch::default();
         if needs_tombstone {
-            self.remove_replica(address, epoch);
+            if !is_replaced {
+                self.remove_replica(address, epoch);
+            }
             batch.delete_range(replica.rows());
             plant!(DestroyLeavesRows => batch = NodeBatch::default());
             // The newest tombstone of a shard replaces all older ones.

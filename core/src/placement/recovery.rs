@@ -40,7 +40,7 @@ struct Keeper {
 }
 
 impl Placement {
-    /// Keeps the ledger on these many nodes from now on. Returns the first ledger, which the host must put on their
+    /// Keeps the ledger on the first `nodes` nodes from now on. Returns the first ledger, which the host must put on their
     /// disks. A host that starts placement with [`open_guarded`](Self::open_guarded) does not need this.
     #[doc(hidden)]
     pub fn guard_disk(&self, nodes: u16) -> Ledger {
