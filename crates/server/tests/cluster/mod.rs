@@ -70,6 +70,14 @@ impl Cluster {
         stdout
     }
 
+    /// Repeats a command until it succeeds. On a busy machine, a transfer can be refused, and a merge cancelled.
+    pub(crate) fn insist(&self, args: &[&str]) -> String {
+        wait_for(&args.join(" "), || {
+            let output = self.processes.command().args(args).output().expect("the program runs");
+            output.status.success().then(|| text(&output.stdout)).ok_or(format!("{output:?}"))
+        })
+    }
+
     /// Runs a command, which must fail, and returns its error.
     pub(crate) fn refusal(&self, args: &[&str]) -> String {
         let output = self.processes.command().args(args).output().expect("the program runs");

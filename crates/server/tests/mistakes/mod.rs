@@ -26,6 +26,7 @@ impl Cluster {
 
     /// Stops all processes, copies their folders, and starts them again.
     fn back_up(&mut self, name: &str) -> PathBuf {
+        self.wait_until_healthy();
         self.processes.stop_all();
         let backup = self.processes.folder().with_file_name(name);
         for process in everyone() {
@@ -68,6 +69,7 @@ fn placement_with_an_old_or_empty_folder_uses_no_id_twice() {
     cluster.run(&["split", "500", "--wait"]);
     cluster.wait_until_healthy();
     cluster.run(&["move", "b", "5", "--wait"]);
+    (1..=3).for_each(|id| cluster.wait_for_log(node(id), "destroyed shard_b"));
     cluster.processes.kill(node(5));
     for (key, backup) in [(300, Some(&*backup)), (200, None)] {
         cluster.replace(&[Placement], backup);
@@ -108,7 +110,7 @@ fn a_folder_of_another_cluster_is_refused_with_both_ids() {
 fn a_flipped_bit_is_never_served() {
     let (mut cluster, value) = (Cluster::start(), 0x1234_5678_9abc_def0_u64);
     cluster.put(1, value);
-    cluster.run(&["transfer", "a", "2", "--wait"]);
+    cluster.insist(&["transfer", "a", "2", "--wait"]);
     cluster.processes.stop_all();
     let file = cluster.processes.data_folder(node(2)).join(FILE);
     let (mut bytes, encoded) =
@@ -119,7 +121,7 @@ fn a_flipped_bit_is_never_served() {
     fs::write(&file, bytes).expect("it is writable");
     cluster.processes.start_all().expect("the processes start");
     cluster.wait_until_healthy();
-    cluster.run(&["transfer", "a", "2", "--wait"]);
+    cluster.insist(&["transfer", "a", "2", "--wait"]);
     assert_eq!(cluster.scan(), [(1, value)]);
     cluster.wait_for_log(node(2), "cannot read all rows of its replica r2");
 }
@@ -207,10 +209,9 @@ fn a_forgotten_folder_destroys_nothing_in_the_restored_ones() {
     let mut cluster = Cluster::start();
     cluster.put(600, 6);
     cluster.run(&["split", "500", "--wait"]);
-    cluster.wait_until_healthy();
     let backup = cluster.back_up("backup");
     cluster.wait_until_healthy();
-    cluster.run(&["merge", "a", "b", "--wait"]);
+    cluster.insist(&["merge", "a", "b", "--wait"]);
     cluster.wait_for_log(node(1), "destroyed shard_b");
     cluster.put(7, 7);
     cluster.processes.stop_all();

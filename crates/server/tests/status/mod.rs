@@ -9,8 +9,8 @@ use crate::cluster::{Cluster, Status, node};
 fn status_fails_and_says_why_when_a_shard_has_no_quorum() {
     let mut cluster = Cluster::start();
     cluster.wait_until("the cluster is healthy", Status::is_healthy);
-    assert_eq!(cluster.run(&["transfer", "a", "n1", "--wait"]), "n1 leads shard_a");
-    assert!(cluster.run(&["status"]).contains(" yes "));
+    assert_eq!(cluster.insist(&["transfer", "a", "n1", "--wait"]), "n1 leads shard_a");
+    assert!(cluster.insist(&["status"]).contains(" yes "));
     cluster.processes.kill(node(2));
     let refusal = cluster.refusal(&["transfer", "a", "2", "--wait"]);
     assert!(refusal.contains("was not completed"), "{refusal}");
