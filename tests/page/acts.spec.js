@@ -79,7 +79,7 @@ test('a node is frozen and resumed', async ({ page }) => {
   await runPhases(page, 1);
   await select(page, 'node:2');
   await expect(button(page, 'Resume')).toBeHidden();
-  await button(page, 'Pause node').click();
+  await button(page, 'Freeze').click();
   await expect(columnOf(page, 2)).toHaveText('n2 paused');
   await button(page, 'Resume').click();
   await expect(columnOf(page, 2)).toHaveText('n2');
