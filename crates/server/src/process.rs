@@ -57,7 +57,7 @@ pub(crate) async fn parent_ended() {
         return std::future::pending().await;
     }
     let (ended, has_ended) = tokio::sync::oneshot::channel();
-    // Tokio would wait for one of its own threads when the process exits.
+    // Not `spawn_blocking`: the runtime's shutdown would wait for this read.
     std::thread::spawn(|| ended.send(std::io::copy(&mut std::io::stdin(), &mut std::io::sink())));
     drop(has_ended.await);
 }

@@ -1,6 +1,6 @@
 //! Chooses the split, move or merge that the narrator follows, and notices the setbacks of all of them.
 //!
-//! A command replaces the followed change. A change that placement starts is followed only if nothing else is told.
+//! A command replaces the followed change. The narrator follows placement's own changes only while it follows no other.
 
 use std::time::Duration;
 
@@ -23,7 +23,7 @@ const STUCK_AFTER: Duration = Duration::from_secs(3);
 pub(super) struct Changes {
     followed: Option<Followed>,
     is_in_phase: bool,
-    /// Placement retries, but the same setback is told only once in a row.
+    /// Placement retries, but the narrator does not report the same setback twice in a row.
     last_setback: Option<(ShardId, Setback)>,
     /// The newest split entry that a leader has proposed.
     pub(super) split_entry: Option<SplitEntry>,

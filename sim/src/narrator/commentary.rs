@@ -57,7 +57,7 @@ pub struct StepCaption {
 }
 
 impl Narrator {
-    /// Before `authored_until`, a script has its own captions, so only setbacks and results are told.
+    /// Before `authored_until`, a script has its own captions, so the narrator reports only setbacks and results.
     pub(crate) fn commentary(
         &self,
         now: Time,

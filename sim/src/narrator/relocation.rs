@@ -11,7 +11,7 @@ use shardscope_core::placement::Layout;
 pub(super) struct Relocation {
     /// The newest descriptor that a replica has applied.
     descriptor: Descriptor,
-    /// Only the first new replica is told, because the others do the same.
+    /// The narrator describes only the first new replica, because the others do the same.
     has_created: bool,
     has_snapshot: bool,
     /// The learners whose promotion placement has ordered, until it is complete.

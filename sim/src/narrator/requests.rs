@@ -22,7 +22,7 @@ pub(super) struct Requests {
     requested_at: Time,
     /// A client has one operation at a time.
     has_begun: bool,
-    /// When it will be late, until that is told.
+    /// When the request counts as late; `None` once the narrator has reported that.
     due: Option<Time>,
 }
 

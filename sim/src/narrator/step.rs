@@ -1,4 +1,4 @@
-//! The steps that the narrator tells, as data. Each is true at the moment at which it is told.
+//! The steps that the narrator tells, as data. Each describes the cluster at the moment of its creation.
 
 use crate::scenario::Figure;
 use shardscope_core::event::{MergeFailure, OperationOutcome, PlacementStep, Refusal};
@@ -21,7 +21,7 @@ pub(super) enum Step {
         right: ShardId,
         step: MergeProgress,
     },
-    /// Something did not go as planned. This is told even where a phase or a script has its own captions.
+    /// Something did not go as planned. The narrator reports it even if a phase or a script has its own captions.
     Setback(ShardId, Setback),
     /// A command has asked for a split, and placement has not named the new shard yet.
     SplitRequested(ShardId, Key),

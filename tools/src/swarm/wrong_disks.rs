@@ -1,7 +1,7 @@
 //! Gives nodes and placement old, empty and damaged disks, amid the other faults.
 //!
 //! Placement's disk is replaced at any time, and by a copy of any age. A node gets only a copy that the healthy cluster
-//! has had time to outgrow, because nobody can recognize one that no witness knows to be old.
+//! has had time to outgrow, because the check needs a witness that has seen a later state.
 
 use shardscope_sim::Command;
 
