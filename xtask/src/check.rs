@@ -12,7 +12,7 @@ use crate::layers;
 use crate::page::{self, Build};
 use crate::setup::rust::{self, WASM};
 use crate::setup::{cargo_tools, npm};
-use crate::test::EXAMPLE_MANIFEST;
+use crate::test::{DATABASES_MANIFEST, EXAMPLE_MANIFEST};
 use xtask::process;
 use xtask::project::Project;
 use xtask::step::Summary;
@@ -31,8 +31,9 @@ pub(crate) fn run(project: &Project) -> Result<()> {
         }
     };
     check("format", &|| {
-        let example = ["--manifest-path", EXAMPLE_MANIFEST];
-        for selection in [&["--all"][..], &example] {
+        let [example, databases] =
+            [EXAMPLE_MANIFEST, DATABASES_MANIFEST].map(|path| ["--manifest-path", path]);
+        for selection in [&["--all"][..], &example, &databases] {
             let format = cmd("cargo", [&["fmt", "--check"], selection].concat());
             process::run(&format.dir(&project.root), "cargo fmt")
                 .with_context(|| format!("run `cargo fmt {}`", selection.join(" ")))?;
@@ -86,7 +87,9 @@ fn clippy(project: &Project) -> Result<()> {
         "--config=profile.dev.lto='off'",
         "--target-dir=target",
     ];
-    lint(&[&["--all-targets", "--manifest-path", EXAMPLE_MANIFEST], &as_workspace[..]].concat())
+    [EXAMPLE_MANIFEST, DATABASES_MANIFEST].iter().try_for_each(|manifest| {
+        lint(&[&["--all-targets", "--manifest-path", manifest], &as_workspace[..]].concat())
+    })
 }
 
 fn clippy_for_wasm(project: &Project) -> Result<()> {

@@ -6,15 +6,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
+use serde::{Deserialize, Serialize};
 use shardscope_engine::cluster::ElectionSettings;
 use shardscope_runtime::runtime::Rng;
 
-use crate::fault::{Fault, TimedFault, random_plan};
 use crate::links::Links;
 use crate::message::{Port, Replica};
 use crate::observer::{Model, Terms};
+use crate::plan::Bounds;
 use crate::raft::{Answer, Request};
-use crate::stores::NodeStores;
+use crate::stores::{Begun, NodeStores};
+use crate::system::PowerLoss;
+use crate::world::World;
 
 /// An application, with the options of its test.
 pub(crate) trait Application: Send + Sync {
@@ -24,8 +27,12 @@ pub(crate) trait Application: Send + Sync {
     fn elections(&self, changes: ElectionChanges) -> Result<ElectionSettings, String>;
 
     /// Creates the application's state for one run. The names of its leaders are recorded in `terms`.
-    fn instantiate(self: Arc<Self>, changes: ElectionChanges, terms: Rc<Terms>)
-    -> Rc<dyn Instance>;
+    fn instantiate(
+        self: Arc<Self>,
+        changes: ElectionChanges,
+        world: &World,
+        terms: Rc<Terms>,
+    ) -> Rc<dyn Instance>;
 
     /// The same cluster with the reference stores, if this system can run them.
     fn with_reference_stores(&self) -> Option<Arc<dyn Application>>;
@@ -38,14 +45,19 @@ pub(crate) struct Setup {
     pub(crate) names: Vec<String>,
     /// Their addresses, if the test uses the application's own network layer.
     pub(crate) addresses: Vec<String>,
-    /// The number of initial members. They come first in `names`.
-    pub(crate) member_count: u16,
-    pub(crate) power_loss: bool,
-    /// The faults that random plans leave out.
-    pub(crate) left_out: Vec<fn(Fault) -> bool>,
+    pub(crate) bounds: Bounds,
+    /// `None` if crashes are like `kill -9`.
+    pub(crate) power_loss: Option<PowerLoss>,
+    /// The other options of the test that decide what a run does or checks.
+    pub(crate) options: Vec<TestOption>,
+    /// False if the application's configuration turns snapshots off.
+    pub(crate) takes_snapshots: bool,
     /// Whether OpenRaft runs on tokio, and not on `RaftRuntime`.
     pub(crate) uses_tokio: bool,
     pub(crate) fails_on_openraft_defects: bool,
+    pub(crate) fails_fast: bool,
+    /// Patterns of the defects that do not fail a check.
+    pub(crate) known_defects: Vec<String>,
     /// The time limit of the search for the minimal faults of a failure.
     pub(crate) shortening: Duration,
     /// The version of OpenRaft.
@@ -54,16 +66,41 @@ pub(crate) struct Setup {
 }
 
 impl Setup {
-    /// The random faults of a seed.
-    pub(crate) fn plan(&self, seed: u64) -> Vec<TimedFault> {
-        let mut plan = random_plan(seed, self.member_count, self.node_count());
-        plan.retain(|timed| !self.left_out.iter().any(|is_left_out| is_left_out(timed.fault)));
-        plan
+    pub(crate) fn node_count(&self) -> u16 {
+        self.bounds.node_count
     }
 
-    pub(crate) fn node_count(&self) -> u16 {
-        u16::try_from(self.names.len()).expect("a cluster has few nodes")
+    pub(crate) fn member_count(&self) -> u16 {
+        self.bounds.member_count
     }
+
+    pub(crate) fn has(&self, option: TestOption) -> bool {
+        self.options.contains(&option)
+    }
+
+    /// The Rust source of the calls that give a test the same crashes, each followed by a dot.
+    pub(crate) fn power_loss_calls(&self) -> &'static str {
+        match self.power_loss.map(|loss| (loss.strict_directories, loss.torn_writes)) {
+            None => "",
+            Some((false, false)) => "power_loss().",
+            Some((true, false)) => "strict_directories().",
+            Some((false, true)) => "torn_writes().",
+            Some((true, true)) => "strict_directories().torn_writes().",
+        }
+    }
+}
+
+/// A method of the builder that takes the test's own code or values, so that a file cannot store it.
+#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum TestOption {
+    SameState,
+    Invariant,
+    Model,
+    Joining,
+    Network,
+    Client,
+    SizedRequests,
 }
 
 /// The election settings that a run overrides in the application's configuration.
@@ -95,7 +132,8 @@ pub(crate) trait Instance: Any {
 /// What a node gets when it starts.
 pub(crate) struct NodeStart {
     pub(crate) stores: Rc<NodeStores>,
-    pub(crate) is_restart: bool,
+    /// `None` at its first start.
+    pub(crate) restart: Option<Begun>,
     pub(crate) port: Port,
     /// For the application's own network layer.
     pub(crate) links: Links,

@@ -1,20 +1,16 @@
-//! A failed run: its report, and the files that are saved for it.
+//! A failed run, and the file in which it is saved.
 
-use std::cell::Cell;
 use std::fmt;
-use std::io::Write as _;
-use std::panic::Location;
 use std::path::{Path, PathBuf};
-use std::thread;
 
 use serde::{Deserialize, Serialize};
 use shardscope_runtime::runtime::Time;
 
-use crate::cargo::cargo_test;
-use crate::fault::{TimedFault, faults_end, repeat_call};
-use crate::page::film_page;
-use crate::problem::Problem;
-use crate::system::SIMULATES_TOKIO;
+use crate::application::{Setup, TestOption};
+use crate::fault::TimedFault;
+use crate::plan::Plan;
+use crate::system::{PowerLoss, SIMULATES_TOKIO};
+use crate::world::World;
 
 /// The warning in reports on systems where threads are not simulated.
 const REAL_THREADS: &str = "Threads are not simulated on this system. That matters only if your stores use threads, as `tokio::spawn` \
@@ -44,84 +40,58 @@ pub struct Failure {
     pub page: Option<PathBuf>,
 }
 
-impl Failure {
-    /// The failure of a run with this plan. It keeps only the faults that came before the problem.
-    pub(crate) fn new(seed: u64, Problem { time, text, .. }: Problem, plan: &[TimedFault]) -> Self {
-        let is_before =
-            |fault: &&TimedFault| u128::from(fault.at_ms) <= time.since(Time::ZERO).as_millis();
-        let faults = plan.iter().filter(is_before).copied().collect();
-        Self { seed, time, problem: text, faults, file: None, page: None }
-    }
+/// The contents of [`Failure::file`]. Files of earlier versions have only the failure.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct SavedFailure {
+    #[serde(flatten)]
+    pub(crate) failure: Failure,
+    #[serde(default)]
+    pub(crate) world: World,
+    #[serde(default)]
+    pub(crate) power_loss: Option<PowerLoss>,
+    #[serde(default)]
+    pub(crate) options: Vec<TestOption>,
+}
 
-    /// Writes the file that repeats the run.
-    pub(crate) fn save(&mut self, test: &TestName) {
-        let text = serde_json::to_string_pretty(self).unwrap_or_default();
-        self.file = test.write_file(&format!("seed-{}.json", self.seed), &text);
-    }
-
-    /// Reads a file that [`save`](Self::save) has written.
+impl SavedFailure {
+    /// Reads a file for a test with this setup.
     ///
     /// # Panics
-    /// If the file cannot be read or parsed.
-    pub(crate) fn read(file: &Path) -> Self {
+    /// If the file cannot be read or parsed. Also if the test lacks an option, because the run could then pass although
+    /// the bug is still there.
+    #[track_caller]
+    pub(crate) fn read(file: &Path, setup: &Setup) -> Self {
         let text = std::fs::read_to_string(file);
         let text = text.unwrap_or_else(|e| panic!("cannot read {}: {e}", file.display()));
-        let failure = serde_json::from_str(&text);
-        failure.unwrap_or_else(|e| panic!("{} is no file of a failed test: {e}", file.display()))
+        let saved: Self = serde_json::from_str(&text)
+            .unwrap_or_else(|e| panic!("{} is no file of a failed test: {e}", file.display()));
+        if let Some(missing) = saved.options.iter().find(|option| !setup.has(**option)) {
+            let name = serde_json::to_value(missing).unwrap_or_default();
+            let name = name.as_str().unwrap_or_default();
+            panic!(
+                "the test that saved {} had `.{name}`, so this one needs it too",
+                file.display()
+            );
+        }
+        saved
     }
 
-    /// Writes the standalone page that plays `film`.
-    pub(crate) fn save_page(&mut self, test: &TestName, name: &str, film: String) {
-        let film = Some(film).filter(|film| !film.is_empty());
-        let page = film.map(|film| film_page(&format!("Seed {}", self.seed), &[film], self.time));
-        self.page =
-            page.and_then(|page| test.write_file(&format!("{name}-{}.html", self.seed), &page));
-    }
-}
-
-thread_local! {
-    /// The number of checks that the test on this thread has started.
-    static CHECKS: Cell<u32> = const { Cell::new(0) };
-}
-
-/// Counts a check of the test on this thread. Returns its number, from 1.
-pub(crate) fn begin_check() -> u32 {
-    CHECKS.set(CHECKS.get() + 1);
-    CHECKS.get()
-}
-
-/// The name of a test.
-pub(crate) struct TestName(String);
-
-impl TestName {
-    /// The test that runs on this thread. Rust names the thread after it. With a single thread, tests run in `main`,
-    /// and the line of the call tells them apart.
-    pub(crate) fn current(call: &Location<'_>) -> Self {
-        let thread = thread::current();
-        let name = thread.name().filter(|name| *name != "main");
-        Self(name.map_or_else(|| format!("line-{}", call.line()), str::to_owned))
+    pub(crate) fn plan(&self) -> Plan {
+        Plan { world: self.world.clone(), faults: self.failure.faults.clone() }
     }
 
-    /// Prints to the terminal at once. The test harness would capture the output of `eprintln!` until the test ends.
-    pub(crate) fn say(&self, text: impl fmt::Display) {
-        drop(std::io::stderr().write_all(format!("{}: {text}\n", self.0).as_bytes()));
-    }
-
-    /// Writes a file into the system's temporary folder, which has a folder for each test.
-    fn write_file(&self, name: &str, text: &str) -> Option<PathBuf> {
-        let program = std::env::current_exe().unwrap_or_default();
-        let folder = std::env::temp_dir().join("openraft-simulator");
-        let folder =
-            folder.join(program.file_stem().unwrap_or_default()).join(self.0.replace("::", "-"));
-        let file = folder.join(name);
-        let written = std::fs::create_dir_all(&folder).and_then(|()| std::fs::write(&file, text));
-        written.is_ok().then_some(file)
-    }
-}
-
-impl fmt::Display for Failure {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.write_report(f, "Faults that reproduce it", true)
+    /// The report of a check. `heading` introduces the faults, and `advice` says what to do next.
+    pub(crate) fn report(&self, heading: &str, advice: &[String]) -> String {
+        let (end, has_faults) = (self.plan().end(), !self.failure.faults.is_empty());
+        let mut details = Vec::new();
+        if has_faults && self.failure.time.since(Time::ZERO) >= end {
+            details.push(format!("  at {:>5} ms  end all faults", end.as_millis()));
+        }
+        if !self.world.is_default() {
+            let start = if has_faults { "" } else { "\n" };
+            details.push(format!("{start}In a world with {}", self.world));
+        }
+        self.failure.text(heading, &details, advice)
     }
 }
 
@@ -134,46 +104,32 @@ impl Failure {
         format!("seed {}, after {}: {problem}{stop}", self.seed, self.time)
     }
 
-    /// `heading` introduces the list of faults. `can_show` is whether `SHOW` works for this run.
-    pub(crate) fn write_report(
-        &self,
-        f: &mut dyn fmt::Write,
-        heading: &str,
-        can_show: bool,
-    ) -> fmt::Result {
-        writeln!(f, "{}", self.headline())?;
+    /// `heading` introduces the faults, `details` follow them, and `advice` says what to do next.
+    fn text(&self, heading: &str, details: &[String], advice: &[String]) -> String {
+        let mut lines = vec![self.headline()];
         if !self.faults.is_empty() {
-            writeln!(f, "\n{heading}:")?;
-            self.faults.iter().try_for_each(|fault| writeln!(f, "  {fault}"))?;
-            let end = faults_end(&self.faults);
-            if self.time.since(Time::ZERO) >= end {
-                writeln!(f, "  at {:>5} ms  end all faults", end.as_millis())?;
-            }
+            lines.push(format!("\n{heading}:"));
+            lines.extend(self.faults.iter().map(|fault| format!("  {fault}")));
         }
+        lines.extend_from_slice(details);
         if !SIMULATES_TOKIO {
-            writeln!(f, "\n{REAL_THREADS}")?;
+            lines.push(format!("\n{REAL_THREADS}"));
         }
-        writeln!(f)?;
-        if let Some(file) = &self.file {
-            let thread = thread::current();
-            let test = thread.name().filter(|name| *name != "main");
-            let filter = test.map(|test| format!(" {test} -- --exact")).unwrap_or_default();
-            let (seed, command) = (self.seed, cargo_test() + &filter);
-            if can_show {
-                let check = match CHECKS.get() {
-                    ..=1 => String::new(),
-                    later => format!(" SHOW_CHECK={later}"),
-                };
-                writeln!(f, "To see it, and to change what happens: SHOW={seed}{check} {command}")?;
-            }
-            writeln!(f, "To run it alone: SEED={seed} {command}")?;
-            writeln!(f, "To repeat just these faults: replay({:?}).unwrap()", file.display())?;
-            writeln!(f, "To keep them as a test: {}", repeat_call(self.seed, &self.faults))?;
-        }
+        lines.push(String::new());
+        lines.extend_from_slice(advice);
         if let Some(page) = &self.page {
-            writeln!(f, "To send it to others, as a standalone page: file://{}", page.display())?;
+            lines.push(format!(
+                "To send it to others, as a standalone page: file://{}",
+                page.display()
+            ));
         }
-        Ok(())
+        lines.join("\n") + "\n"
+    }
+}
+
+impl fmt::Display for Failure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.text("Faults that reproduce it", &[], &[]))
     }
 }
 

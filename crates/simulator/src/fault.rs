@@ -1,10 +1,8 @@
-//! Faults, and the random plan of a run.
+//! The faults that a run can have.
 
 use std::fmt;
-use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use shardscope_runtime::runtime::{Rng, Runtime, WakeOrder};
 
 /// A fault, or the end of one.
 ///
@@ -48,6 +46,8 @@ pub enum Fault {
     ///
     /// A write fails with `ENOSPC`, and a read or a flush with `EIO`. If the stores return the error or panic, the node
     /// restarts. A pending error survives a crash, so it can occur while the stores are reopened.
+    ///
+    /// In a [world](crate::Simulation::world) with `errors_in`, the error waits until the node makes that call.
     FailFile(u16),
     /// When a node with files next installs a snapshot, one of its next file operations fails.
     FailSnapshot,
@@ -88,11 +88,17 @@ pub enum StoreCall {
     BuildSnapshot,
     /// The state machine installs a snapshot from the leader.
     InstallSnapshot,
+    /// An [`Append`](Self::Append) whose entries include a membership.
+    AppendMembership,
+    /// An [`Apply`](Self::Apply) whose entries include a membership.
+    ApplyMembership,
+    /// A node that restarts opens its stores, and reads them. Its first start does not count.
+    Open,
 }
 
 impl StoreCall {
     /// Describes this call in a report, as in "the next node that saves a vote".
-    fn action(self) -> &'static str {
+    pub(crate) fn action(self) -> &'static str {
         match self {
             Self::SaveVote => "saves a vote",
             Self::Append => "appends entries",
@@ -101,6 +107,18 @@ impl StoreCall {
             Self::Apply => "applies entries",
             Self::BuildSnapshot => "builds a snapshot",
             Self::InstallSnapshot => "installs a snapshot",
+            Self::AppendMembership => "appends a membership",
+            Self::ApplyMembership => "applies a membership",
+            Self::Open => "reopens its stores",
+        }
+    }
+
+    /// The same call, whatever its entries are.
+    pub(crate) fn general(self) -> Self {
+        match self {
+            Self::AppendMembership => Self::Append,
+            Self::ApplyMembership => Self::Apply,
+            other => other,
         }
     }
 }
@@ -198,115 +216,5 @@ impl fmt::Display for TimedFault {
     }
 }
 
-/// The Rust source of a call to [`Simulation::repeat`](crate::Simulation::repeat) with these faults.
-pub(crate) fn repeat_call(seed: u64, faults: &[TimedFault]) -> String {
-    let pair = |TimedFault { at_ms, fault }: &TimedFault| match fault {
-        Fault::CrashIn(call, steps) => {
-            format!("({at_ms}, Fault::CrashIn(StoreCall::{call:?}, {steps}))")
-        }
-        Fault::CrashAfter(call) => format!("({at_ms}, Fault::CrashAfter(StoreCall::{call:?}))"),
-        _ => format!("({at_ms}, Fault::{fault:?})"),
-    };
-    let pairs: Vec<String> = faults.iter().map(pair).collect();
-    format!("repeat({seed}, &[{}]).unwrap()", pairs.join(", "))
-}
-
-/// The interval in which random faults begin, in milliseconds. They all end soon after it.
-pub(crate) const FAULTS: std::ops::Range<u64> = 1_000..6_000;
-const FAULTS_END_MS: u64 = 8_000;
 /// The latest time of a fault: an hour.
 pub(crate) const FAULT_MAX_MS: u64 = 3_600_000;
-
-/// When all faults of a plan end. A fault after the usual end gets as much time as the last random one.
-pub(crate) fn faults_end(plan: &[TimedFault]) -> Duration {
-    let last_ms = plan.iter().map(|timed| timed.at_ms.min(FAULT_MAX_MS)).max();
-    let late_ms = last_ms.filter(|ms| *ms > FAULTS_END_MS);
-    Duration::from_millis(late_ms.map_or(FAULTS_END_MS, |ms| ms + FAULTS_END_MS - FAULTS.end))
-}
-
-/// The number of crashes per run that wait for one of these calls. Crashes at random times would seldom hit them.
-const CRASHES_IN_CALLS: usize = 4;
-const CRASHED_CALLS: [StoreCall; 8] = {
-    use StoreCall::{Append, Apply, BuildSnapshot, InstallSnapshot, Purge, SaveVote};
-    [
-        SaveVote,
-        Append,
-        Purge,
-        Apply,
-        BuildSnapshot,
-        InstallSnapshot,
-        InstallSnapshot,
-        InstallSnapshot,
-    ]
-};
-
-/// The faults of a run, each followed by its end. The nodes after the first `members` join during the run.
-pub(crate) fn random_plan(seed: u64, members: u16, nodes: u16) -> Vec<TimedFault> {
-    let rng = &mut Runtime::new(seed, WakeOrder::Fifo).rng("faults", &[]);
-    let join = |node| TimedFault {
-        at_ms: FAULTS.start + rng.below(FAULTS.end - FAULTS.start),
-        fault: Fault::Join(node),
-    };
-    let mut plan: Vec<TimedFault> = (members + 1..=nodes).map(join).collect();
-    let mut at_ms = FAULTS.start;
-    while at_ms < FAULTS.end {
-        let mut node = || u16::try_from(rng.below(members.into())).unwrap_or(0) + 1;
-        let (one, other) = (node(), node());
-        // Half of the faults end before the nodes elect another leader.
-        let lasts_ms = if rng.chance(1, 2) { 5 + rng.below(120) } else { 50 + rng.below(1_500) };
-        let (fault, end) = match rng.below(26) {
-            0..8 => (Fault::Crash(one), Some(Fault::Restart(one))),
-            8..11 => (Fault::Isolate(one), Some(Fault::HealLinks)),
-            11 | 12 if one != other => (Fault::Cut(one, other), Some(Fault::HealLinks)),
-            11..15 => (Fault::LoseMessages(50), Some(Fault::HealLinks)),
-            15..17 => (Fault::SlowDisk(one, 40), Some(Fault::SlowDisk(one, 1))),
-            17 => (Fault::Pause(one), Some(Fault::Resume(one))),
-            18 if members > 2 => (Fault::Demote(one), Some(Fault::Join(one))),
-            24.. => {
-                // Most stores read their files only when they start.
-                plan.push(TimedFault { at_ms, fault: Fault::FailFile(one) });
-                at_ms += 100;
-                (Fault::Crash(one), Some(Fault::Restart(one)))
-            }
-            20.. => (Fault::IsolateLeader, Some(Fault::HealLinks)),
-            _ => (Fault::MoveClock(one, 300), None),
-        };
-        plan.push(TimedFault { at_ms, fault });
-        let mut ends_ms = at_ms + lasts_ms;
-        if fault == Fault::IsolateLeader {
-            // Until the others have elected another leader and it has got requests too.
-            ends_ms += 600;
-            plan.push(TimedFault { at_ms: ends_ms, fault: crash_at(rng, StoreCall::Truncate) });
-            at_ms = ends_ms;
-        }
-        plan.extend(end.map(|fault| TimedFault { at_ms: ends_ms, fault }));
-        at_ms += 20 + rng.below(700);
-    }
-    let mut time = || FAULTS.start + rng.below(FAULTS.end - FAULTS.start);
-    plan.push(TimedFault { at_ms: time(), fault: Fault::FailSnapshot });
-    let filled_ms = time();
-    let node = u16::try_from(rng.below(members.into())).unwrap_or(0) + 1;
-    // Often, the last record that fits is cut off.
-    let bytes = u16::try_from(rng.below(2_000)).unwrap_or(0);
-    let lasts_ms = 50 + rng.below(400);
-    plan.push(TimedFault { at_ms: filled_ms, fault: Fault::FillDisk(node, bytes) });
-    plan.push(TimedFault { at_ms: filled_ms + lasts_ms, fault: Fault::FreeDisk(node) });
-    for _ in 0..CRASHES_IN_CALLS {
-        let at_ms = FAULTS.start + rng.below(FAULTS.end - FAULTS.start);
-        let call = CRASHED_CALLS[rng.index(CRASHED_CALLS.len())];
-        plan.push(TimedFault { at_ms, fault: crash_at(rng, call) });
-    }
-    plan.sort_by_key(|timed| timed.at_ms);
-    plan
-}
-
-/// A crash in this call, or soon after it.
-pub(crate) fn crash_at(rng: &mut Rng, call: StoreCall) -> Fault {
-    // Most calls have a few steps, and some have one for each entry.
-    let steps = [4, 4, 12, 64][rng.index(4)];
-    match rng.below(6) {
-        0 => Fault::CrashAfter(call),
-        1 | 2 if call == StoreCall::Truncate => Fault::CrashAfter(call),
-        _ => Fault::CrashIn(call, rng.below(steps) as u16),
-    }
-}

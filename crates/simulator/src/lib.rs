@@ -16,7 +16,7 @@
 //! #     }
 //! # }
 //! # openraft::declare_raft_types!(pub TypeConfig: D = Request, R = u64);
-//! # trait Open: Sized { fn open(folder: &std::path::Path) -> std::io::Result<Self>; }
+//! # trait Open: Sized { fn open(folder: &std::path::Path) -> std::io::Result<Self>; fn to_btree_map(&self) -> u64; }
 //! # fn survives_200_seeds<LogStore, StateMachine>()
 //! # where LogStore: RaftLogStorage<TypeConfig> + Open, StateMachine: RaftStateMachine<TypeConfig> + Open {
 //! use openraft::BasicNode;
@@ -30,8 +30,8 @@
 //!     // Generates a random request.
 //!     |rng| Request { key: rng.below(8), value: rng.next_u64() },
 //! );
-//! // Runs 200 seeds, each with its own random faults, and panics with a report if one fails.
-//! simulation.power_loss().check(200);
+//! // Runs 200 seeds, each with its own settings and faults, and panics with a report if any fails.
+//! simulation.same_state(async |machine: &StateMachine| machine.to_btree_map()).check(200);
 //! # }
 //! # fn main() {}
 //! ```
@@ -123,6 +123,21 @@
 //! * Callbacks of `append` may be called in the wrong order. That can stall older alphas, such as alpha.28, but not
 //!   alpha.37 or 0.10.2.
 //!
+//! # Situations
+//!
+//! Many bugs need a fault in one call of a store, or in one state. [`Simulation::check`] counts these 28 situations, and
+//! says which of them its seeds have missed:
+//!
+//! | fault | when |
+//! | --- | --- |
+//! | a crash | in each [`StoreCall`]; a truncation counts only if it removes several entries |
+//! | a crash | in a node's first purge, in its first snapshot build, and soon after a truncation |
+//! | a file error | in each `StoreCall`, whatever its entries are |
+//! | a restart | before the first entry, before the first purge, after a purge, and with all entries purged |
+//! | others | a snapshot is installed while another is built; a write meets a full disk; all nodes are down |
+//!
+//! Only seeds that pass count. Situations that need files or snapshots are left out if the application has none.
+//!
 //! # Crashes and files
 //!
 //! Crashes, power losses and file errors affect the files in a node's folder. That is its [`Folder`], or any folder
@@ -132,16 +147,17 @@
 //! or right after the call. Your code runs on until its next wait, so it may still print, but its file changes after
 //! the crash are discarded. So is whatever destructors write.
 //!
-//! A report names the node's last failed operation, its last partial write, and the files that lost changes in a power
-//! loss. These are hints, and need not be the cause.
+//! A report names the files that the failing call has read, if a fault had damaged them. After a restart, those that the
+//! node read while it opened its stores count too. For an error or a panic, it names the file that the call read last.
 //!
 //! ## What counts as a flush
 //!
 //! These calls make data durable, if they go through the C library:
 //!
-//! * `sync_all`, `sync_data`, `fsync`, `fdatasync` and `msync`
+//! * `sync_all`, `sync_data`, `fsync` and `fdatasync`, for the whole file
 //! * `syncfs` on one of the node's files or folders
-//! * writes with `O_SYNC`, `O_DSYNC` or the corresponding `RWF_` flags
+//! * `msync`, for the pages in its range
+//! * writes with `O_SYNC`, `O_DSYNC` or the corresponding `RWF_` flags, for the pages that they write
 //!
 //! No other call counts, not even `sync`. In particular, `sync_file_range`, which sled 0.34 uses, does not make data
 //! durable. Direct system calls (`rustix`, io_uring) are not seen, so a power loss discards what they appended.
@@ -149,8 +165,8 @@
 //! ## Differences from a real file system
 //!
 //! * Direct system calls and C's `fwrite` never fail, and no crash is placed between them.
-//! * New file names are durable at once, so a missing directory flush is not found.
-//! * A power loss discards all unflushed changes, never just some of them.
+//! * Without [`Simulation::strict_directories`], changes of names are durable at once.
+//! * Without [`Simulation::torn_writes`], a power loss discards all unflushed changes to a file, never just some.
 //! * A flush that succeeds after a failed one makes everything durable, although Linux may have dropped the data. So a
 //!   store that retries flushes is not found.
 //! * After a crash, the files are copies. They keep their names and contents, but not their permissions, times or
@@ -272,11 +288,12 @@
 //! ## macOS
 //!
 //! The simulator waits until all threads of the run are idle, which a thread in a busy loop never is. Files are
-//! simulated, with two gaps:
+//! simulated, with three gaps:
 //!
 //! * A folder that a thread creates, as with `tokio::fs::create_dir_all`, is not recognised as the node's, so no fault
 //!   reaches it. Use [`Simulation::with_folders`], or create the folder with `std::fs`.
 //! * A thread's file operations fail only on a full disk, and no crash is placed between them.
+//! * `msync` flushes the whole file.
 //!
 //! ## Windows, and Linux with musl
 //!
@@ -297,7 +314,6 @@ mod adapter;
 mod simulation;
 
 mod application;
-mod cargo;
 mod check;
 mod cluster;
 mod debug_digest;
@@ -308,12 +324,16 @@ mod links;
 mod message;
 mod observer;
 mod page;
+mod plan;
 mod problem;
 mod raft;
 mod record;
+mod rule;
 mod run;
+mod situation;
 mod stores;
 mod system;
+mod world;
 
 #[cfg(feature = "alpha-37")]
 pub use adapter::version::SimulatedConfig;

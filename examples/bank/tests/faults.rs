@@ -46,8 +46,8 @@ fn the_bank_survives_faults() {
     simulation().check(3);
 }
 
-/// A power loss discards what was not flushed.
+/// A power loss can lose or tear whatever was not flushed.
 #[test]
 fn the_bank_survives_power_losses() {
-    simulation().power_loss().check(3);
+    simulation().strict_directories().torn_writes().check(3);
 }

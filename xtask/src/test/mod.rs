@@ -22,7 +22,7 @@ use anyhow::{Result, bail, ensure};
 use xtask::project::Project;
 use xtask::step::Summary;
 
-pub(crate) use native::{EXAMPLE_MANIFEST, renew};
+pub(crate) use native::{DATABASES_MANIFEST, EXAMPLE_MANIFEST, renew};
 use suites::{Build, Level, Part, SUITES, Suite};
 use tally::Tally;
 

@@ -16,6 +16,7 @@ use super::unit_tests::without_optimization;
 use super::{Context, Selection, declarations, history};
 use crate::cluster::SERVER;
 use crate::page::TOOLS_PROFILE;
+use crate::setup::apt;
 
 /// The profile of all tests, which `cargo test`, `wasm-pack test` and `cargo xtask serve` use too.
 pub(super) const PROFILE: &str = "dev";
@@ -47,6 +48,12 @@ const EXAMPLE: [&str; 5] = [
     "--config=profile.dev.debug=false",
     "--config=build.incremental=false",
 ];
+
+/// The manifest of the simulator's tests with real databases, which are a separate workspace too.
+pub(crate) const DATABASES_MANIFEST: &str = "tests/databases/Cargo.toml";
+
+/// They share most of their build with the example.
+const DATABASES: [&str; 5] = [EXAMPLE[0], DATABASES_MANIFEST, EXAMPLE[2], EXAMPLE[3], EXAMPLE[4]];
 
 /// The commits of the servers from which a running cluster can be upgraded. They send frames of formats 2, 4 and 7.
 const OLD_COMMITS: [&str; 3] = ["9a94c08", "4009e41", "0b14323"];
@@ -81,6 +88,14 @@ pub(super) fn build_example(context: &Context<'_>) -> Result<()> {
     // Its tests turn on features that its program lacks.
     process::run(&cargo(context.project, &["check"], &EXAMPLE, &[])?, "cargo check")?;
     build_tests(context.project, &EXAMPLE)
+}
+
+pub(super) fn build_databases(&Context { project, .. }: &Context<'_>) -> Result<()> {
+    // Elsewhere, the linker says which library is missing.
+    if process::on_path("apt-get").is_some() {
+        apt::install(&["librocksdb-dev", "libsqlite3-dev"])?;
+    }
+    build_tests(project, &DATABASES)
 }
 
 /// This also builds the programs of all packages that have integration tests.
@@ -172,6 +187,10 @@ pub(super) fn example(context: &Context<'_>) -> Result<Tally> {
     cargo_test(context.project, &EXAMPLE, &[])
 }
 
+pub(super) fn databases(context: &Context<'_>) -> Result<Tally> {
+    cargo_test(context.project, &DATABASES, &[])
+}
+
 pub(super) fn upgrades(&Context { project, .. }: &Context<'_>) -> Result<Tally> {
     let (runner, command) = test_command(project, &WORKSPACE, &["--ignored", UPGRADE_TESTS])?;
     let [first, second, third] = OLD_COMMITS.map(|commit| {
@@ -242,6 +261,10 @@ fn cargo(
     rest: &[&str],
 ) -> Result<Expression> {
     let command = cmd("cargo", [start, packages, rest].concat()).dir(&project.root);
-    // The example is built as any application would be.
-    if packages == EXAMPLE { Ok(command) } else { without_optimization(&command) }
+    // These are built as any application would be.
+    if packages == EXAMPLE || packages == DATABASES {
+        Ok(command)
+    } else {
+        without_optimization(&command)
+    }
 }

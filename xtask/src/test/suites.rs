@@ -45,6 +45,7 @@ pub(crate) enum Part {
 const NATIVE: Build = Build { name: "build: native", run: native::build };
 const SIMULATOR: Build = Build { name: "build: openraft-simulator", run: native::build_simulator };
 const EXAMPLE: Build = Build { name: "build: the example", run: native::build_example };
+const DATABASES: Build = Build { name: "build: the databases", run: native::build_databases };
 const OLD_SERVER: Build = Build { name: "build: the old servers", run: native::build_old_servers };
 const ENGINE: Build = Build { name: "build: the page's engine", run: browser::build_engine };
 const PAGE: Build = Build { name: "build: the rest of the page", run: browser::build_rest_of_page };
@@ -61,7 +62,7 @@ const fn suite(
 
 /// All suites, in the order in which they run.
 #[rustfmt::skip]
-pub(super) const SUITES: [Suite; 24] = {
+pub(super) const SUITES: [Suite; 25] = {
     use Level::{Ci, Nightly, Usual};
     use Part::{Native, Page, Wasm};
     [
@@ -77,6 +78,7 @@ pub(super) const SUITES: [Suite; 24] = {
         suite("wasm tests in Firefox", (Nightly, Wasm), &[WASM], browser::wasm_in_firefox),
         suite("faults on real processes", (Nightly, Native), &[NATIVE], native::torture),
         suite("an application with files", (Nightly, Native), &[EXAMPLE], native::example),
+        suite("power losses with real databases", (Nightly, Native), &[DATABASES], native::databases),
         suite("the recorder on each version", (Nightly, Native), &[NATIVE], versions::recorder),
         suite("the simulator on each version", (Nightly, Native), &[], versions::simulator),
         suite("the simulator without tokio", (Nightly, Native), &[], native::portable_simulator),

@@ -10,6 +10,7 @@ use openraft::storage::{LogState, RaftLogStorage};
 use super::OnNode;
 use super::version::{self, LogIdOf, SimulatedTypes, VoteOf};
 use crate::raft::{LogId, next_index};
+use crate::rule::{Call, Rule};
 use crate::stores::{Append, FoundLog, Undropped};
 
 /// The application's log store on a simulated disk.
@@ -26,33 +27,35 @@ pub(super) struct SimulatedReader<C: SimulatedTypes, R: 'static> {
 
 impl<C: SimulatedTypes, L: RaftLogStorage<C>> SimulatedLog<C, L> {
     pub(super) async fn state(&mut self) -> LogState<C> {
-        self.node.stores.call("`get_log_state`", async { self.store.get_log_state().await }).await
+        self.node.stores.call(Call::LOG_STATE, async { self.store.get_log_state().await }).await
     }
 
     pub(super) async fn reader(&mut self) -> SimulatedReader<C, L::LogReader> {
         let stores = &self.node.stores;
         let reader =
-            stores.run("`get_log_reader`", async { self.store.get_log_reader().await }).await;
+            stores.run(Call("get_log_reader"), async { self.store.get_log_reader().await }).await;
         SimulatedReader { reader: Undropped::new(reader, &stores.crashed), node: self.node.clone() }
     }
 
     pub(super) async fn store_vote(&mut self, vote: &VoteOf<C>) {
         let (stores, names) = (&self.node.stores, &self.node.names);
-        let save = stores.call("`save_vote`", async { self.store.save_vote(vote).await });
+        let save = stores.call(Call("save_vote"), async { self.store.save_vote(vote).await });
         stores.save_vote(names.vote(vote), save).await;
     }
 
     pub(super) async fn store_committed(&mut self, committed: Option<LogIdOf<C>>) {
         let stores = &self.node.stores;
         stores.save_committed(committed.as_ref().map_or(0, |committed| committed.index));
-        stores.call("`save_committed`", async { self.store.save_committed(committed).await }).await;
+        stores
+            .call(Call("save_committed"), async { self.store.save_committed(committed).await })
+            .await;
     }
 
     /// A node may know that an entry is committed before its log store has flushed it. If a crash loses the entry,
     /// OpenRaft refuses to start with that commit index, so the index is capped at the end of the log.
     pub(super) async fn committed(&mut self) -> Option<LogIdOf<C>> {
         let read = async { self.store.read_committed().await };
-        let committed = self.node.stores.call("`read_committed`", read).await;
+        let committed = self.node.stores.call(Call::READ_COMMITTED, read).await;
         self.node.stores.check_committed(self.node.names.last(committed.as_ref()));
         committed.min(self.state().await.last_log_id)
     }
@@ -82,7 +85,9 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>> SimulatedLog<C, L> {
 
     pub(super) async fn remove_until(&mut self, last: LogIdOf<C>) {
         let (stores, until) = (&self.node.stores, self.node.names.log_id(&last));
-        stores.purge(until, stores.call("`purge`", async { self.store.purge(last).await })).await;
+        stores
+            .purge(until, stores.call(Call("purge"), async { self.store.purge(last).await }))
+            .await;
     }
 
     /// Reads the whole log after a restart. With `loses_entries`, it first removes the entries that a store without
@@ -110,7 +115,7 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>> SimulatedLog<C, L> {
             }
         }
         let vote = stores
-            .call("`read_vote`", version::read_vote(&mut *self.store, &mut *reader.reader))
+            .call(Call::READ_VOTE, version::read_vote(&mut *self.store, &mut *reader.reader))
             .await;
         let entries = entries.iter().map(|entry| names.entry(entry, stores.has_reader())).collect();
         FoundLog { vote: vote.map(|vote| names.vote(&vote)), purged, last, entries }
@@ -120,7 +125,7 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>> SimulatedLog<C, L> {
 impl<C: SimulatedTypes, R: RaftLogReader<C>> SimulatedReader<C, R> {
     /// Reads the first missing entry again, so that a faulty read is not mistaken for lost data.
     async fn read_after_restart(&mut self, range: Range<u64>) -> Vec<C::Entry> {
-        const NAME: &str = "`try_get_log_entries`";
+        const NAME: Call<'_> = Call::READ_ENTRIES;
         let (stores, names) = (&self.node.stores, &self.node.names);
         let mut read =
             async |range| stores.call(NAME, self.reader.try_get_log_entries(range)).await;
@@ -132,7 +137,7 @@ impl<C: SimulatedTypes, R: RaftLogReader<C>> SimulatedReader<C, R> {
             && let Some(entry) =
                 read(index..index + 1).await.iter().find(|entry| index_of(entry) == index)
         {
-            stores.report("reads after a restart are whole", format_args!(
+            stores.report(Rule::ReadIncomplete, NAME, format_args!(
                 "'s {NAME} did not return {} for the range {range:?} after a restart, although it does for {index}..{}",
                 names.entry(entry, stores.has_reader()),
                 index + 1
@@ -152,7 +157,7 @@ pub(super) enum Needed {
 /// Runs a read of the log, and checks that it returns the needed entries that the log has.
 pub(super) async fn checked_read<C: SimulatedTypes, E: Display>(
     node: &OnNode<C>,
-    name: &'static str,
+    name: Call<'static>,
     (range, needed): (impl RangeBounds<u64> + Debug, Needed),
     read: impl Future<Output = Result<Vec<C::Entry>, E>>,
 ) -> Vec<C::Entry> {
@@ -174,19 +179,20 @@ pub(super) async fn checked_read<C: SimulatedTypes, E: Display>(
     let (rule, text) = match (missed, ids().find(|id| !range.contains(&id.index))) {
         (Some(missed), _) => match ids().position(|id| id == missed.id) {
             Some(at) => (
-                "reads are in order",
+                Rule::ReadOutOfOrder,
                 format!("returned {missed} out of order, at position {},", at + 1),
             ),
-            None => ("reads are whole", format!("did not return {missed}")),
+            None => (Rule::ReadIncomplete, format!("did not return {missed}")),
         },
-        (None, Some(outside)) => ("reads stay in their range", format!("returned entry {outside}")),
+        (None, Some(outside)) => (Rule::ReadOutOfRange, format!("returned entry {outside}")),
         (None, None) => {
             let read = found.iter().map(|entry| names.entry(entry, stores.has_reader()));
             let changed = stores.log.borrow().first_changed(read);
             let Some((read, appended)) = changed else { return found };
             let [appended, read] = appended.contrast(&read);
             stores.report(
-                "entries stay the same",
+                Rule::EntryChanged,
+                name,
                 format_args!("had appended {appended}, but its {name} returned {read}"),
             );
             return found;
@@ -199,6 +205,7 @@ pub(super) async fn checked_read<C: SimulatedTypes, E: Display>(
     };
     stores.report(
         rule,
+        name,
         format_args!(
             "'s {name} {text} when OpenRaft read {range:?}. It returned {returned}{}",
             purge.unwrap_or_default()

@@ -13,9 +13,9 @@ use super::version::{DataOf, LogIdOf, MembershipOf, MetaOf, SimulatedTypes, Snap
 use super::{Names, OnNode, StateChecks};
 use crate::fault::StoreCall;
 use crate::observer::State;
-use crate::problem::Kind;
 use crate::raft::{Applied, Entry, entry_text};
-use crate::stores::{BUILD_SNAPSHOT, Undropped};
+use crate::rule::{Call, Rule};
+use crate::stores::Undropped;
 
 /// The application's state machine on a simulated node.
 pub struct SimulatedMachine<C: SimulatedTypes, S: 'static> {
@@ -40,7 +40,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
     /// Runs a call of the state machine.
     pub(super) async fn call<T, E: Display>(
         &self,
-        name: &'static str,
+        name: Call<'static>,
         call: impl AsyncFnOnce(&mut S) -> Result<T, E>,
     ) -> T {
         let mut machine = self.machine.lock().await;
@@ -49,7 +49,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
 
     pub(super) async fn run<T>(
         &self,
-        name: &'static str,
+        name: Call<'static>,
         call: impl AsyncFnOnce(&mut S) -> T,
     ) -> T {
         let mut machine = self.machine.lock().await;
@@ -57,11 +57,11 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
     }
 
     pub(super) async fn applied(&self) -> (Option<LogIdOf<C>>, MembershipOf<C>) {
-        self.call("`applied_state`", async |machine| machine.applied_state().await).await
+        self.call(Call::APPLIED_STATE, async |machine| machine.applied_state().await).await
     }
 
     pub(super) async fn current_snapshot(&self) -> Option<SnapshotOf<C, S>> {
-        self.call("`get_current_snapshot`", async |machine| machine.get_current_snapshot().await)
+        self.call(Call::CURRENT_SNAPSHOT, async |machine| machine.get_current_snapshot().await)
             .await
     }
 
@@ -102,12 +102,18 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
     ) {
         let (stores, Some(last)) = (&self.node.stores, entries.last()) else { return };
         stores.give(Some(last.id));
-        let begun = stores.begin(StoreCall::Apply);
-        let taken = self.call("`apply`", apply).await;
+        let has_membership = entries.iter().any(|entry| entry.members.is_some());
+        let begun = stores.begin(if has_membership {
+            StoreCall::ApplyMembership
+        } else {
+            StoreCall::Apply
+        });
+        let taken = self.call(Call::APPLY, apply).await;
         stores.end(begun).await;
         if taken != entries.len() {
             stores.report(
-                "a batch is applied whole",
+                Rule::BatchIncomplete,
+                Call::APPLY,
                 format_args!(
                     "'s `apply` {} for a batch of {}",
                     super::version::processed_text(taken),
@@ -116,8 +122,8 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
             );
         }
         let (names, (found, membership)) = (&self.node.names, self.applied().await);
-        if entries.iter().any(|entry| entry.members.is_some()) {
-            stores.check_applied("`applied_state`", &names.applied(found.as_ref(), &membership));
+        if has_membership {
+            stores.check_applied(Call::APPLIED_STATE, &names.applied(found.as_ref(), &membership));
         }
         stores.applied(entries, names.last(found.as_ref()), self.state().await.as_ref());
         if stores.knows_state(last.id.index) {
@@ -126,8 +132,9 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
     }
 
     pub(super) async fn builder(&self) -> SimulatedBuilder<C, S> {
-        let builder = self
-            .run("`get_snapshot_builder`", async |machine| machine.get_snapshot_builder().await);
+        let builder = self.run(Call("get_snapshot_builder"), async |machine| {
+            machine.get_snapshot_builder().await
+        });
         self.wrap_builder(builder.await)
     }
 
@@ -146,8 +153,10 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
         stores.disk.flush().await;
         stores.give(snapshot.last);
         let begun = stores.begin(StoreCall::InstallSnapshot);
-        self.call("`install_snapshot`", async |machine| machine.install_snapshot(meta, data).await)
-            .await;
+        self.call(Call::INSTALL_SNAPSHOT, async |machine| {
+            machine.install_snapshot(meta, data).await
+        })
+        .await;
         stores.end(begun).await;
         let ((last, membership), state) = (self.applied().await, self.state().await);
         let (found, current) =
@@ -162,20 +171,18 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
 
     async fn state(&self) -> Option<State> {
         let has_reader = self.node.stores.has_reader();
-        self.run("the function of `same_state`", async |machine| {
-            self.checks.state(machine, has_reader).await
-        })
-        .await
+        self.run(Call::SAME_STATE, async |machine| self.checks.state(machine, has_reader).await)
+            .await
     }
 
     /// Reports an invariant that is false after what the state machine has just done.
     async fn check_invariants(&self, done: impl Display) {
         let (stores, checks) = (&self.node.stores, &self.checks);
         if let Some(name) =
-            self.run("an invariant", async |machine| checks.violated(machine).await).await
+            self.run(Call::INVARIANT, async |machine| checks.violated(machine).await).await
         {
             stores.observer.report(
-                Kind::Application(name.to_string()),
+                Rule::Invariant.at(name),
                 format!("\"{name}\" is false on {} after {done}", stores.node),
             );
         }
@@ -185,11 +192,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
 impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedBuilder<C, S> {
     pub(super) async fn build(&mut self) -> SnapshotOf<C, S> {
         let (stores, names) = (&self.machine.node.stores, &self.machine.node.names);
-        stores.disk.flush().await;
-        let begun = stores.begin(StoreCall::BuildSnapshot);
-        let snapshot =
-            stores.call(BUILD_SNAPSHOT, async { self.builder.build_snapshot().await }).await;
-        stores.end(begun).await;
+        let snapshot = stores.build(async { self.builder.build_snapshot().await }).await;
         // The state machine may legitimately keep a newer snapshot that it has installed meanwhile.
         let current = self.machine.snapshot_end().await;
         stores.snapshot_built(&names.snapshot(&snapshot.meta), current.as_ref());

@@ -13,6 +13,7 @@ use super::OnNode;
 use super::replica::Parts;
 use super::version::{self, NetworkFor, SimulatedRaft, SimulatedTypes};
 use crate::links::{Links, Purpose};
+use crate::rule::{Call, Rule};
 
 /// The application's own network layer.
 pub(crate) struct OwnNetwork<C: SimulatedTypes, L: 'static, S: RaftStateMachine<C>> {
@@ -113,7 +114,7 @@ impl<C: SimulatedTypes> Calls<C> {
     /// The network layer has ended a snapshot with `StreamingError::Closed`.
     pub(super) fn check_closed(&self, was_cancelled: &AtomicBool) {
         if !was_cancelled.load(Ordering::Relaxed) {
-            self.node.stores.report("only a cancelled snapshot is closed", format_args!(
+            self.node.stores.report(Rule::SnapshotClosed, Call("full_snapshot"), format_args!(
                 "'s network returned `StreamingError::Closed` for a snapshot to n{}, which OpenRaft had not cancelled. After this \
                  error, OpenRaft does not send it again",
                 self.to

@@ -41,7 +41,7 @@ pub(super) struct Parts<C: SimulatedTypes, L: 'static, S: 'static> {
 
 /// Checks what the stores have after a restart, and starts raft with them. The error is OpenRaft's.
 pub(crate) async fn start<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C>>(
-    NodeStart { stores, is_restart, port, links }: NodeStart,
+    NodeStart { stores, restart, port, links }: NodeStart,
     names: Rc<Names<C>>,
     config: Arc<Config>,
     Stores { log, machine, checks, network, power_loss }: Stores<C, L, S>,
@@ -50,7 +50,7 @@ pub(crate) async fn start<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateM
     let node = OnThread::new(Rc::new(Node { stores: Rc::clone(&stores), names }));
     let mut log = SimulatedLog { store: Undropped::new(log, &stores.crashed), node: node.clone() };
     let machine = SimulatedMachine::new(machine, node.clone(), checks);
-    if is_restart {
+    if let Some(begun) = restart {
         let found_log = log.read_all(power_loss && !stores.host.files.exist()).await;
         let (applied, membership) = machine.applied().await;
         let found = Found {
@@ -59,6 +59,7 @@ pub(crate) async fn start<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateM
             snapshot: machine.snapshot_end().await,
         };
         stores.check_restart(&found, version::REPAIRS);
+        stores.end(begun).await;
         if found.needs_snapshot() {
             machine.builder().await.build().await;
         }

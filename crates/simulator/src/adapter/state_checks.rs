@@ -54,6 +54,14 @@ impl<S: 'static> StateChecks<S> {
         self.invariants.push((name.into(), holds));
     }
 
+    pub(crate) fn compares_states(&self) -> bool {
+        self.state.is_some()
+    }
+
+    pub(crate) fn has_invariants(&self) -> bool {
+        !self.invariants.is_empty()
+    }
+
     /// Reads the state that must be the same on all nodes.
     pub(crate) async fn state(&self, machine: &S, has_reader: bool) -> Option<State> {
         let read = self.state.as_ref()?;

@@ -3,14 +3,17 @@
 use std::sync::Arc;
 
 use super::defects::known_defect;
-use super::trial::{Detail, Faults, Trial};
+use super::trial::{Detail, Trial};
 use crate::application::Application;
-use crate::problem::{Kind, Problem};
+use crate::plan::Plan;
+use crate::problem::Problem;
+use crate::rule::Rule;
 
 /// The number of seeds with which the reference stores get the same faults. Their timing may differ from the
 /// application's.
 const REFERENCE_SEEDS: u64 = 10;
 
+#[derive(Clone, Copy)]
 pub(super) enum Blame {
     /// The problem itself shows that the application is at fault.
     Application,
@@ -26,10 +29,10 @@ pub(super) enum Blame {
 
 impl Blame {
     pub(super) fn without_reference(version: &str, problem: &Problem) -> Self {
-        match (&problem.kind, known_defect(version, problem)) {
-            (Kind::Application(_) | Kind::Timeout | Kind::Aborted(_), _) => Self::Application,
-            (_, Some(defect)) => Self::KnownDefect(defect),
-            _ => Self::Unknown { has_reference: false },
+        match known_defect(version, problem) {
+            _ if !problem.id.rule.can_be_openraft() => Self::Application,
+            Some(defect) => Self::KnownDefect(defect),
+            None => Self::Unknown { has_reference: false },
         }
     }
 
@@ -41,29 +44,26 @@ impl Blame {
         };
         let fails = |offset| {
             let trial = Trial { seed: trial.seed.wrapping_add(offset), ..trial.clone() };
-            trial
-                .run(&reference, Detail::None)
-                .problem
-                .is_some_and(|found| found.kind == problem.kind)
+            trial.run(&reference, Detail::None).problem.is_some_and(|found| found.id == problem.id)
         };
         // Many different defects keep a cluster from recovering, so only the same seed counts as evidence.
-        let seeds = if matches!(problem.kind, Kind::RaftPanic(_)) { REFERENCE_SEEDS } else { 1 };
+        let seeds = if problem.id.rule == Rule::RaftPanic { REFERENCE_SEEDS } else { 1 };
         if !(0..seeds).any(fails) {
             return Self::Unknown { has_reference: true };
         }
-        let calm = Trial { seed: trial.seed, faults: Faults::Plan(Vec::new()) };
+        let calm = Trial::new(trial.seed, Plan { faults: Vec::new(), ..trial.plan.clone() });
         match calm.run(&reference, Detail::None).problem {
             Some(_) => Self::Setup,
             None => Self::NewDefect,
         }
     }
 
-    pub(super) fn is_openraft(&self) -> bool {
+    pub(super) fn is_openraft(self) -> bool {
         matches!(self, Self::KnownDefect(_) | Self::NewDefect)
     }
 
     /// The problem's text, and what follows for the user.
-    pub(super) fn explain(&self, version: &str, problem: &Problem) -> String {
+    pub(super) fn explain(self, version: &str, problem: &Problem) -> String {
         let text = problem.text.trim_end_matches('.');
         match self {
             Self::Application => problem.text.clone(),

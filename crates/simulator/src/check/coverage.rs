@@ -1,47 +1,81 @@
-//! Tracks which store calls a check has made and which answers it has compared, and warns about what it has not tested.
+//! Adds up what the runs of a check have tested, and says what they have not.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard};
+use std::collections::BTreeMap;
 
-use crate::fault::StoreCall;
+use serde::{Deserialize, Serialize};
+
+use super::tally::count_of;
+use crate::application::{Setup, TestOption};
 use crate::observer::Comparisons;
+use crate::situation::Situation;
 
-/// The store calls that a run may never make.
-const OPTIONAL: [(StoreCall, &str); 4] = [
-    (StoreCall::BuildSnapshot, "built a snapshot"),
-    (StoreCall::InstallSnapshot, "installed a snapshot"),
-    (StoreCall::Purge, "purged its log"),
-    (StoreCall::Truncate, "truncated its log"),
-];
+/// A situation is rare until runs have reached it this often. A bug often needs the fault at one step of a call.
+const RARE_BELOW: u64 = 5;
+/// How many missing situations a summary names.
+const NAMED_MAX: usize = 4;
 
-/// What all runs so far have tested.
-#[derive(Default)]
-pub(super) struct Coverage {
-    calls: Mutex<BTreeSet<StoreCall>>,
-    /// By seed, because a seed can run more than once.
-    answers: Mutex<BTreeMap<u64, Comparisons>>,
+/// What one run has tested.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Tested {
+    /// Each as often as it was reached.
+    pub(super) situations: Vec<Situation>,
+    pub(super) entries: u64,
+    pub(super) has_files: bool,
+    /// Whether the value of `same_state` has changed.
+    pub(super) has_changed_state: bool,
+    pub(super) answers: Comparisons,
 }
 
-fn locked<T>(value: &Mutex<T>) -> MutexGuard<'_, T> {
-    value.lock().expect("no thread panics with it")
+/// What several runs have tested.
+#[derive(Default)]
+pub(super) struct Coverage {
+    situations: BTreeMap<Situation, u64>,
+    entries: u64,
+    /// `None` before the first run.
+    has_files: Option<bool>,
+    has_changed_state: bool,
+    /// By seed.
+    answers: BTreeMap<u64, Comparisons>,
 }
 
 impl Coverage {
-    pub(super) fn add(&self, seed: u64, calls: BTreeSet<StoreCall>, answers: Comparisons) {
-        locked(&self.calls).extend(calls);
-        locked(&self.answers).insert(seed, answers);
+    pub(super) fn add(&mut self, seed: u64, tested: Tested) {
+        for situation in tested.situations {
+            *self.situations.entry(situation).or_default() += 1;
+        }
+        self.entries += tested.entries;
+        self.has_files = self.has_files.max(Some(tested.has_files));
+        self.has_changed_state |= tested.has_changed_state;
+        self.answers.insert(seed, tested.answers);
+    }
+
+    fn count(&self, situation: Situation) -> u64 {
+        self.situations.get(&situation).copied().unwrap_or_default()
+    }
+
+    /// The situations that the application can get into, the rarest first.
+    fn possible(&self, setup: &Setup) -> Vec<Situation> {
+        let mut all = Situation::ALL.to_vec();
+        all.retain(|one| self.has_files != Some(false) || !one.needs_files());
+        all.retain(|one| setup.takes_snapshots || !one.needs_snapshots());
+        all.sort_by_key(|one| self.count(*one));
+        all
+    }
+
+    /// The rarest first.
+    pub(super) fn rare(&self, setup: &Setup) -> Vec<Situation> {
+        self.possible(setup).into_iter().filter(|one| self.count(*one) < RARE_BELOW).collect()
     }
 
     pub(super) fn has_compared_answers(&self) -> bool {
-        locked(&self.answers).values().any(|answers| answers.made > 0)
+        self.answers.values().any(|answers| answers.made > 0)
     }
 
     /// Describes how many responses were not compared with the model, and why.
     pub(super) fn missed_answers(&self) -> Option<String> {
-        let seeds = locked(&self.answers);
-        let example = seeds.values().find_map(|answers| answers.example.as_ref())?;
-        let missed: u64 = seeds.values().map(|answers| answers.missed).sum();
-        let made: u64 = seeds.values().map(|answers| answers.made).sum();
+        let example = self.answers.values().find_map(|answers| answers.example.as_ref())?;
+        let missed: u64 = self.answers.values().map(|answers| answers.missed).sum();
+        let made: u64 = self.answers.values().map(|answers| answers.made).sum();
         Some(format!(
             "{missed} of {} answers were not compared with the model, because no node had applied their request by then. The first \
              was that to \"{example}\". This is normal for a read that bypasses the log, and for a request that the client or the server \
@@ -50,22 +84,82 @@ impl Coverage {
         ))
     }
 
-    /// Describes which calls were not tested, and which settings affect that.
-    pub(super) fn gap(&self) -> Option<String> {
-        let made = locked(&self.calls);
-        let missing = OPTIONAL.iter().filter(|(call, _)| !made.contains(call));
-        let missing: Vec<_> = missing.map(|(_, action)| *action).collect();
-        let actions = match missing.split_last()? {
-            (last, []) => (*last).to_owned(),
-            (last, others) => format!("{} or {last}", others.join(", ")),
-        };
-        let mut text = format!("No node {actions} in these runs, so that is not tested.");
-        if !made.contains(&StoreCall::InstallSnapshot) {
-            text += " A node installs a snapshot only if it falls behind the purged log, and a run usually has only 500 to 1,000 entries. Allow more faults, or try the defaults of `snapshot_policy` and `max_in_snapshot_log_to_keep`.";
+    /// Two lines about what the runs have covered, and one for each gap.
+    pub(super) fn summary(&self, setup: &Setup) -> Vec<String> {
+        let possible = self.possible(setup);
+        let (missing, reached) =
+            possible.split_at(possible.partition_point(|one| self.count(*one) == 0));
+        let restarts =
+            self.situations.iter().filter(|(one, _)| matches!(one, Situation::Restart(_)));
+        let restarts = count_of(restarts.map(|(_, count)| count).sum(), "restart");
+        let kind = if setup.power_loss.is_some() { "power losses" } else { "crashes" };
+        let mut checks = vec![
+            format!("Raft's guarantees over {} entries", self.entries),
+            format!("your stores in {restarts} after {kind}"),
+        ];
+        let own = [
+            (setup.has(TestOption::SameState) && self.has_changed_state, "equal data on all nodes"),
+            (setup.has(TestOption::Invariant), "your invariants"),
+            (setup.has(TestOption::Model), "responses against your model"),
+        ];
+        checks.extend(own.iter().filter(|(is_on, _)| *is_on).map(|(_, text)| (*text).to_owned()));
+        let rarest = reached.first().filter(|_| missing.is_empty()).map(|rarest| {
+            format!(" The rarest, {}: {rarest}.", count_of(self.count(*rarest), "time"))
+        });
+        let mut lines = vec![
+            format!("Checked: {}.", checks.join(", ")),
+            format!(
+                "Reached: {} of {} situations.{}",
+                reached.len(),
+                possible.len(),
+                rarest.unwrap_or_default()
+            ),
+        ];
+        if !missing.is_empty() {
+            let mut names: Vec<_> =
+                missing.iter().take(NAMED_MAX).map(ToString::to_string).collect();
+            names.extend(
+                missing
+                    .len()
+                    .checked_sub(NAMED_MAX + 1)
+                    .map(|more| format!("and {} more", more + 1)),
+            );
+            lines.push(format!("Not reached: {}.", names.join("; ")));
         }
-        if !made.contains(&StoreCall::Truncate) {
-            text += " A log is truncated only after a change of leader, and most faults end within a second. Allow more faults, or try the default election timeouts and at least three nodes.";
-        }
-        Some(text)
+        lines.extend(self.gaps(setup).map(str::to_owned));
+        lines
+    }
+
+    /// What the test's options keep it from finding.
+    fn gaps(&self, setup: &Setup) -> impl Iterator<Item = &'static str> {
+        let (has_files, compares) =
+            (self.has_files == Some(true), setup.has(TestOption::SameState));
+        let power_loss = setup.power_loss.filter(|_| has_files);
+        let gaps = [
+            (!compares, "Your data were not compared: add `.same_state`."),
+            (
+                compares && !self.has_changed_state,
+                "Your data were not compared: the value of `.same_state` never changed.",
+            ),
+            (
+                !setup.takes_snapshots,
+                "Snapshots and purges were not tested: your `Config` has `SnapshotPolicy::Never`.",
+            ),
+            (!has_files, "Flushes and file errors were not tested: your stores keep no files."),
+            (
+                has_files && power_loss.is_none(),
+                "Flushes were not tested by this check: run another one with `.power_loss()`.",
+            ),
+            (
+                power_loss.is_some_and(|loss| !loss.strict_directories),
+                "Flushes of directories were not tested: add `.strict_directories()`.",
+            ),
+            (
+                power_loss.is_some_and(|loss| !loss.torn_writes),
+                "Torn and reordered writes were not tested: add `.torn_writes()`.",
+            ),
+            (!setup.bounds.left_out.is_empty(), "Some faults were left out by `.without`."),
+        ];
+        gaps.into_iter().filter(|(is_gap, _)| *is_gap).map(|(_, text)| text)
     }
 }

@@ -1,6 +1,7 @@
 //! The known defects of OpenRaft, which fail runs with correct stores. `docs/findings` describes them.
 
-use crate::problem::{Kind, Problem};
+use crate::problem::Problem;
+use crate::rule::Rule;
 
 /// A defect that ends in a panic or an error of OpenRaft.
 struct Defect {
@@ -31,6 +32,6 @@ pub(super) fn known_defect(version: &str, problem: &Problem) -> Option<&'static 
         version.starts_with(defect.versions)
             && defect.signs.iter().all(|sign| problem.text.contains(sign))
     };
-    let has_stopped = matches!(problem.kind, Kind::RaftPanic(_) | Kind::RaftError);
+    let has_stopped = matches!(problem.id.rule, Rule::RaftPanic | Rule::RaftError);
     DEFECTS.iter().filter(|_| has_stopped).find(is_it).map(|defect| defect.description)
 }

@@ -1,9 +1,15 @@
-//! Runs an application with many seeds, and turns the first problem into a report.
+//! Runs an application with many seeds, and turns their problems into reports.
 
 mod blame;
+mod cargo;
 mod coverage;
 mod defects;
+mod parallel;
+mod report;
 mod seeds;
+mod shorten;
+mod tally;
+mod test_name;
 mod trial;
 
 use std::cell::RefCell;
@@ -11,83 +17,92 @@ use std::panic::Location;
 use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
-use shardscope_engine::shrink::remove_parts;
 use shardscope_runtime::runtime::{Owner, Time};
 
-use crate::application::Application;
+use crate::application::{Application, Setup};
 use crate::cluster::Group;
-use crate::failure::{Failure, TestName};
-use crate::page;
-use crate::problem::{Kind, Problem};
+use crate::failure::{Failure, SavedFailure};
+use crate::page::{self, film_page};
+use crate::plan::Plan;
+use crate::problem::Problem;
 use crate::record::Record;
+use crate::rule::Rule;
 use crate::run::options::Options;
 use crate::run::{Run, Start};
-use crate::system::{AbortReason, RunThread};
+use crate::system::RunThread;
 use blame::Blame;
-use coverage::Coverage;
+use coverage::{Coverage, Tested};
+use test_name::TestName;
 use trial::{Detail, Outcome};
 
 pub(crate) use seeds::Seeds;
-pub(crate) use trial::{Faults, Trial};
+pub(crate) use trial::Trial;
 
 /// The virtual time limit of a test's own steps.
 const RUN_MAX: Duration = Duration::from_secs(3_600);
 
-/// Each run with this problem takes half a minute.
-const STALLED: Kind = Kind::Aborted(AbortReason::Stalled);
-
 /// The runs of one test.
 pub(crate) struct Test {
     application: Arc<dyn Application>,
+    setup: Setup,
     name: TestName,
-    coverage: Coverage,
 }
 
 /// A run with a problem.
+#[derive(Clone)]
 struct Finding {
     trial: Trial,
     problem: Problem,
     blame: Blame,
 }
 
+/// What a run has shown.
+struct Examined {
+    finding: Option<Finding>,
+    events: Vec<String>,
+    tested: Tested,
+}
+
 impl Finding {
     /// A run that hangs or ends its process has no film.
     fn can_be_shown(&self) -> bool {
-        !matches!(self.problem.kind, Kind::Aborted(_))
+        !self.problem.id.rule.is_abort()
+    }
+
+    /// Keeps only the faults that came before the problem.
+    fn drop_later_faults(&mut self) {
+        let failed_ms = self.problem.time.since(Time::ZERO).as_millis();
+        self.trial.plan.faults.retain(|timed| u128::from(timed.at_ms) <= failed_ms);
     }
 }
 
 impl Test {
     #[track_caller]
     pub(crate) fn new(application: Arc<dyn Application>) -> Self {
-        Self {
-            application,
-            name: TestName::current(Location::caller()),
-            coverage: Coverage::default(),
-        }
+        let (setup, name) = (application.setup(), TestName::current(Location::caller()));
+        Self { application, setup, name }
     }
 
     fn trial_of(&self, seed: u64) -> Trial {
-        Trial { seed, faults: Faults::Plan(self.application.setup().plan(seed)) }
+        Trial::new(seed, Plan::of_seed(seed, &self.setup.bounds))
     }
 
-    /// Runs a trial and prints its output. Returns its events, and its problem with the blame for it.
-    fn examine(&self, trial: &Trial, detail: Detail) -> (Vec<String>, Option<Finding>) {
+    /// Runs a trial, prints its output, and finds out who is to blame for its problem.
+    fn examine(&self, trial: &Trial, detail: Detail) -> Examined {
         let mut outcome = trial.run(&self.application, detail);
         // A forked process hangs if another test held a lock during the fork. That seldom happens twice.
-        let kind = outcome.problem.as_ref().map(|found| &found.kind);
-        if kind == Some(&STALLED) {
+        let rule = outcome.problem.as_ref().map(|found| found.id.rule);
+        if rule == Some(Rule::Stall) {
             self.name
                 .say(format_args!("seed {} makes no progress. Trying it once more.", trial.seed));
         }
-        if matches!(kind, Some(Kind::Aborted(_) | Kind::NoRecovery)) {
+        if rule.is_some_and(|rule| rule.is_abort() || rule == Rule::NoRecovery) {
             outcome = trial.run(&self.application, detail);
         }
-        let Outcome { problem, refusal, events, store_calls, comparisons, output, .. } = outcome;
-        self.coverage.add(trial.seed, store_calls, comparisons);
+        let Outcome { problem, refusal, events, tested, output, .. } = outcome;
         #[expect(
             clippy::print_stdout,
             reason = "the test harness shows it as the test's own output"
@@ -98,22 +113,29 @@ impl Test {
         if let (None, Some(refusal)) = (&problem, refusal) {
             panic!("{refusal}");
         }
-        let blamed = |problem| Finding {
-            blame: Blame::of(&self.application, trial, &problem),
-            trial: trial.clone(),
-            problem,
+        let blamed = |problem| {
+            let blame = Blame::of(&self.application, trial, &problem);
+            let mut finding = Finding { trial: trial.clone(), problem, blame };
+            finding.drop_later_faults();
+            finding
         };
-        (events, problem.map(blamed))
+        Examined { finding: problem.map(blamed), events, tested }
     }
 
     /// Whether this fails the test. Otherwise it is only mentioned.
     fn counts(&self, finding: &Finding) -> bool {
-        !finding.blame.is_openraft() || self.application.setup().fails_on_openraft_defects
+        !finding.blame.is_openraft() || self.setup.fails_on_openraft_defects
     }
 
     fn failure(&self, Finding { trial, problem, blame }: &Finding) -> Failure {
-        let text = blame.explain(self.application.setup().version, problem);
-        Failure::new(trial.seed, Problem { text, ..problem.clone() }, trial.plan())
+        Failure {
+            seed: trial.seed,
+            time: problem.time,
+            problem: blame.explain(self.setup.version, problem),
+            faults: trial.plan.faults.clone(),
+            file: None,
+            page: None,
+        }
     }
 
     fn mention(&self, finding: &Finding) {
@@ -123,97 +145,54 @@ impl Test {
 
     /// Runs one trial. `page` names the file with the page of a failure.
     pub(crate) fn repeat(&self, trial: &Trial, page: &str) -> Result<(), Failure> {
-        match self.examine(trial, Detail::None).1 {
-            Some(finding) if self.counts(&finding) => Err(self.filmed(finding, page)),
-            other => {
-                other.inspect(|finding| self.mention(finding));
-                self.coverage.missed_answers().inspect(|missed| self.name.say(missed));
-                Ok(())
-            }
-        }
+        let Examined { finding, tested, .. } = self.examine(trial, Detail::None);
+        match finding {
+            Some(finding) if self.counts(&finding) => return Err(self.filmed(finding, page)),
+            other => other.inspect(|finding| self.mention(finding)),
+        };
+        let mut coverage = Coverage::default();
+        coverage.add(trial.seed, tested);
+        coverage.missed_answers().inspect(|missed| self.name.say(missed));
+        Ok(())
     }
 
-    /// Reruns a failure to record a film, which is slower than a plain run. Only this run quotes entries and states.
+    /// Reruns a failure to record a film, which is slower than a plain run. Only this run quotes entries and states, and
+    /// names files.
     fn filmed(&self, mut finding: Finding, page: &str) -> Failure {
         if !finding.can_be_shown() {
             return self.failure(&finding);
         }
         let Outcome { problem, film, .. } =
             finding.trial.run(&self.application, Detail::Film(finding.problem.time));
-        let Some(problem) = problem.filter(|problem| problem.kind == finding.problem.kind) else {
+        let Some(problem) = problem.filter(|problem| problem.id == finding.problem.id) else {
             let failure = self.failure(&finding);
             let text = "A second run with the same seed and faults did not fail like this, so something in the application does \
                         not follow from the seed";
             return Failure { problem: format!("{}.\n\n{text}", failure.problem), ..failure };
         };
         finding.problem = problem;
-        let mut failure = self.failure(&finding);
-        failure.save_page(&self.name, page, film);
-        failure
+        self.with_page(&finding, page, film)
     }
 
-    /// Removes faults while the same problem remains. Returns whether the remaining faults are minimal.
-    fn shorten(&self, finding: &mut Finding) -> bool {
-        let (started, seed) = (Instant::now(), finding.trial.seed);
-        let limit = self.application.setup().shortening;
-        let (mut faults, mut is_minimal) = (self.failure(finding).faults, false);
-        while !is_minimal && started.elapsed() < limit {
-            is_minimal = true;
-            remove_parts(faults.len(), |part| {
-                if started.elapsed() > limit {
-                    is_minimal = false;
-                    return None;
-                }
-                let fewer = [&faults[..part.start], &faults[part.end..]].concat();
-                let trial = Trial { seed, faults: Faults::Plan(fewer) };
-                let problem = trial.run(&self.application, Detail::None).problem;
-                (finding.problem, finding.trial) =
-                    (problem.filter(|found| found.kind == finding.problem.kind)?, trial);
-                (faults, is_minimal) = (self.failure(finding).faults, false);
-                Some(faults.len())
-            });
-        }
-        is_minimal
-    }
-
-    /// Prints the headline at once, then minimizes the faults and returns the full report.
-    fn report(&self, mut finding: Finding) -> String {
-        let (headline, limit) =
-            (self.failure(&finding).headline(), self.application.setup().shortening.as_secs());
-        self.name.say(headline);
-        let searches = finding.problem.kind != STALLED;
-        if searches && limit > 0 {
-            self.name.say(format_args!(
-                "Looking for the faults that matter. The search starts no new run after {limit} s."
-            ));
-        }
-        let heading = match searches.then(|| self.shorten(&mut finding)) {
-            None => "Faults that reproduce it".to_owned(),
-            Some(true) => "Minimal faults that reproduce it".to_owned(),
-            Some(false) => {
-                "Faults that reproduce it (the search for fewer ran out of time)".to_owned()
-            }
-        };
-        let can_show = finding.can_be_shown();
-        let mut failure = self.filmed(finding, "seed");
-        failure.save(&self.name);
-        let mut report = String::new();
-        failure
-            .write_report(&mut report, &heading, can_show)
-            .expect("writing to a String cannot fail");
-        report
+    /// Writes the standalone page that plays `film`.
+    fn with_page(&self, finding: &Finding, name: &str, film: String) -> Failure {
+        let (seed, time) = (finding.trial.seed, finding.problem.time);
+        let page = (!film.is_empty()).then(|| film_page(&format!("Seed {seed}"), &[film], time));
+        let page =
+            page.and_then(|page| self.name.write_file(&format!("{name}-{seed}.html"), &page));
+        Failure { page, ..self.failure(finding) }
     }
 
     /// Shows a run in the browser until the process ends. `shown` is a seed, or the file of a failure.
     fn show(&self, shown: &str) {
-        let (trial, is_shortened) = match shown.trim().parse() {
+        let (mut trial, is_shortened) = match shown.trim().parse() {
             Ok(seed) => (self.trial_of(seed), false),
             Err(_) => {
-                let Failure { seed, faults, .. } = Failure::read(Path::new(shown));
-                (Trial { seed, faults: Faults::Plan(faults) }, true)
+                let saved = SavedFailure::read(Path::new(shown), &self.setup);
+                (Trial::new(saved.failure.seed, saved.plan()), true)
             }
         };
-        let failure = self.examine(&trial, Detail::None).1.map(|mut finding| {
+        let failure = self.examine(&trial, Detail::None).finding.map(|mut finding| {
             assert!(
                 finding.can_be_shown(),
                 "this run cannot be shown: {}",
@@ -223,13 +202,12 @@ impl Test {
                 self.name.say("This seed fails. Looking for the faults that matter.");
                 self.shorten(&mut finding);
             }
+            trial = finding.trial.clone();
             self.filmed(finding, "seed")
         });
-        let faults = failure.as_ref().map_or(trial.plan(), |failure| &failure.faults);
-        let faults =
-            Some(faults.to_vec()).filter(|faults| faults != self.trial_of(trial.seed).plan());
+        let plan = Some(trial.plan).filter(|plan| *plan != self.trial_of(trial.seed).plan);
         let failed = failure.as_ref().map(|failure| (failure.time, &*failure.problem));
-        page::show(Arc::clone(&self.application), Options::new(trial.seed, faults), failed);
+        page::show(Arc::clone(&self.application), Options::new(trial.seed, plan), failed);
     }
 
     /// Runs a test's own steps. They may return anything, so the run stays in this process.
@@ -238,8 +216,9 @@ impl Test {
         seed: u64,
         steps: impl FnOnce(Group) -> LocalBoxFuture<'static, T>,
     ) -> Result<T, Failure> {
+        let plan = Plan { world: self.setup.bounds.world.clone(), faults: Vec::new() };
         let (application, options) =
-            (Arc::clone(&self.application), Options::new(seed, Some(Vec::new())));
+            (Arc::clone(&self.application), Options::new(seed, Some(plan.clone())));
         let start = Start {
             application,
             options,
@@ -258,17 +237,14 @@ impl Test {
             if result.borrow().is_none() {
                 run.group
                     .observer()
-                    .report(Kind::Timeout, "the test did not end within an hour of virtual time");
+                    .report(Rule::Timeout, "the test did not end within an hour of virtual time");
             }
             run.group.observer().check().map(|problem| (problem, run.take_film()))
         });
         let Some((problem, film)) = found else {
             return Ok(result.take().expect("the test has ended"));
         };
-        let version = self.application.setup().version;
-        let text = Blame::without_reference(version, &problem).explain(version, &problem);
-        let mut failure = Failure::new(seed, Problem { text, ..problem }, &[]);
-        failure.save_page(&self.name, "run", film);
-        Err(failure)
+        let blame = Blame::without_reference(self.setup.version, &problem);
+        Err(self.with_page(&Finding { trial: Trial::new(seed, plan), problem, blame }, "run", film))
     }
 }

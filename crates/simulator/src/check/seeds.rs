@@ -1,26 +1,31 @@
-//! Runs many seeds on all processors.
+//! Chooses the seeds of a check, runs them on all processors, and gives the verdict.
 
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Barrier, Mutex};
-use std::thread;
+use std::sync::{Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
+use super::parallel::on_all_processors;
+use super::tally::{Tally, count_of};
+use super::test_name::begin_check;
 use super::trial::Detail;
-use super::{Finding, Test};
-use crate::failure::begin_check;
+use super::{Examined, Test};
+use crate::rule::Rule;
+use crate::situation::Situation;
 
 /// How often a check prints its progress.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
 /// How many seeds that end in a defect of OpenRaft a check describes. It only counts the rest.
 const MENTIONS_MAX: u64 = 3;
-/// A check gives up when the seeds that ended in a defect of OpenRaft outnumber those that passed by this much.
+/// A check gives up when the seeds that ended in a defect of OpenRaft outnumber the others by this much.
 const DEFECTS_AHEAD_MAX: u64 = 10;
+/// A failed check ends once this many seeds have shown no new defect.
+const PATIENCE: u64 = 200;
+/// For this many seeds in order, a check may add one that aims at a rare situation.
+const SEEDS_PER_ADDED: u64 = 4;
+/// How many seeds it adds for one situation. The test's options may rule that situation out.
+const ADDED_MAX: u64 = 6;
 
-/// With the default configuration, this many seeds exercise every call of the stores.
-const COVERING_SEEDS: u64 = 10;
-
-/// Which seeds a check runs. They start with 1.
+/// Which seeds a check runs in order. They start with 1.
 #[derive(Clone, Copy)]
 pub(crate) enum Seeds {
     Count(u64),
@@ -28,21 +33,14 @@ pub(crate) enum Seeds {
     Within(Duration),
 }
 
-/// What the seeds of a check have found so far.
-struct Tally {
-    passed: u64,
-    /// The number of seeds that ended in a defect of OpenRaft.
-    defects: u64,
-    /// The failure with the smallest seed.
-    first: Option<Finding>,
-    /// When the check last printed its progress.
-    reported: Instant,
-}
-
-impl Tally {
-    fn goes_on(&self) -> bool {
-        self.first.is_none() && self.defects < self.passed + DEFECTS_AHEAD_MAX
-    }
+/// A check in progress.
+struct Check<'a> {
+    test: &'a Test,
+    seeds: Seeds,
+    started: Instant,
+    tally: Mutex<Tally>,
+    /// When it last printed its progress.
+    reported: Mutex<Instant>,
 }
 
 impl Test {
@@ -64,122 +62,208 @@ impl Test {
             return;
         }
         let started = Instant::now();
-        let tally = Mutex::new(Tally { passed: 0, defects: 0, first: None, reported: started });
+        let check =
+            Check { test: self, seeds, started, tally: Mutex::default(), reported: started.into() };
         let alone = std::env::var("SEED").ok();
         let alone = alone
             .map(|seed| seed.parse().unwrap_or_else(|_| panic!("SEED={seed} is not a number")));
-        match alone {
-            Some(seed) => self.add(
-                &tally,
-                Seeds::Count(1),
-                self.examine(&self.trial_of(seed), Detail::None).1,
-            ),
-            None => {
-                self.add(&tally, seeds, self.check_determinism(1));
-                self.run_from(2, seeds, started, &tally);
+        let added = match alone {
+            Some(seed) => {
+                check.run(seed);
+                0
             }
+            None => check.run_all(),
+        };
+        let mut tally = check.tally();
+        if self.setup.fails_fast {
+            tally.keep_first_failure();
         }
-        let Tally { passed, defects, first, .. } =
-            tally.into_inner().expect("no thread panics with it");
-        if let Some(finding) = first {
-            panic!("{}", self.report(finding));
+        if tally.failures().next().is_some() {
+            panic!("{}", self.report(&tally, number));
         }
+        let (passed, early) = (tally.passed, tally.blamed_on_openraft);
         assert!(
-            defects <= passed.max(1),
-            "{defects} of {} seeds ended early because of OpenRaft or its configuration, so this check says little about the application",
-            passed + defects
+            early <= (tally.ended() - early).max(1),
+            "{early} of {} seeds ended early because of OpenRaft or its configuration, so this check says little about the application",
+            tally.ended()
         );
-        if let Some(missed) = self.coverage.missed_answers() {
+        if let Some(missed) = tally.coverage.missed_answers() {
             assert!(
-                self.coverage.has_compared_answers(),
+                tally.coverage.has_compared_answers(),
                 "this check says nothing about the answers. {missed}"
             );
             self.name.say(missed);
         }
-        if defects > 0 || matches!(seeds, Seeds::Within(_)) || started.elapsed() > PROGRESS_INTERVAL
-        {
-            let rest = if defects > 0 {
-                format!(", and {defects} ended early because of OpenRaft or its configuration")
-            } else {
-                String::new()
-            };
-            let noun = if passed == 1 { "seed" } else { "seeds" };
-            self.name.say(format_args!(
-                "{passed} {noun} passed in {} s{rest}.",
-                started.elapsed().as_secs()
-            ));
+        let mut lines = vec![check.outcome(&tally, added)];
+        if passed > 0 {
+            lines.extend(tally.coverage.summary(&self.setup));
         }
-        if let Some(gap) = self.coverage.gap().filter(|_| passed >= COVERING_SEEDS) {
-            self.name.say(gap);
-        }
+        lines.extend(self.known_defects(&tally));
+        self.name.say(lines.join("\n  "));
     }
 
-    /// Runs seeds until one fails. All smaller seeds still finish, so the report does not depend on thread timing.
-    fn run_from(&self, first: u64, seeds: Seeds, started: Instant, tally: &Mutex<Tally>) {
-        let (next, workers) =
-            (AtomicU64::new(first), thread::available_parallelism().map_or(1, usize::from));
-        // Starting a thread takes a lock in the standard library, which a forked process must not inherit.
-        let all_started = Barrier::new(workers);
-        let work = || {
-            all_started.wait();
-            while tally.lock().is_ok_and(|tally| tally.goes_on()) {
-                let seed = next.fetch_add(1, Ordering::Relaxed);
-                match seeds {
-                    Seeds::Count(count) if seed > count => return,
-                    Seeds::Within(limit) if started.elapsed() > limit => return,
-                    _ => self.add(tally, seeds, self.examine(&self.trial_of(seed), Detail::None).1),
-                }
+    /// A line for each defect that the test tolerates, whether or not it was found.
+    fn known_defects(&self, tally: &Tally) -> Vec<String> {
+        let defects = tally.defects();
+        let found = defects.iter().map(|defect| {
+            let (id, seeds) = (&defect.first.problem.id, count_of(defect.seeds, "seed"));
+            format!("Known defect {id} ended {seeds}, first seed {}.", defect.first.trial.seed)
+        });
+        let is_found = |id: &&String| defects.iter().any(|one| one.first.problem.id.matches(id));
+        let missing = self.setup.known_defects.iter().filter(|id| !is_found(id));
+        let missing = missing.map(|id| {
+            format!("Known defect {id} did not occur. If it is fixed, remove it from the test.")
+        });
+        found.chain(missing).collect()
+    }
+}
+
+impl Check<'_> {
+    fn tally(&self) -> MutexGuard<'_, Tally> {
+        self.tally.lock().expect("no thread panics with it")
+    }
+
+    /// Returns the number of seeds that were added for rare situations.
+    fn run_all(&self) -> u64 {
+        self.check_determinism(1);
+        // The rest of the time is for added seeds.
+        self.run_in_order(match self.seeds {
+            Seeds::Within(limit) => Seeds::Within(limit - limit / (SEEDS_PER_ADDED as u32 + 1)),
+            count => count,
+        });
+        let added = self.steer();
+        self.run_in_order(self.seeds);
+        added
+    }
+
+    fn is_late(&self, seeds: Seeds) -> bool {
+        matches!(seeds, Seeds::Within(limit) if self.started.elapsed() > limit)
+    }
+
+    /// Whether more seeds are worth their time, after the findings so far.
+    fn is_promising(&self, tally: &Tally) -> bool {
+        let stops = |rule| self.test.setup.fails_fast || rule == Rule::Stall;
+        let early = tally.blamed_on_openraft;
+        !tally.failures().any(|finding| stops(finding.problem.id.rule))
+            && early < tally.ended() - early + DEFECTS_AHEAD_MAX
+    }
+
+    fn run_in_order(&self, seeds: Seeds) {
+        self.run_each(
+            (1..).take_while(move |seed| !matches!(seeds, Seeds::Count(count) if *seed > count)),
+            |seed, tally| {
+                let newest = tally.failures().map(|finding| finding.trial.seed).max();
+                !self.is_late(seeds) && newest.is_none_or(|newest| seed <= newest + PATIENCE)
+            },
+        );
+    }
+
+    /// Runs later seeds that aim at the situations that are still rare. It chooses them only between rounds, so that
+    /// the timing of threads has no effect. Returns their number.
+    fn steer(&self) -> u64 {
+        let in_order = self.tally().started.len() as u64;
+        let added = || self.tally().started.len() as u64 - in_order;
+        for _ in 0..ADDED_MAX {
+            let room = (in_order / SEEDS_PER_ADDED - added()) as usize;
+            let tally = self.tally();
+            let is_for =
+                |aim, seed: &u64| Situation::of_seed(*seed) == aim && !tally.started.contains(seed);
+            let rare = tally.coverage.rare(&self.test.setup).into_iter().take(room);
+            let seeds: Vec<u64> =
+                rare.filter_map(|aim| (1..).find(|seed| is_for(aim, seed))).collect();
+            drop(tally);
+            if seeds.is_empty() {
+                break;
             }
+            self.run_each(seeds.into_iter(), |_, _| !self.is_late(self.seeds));
+        }
+        added()
+    }
+
+    /// Runs those of the seeds that have not run yet, until `is_wanted` is false for one.
+    fn run_each(
+        &self,
+        seeds: impl Iterator<Item = u64> + Send,
+        is_wanted: impl Fn(u64, &Tally) -> bool + Sync,
+    ) {
+        let seeds = Mutex::new(seeds.peekable());
+        let next = || {
+            let (mut seeds, mut tally) = (seeds.lock().ok()?, self.tally());
+            while seeds.next_if(|seed| tally.started.contains(seed)).is_some() {}
+            let seed =
+                seeds.next_if(|seed| self.is_promising(&tally) && is_wanted(*seed, &tally))?;
+            tally.started.insert(seed);
+            Some(seed)
         };
-        thread::scope(|scope| (0..workers).for_each(|_| drop(scope.spawn(work))));
+        on_all_processors(|| std::iter::from_fn(next).for_each(|seed| self.run(seed)));
+    }
+
+    fn run(&self, seed: u64) {
+        self.add(seed, self.test.examine(&self.test.trial_of(seed), Detail::None));
     }
 
     /// Counts a seed that has ended.
-    fn add(&self, tally: &Mutex<Tally>, seeds: Seeds, finding: Option<Finding>) {
-        let mut tally = tally.lock().expect("no thread panics with it");
+    fn add(&self, seed: u64, Examined { finding, tested, .. }: Examined) {
+        let (test, mut tally) = (self.test, self.tally());
         match finding {
-            None => tally.passed += 1,
-            Some(finding) if !self.counts(&finding) => {
-                tally.defects += 1;
-                if tally.defects <= MENTIONS_MAX {
-                    self.mention(&finding);
+            None => {
+                tally.passed += 1;
+                tally.coverage.add(seed, tested);
+            }
+            Some(finding) if !test.counts(&finding) => {
+                tally.blamed_on_openraft += 1;
+                if tally.blamed_on_openraft <= MENTIONS_MAX {
+                    test.mention(&finding);
                 }
             }
             Some(finding) => {
-                tally.first = tally
-                    .first
-                    .take()
-                    .into_iter()
-                    .chain([finding])
-                    .min_by_key(|one| one.trial.seed);
+                let is_known =
+                    test.setup.known_defects.iter().any(|id| finding.problem.id.matches(id));
+                if tally.add_finding(&finding, is_known) && !is_known {
+                    test.name.say(test.failure(&finding).headline());
+                }
             }
         }
-        if tally.first.is_none() && tally.reported.elapsed() > PROGRESS_INTERVAL {
-            tally.reported = Instant::now();
-            let all = if let Seeds::Count(count) = seeds {
-                format!(" of {count}")
-            } else {
-                String::new()
-            };
-            self.name.say(format_args!("{}{all} seeds passed so far.", tally.passed));
+        let mut reported = self.reported.lock().expect("no thread panics with it");
+        if reported.elapsed() > PROGRESS_INTERVAL {
+            *reported = Instant::now();
+            let (ended, passed) = (count_of(tally.ended(), "seed"), tally.passed);
+            test.name.say(format_args!("{ended} so far, of which {passed} passed."));
         }
     }
 
-    /// Runs a seed twice, unless it fails. Returns its problem.
+    /// The first line of the summary of a check that has not failed.
+    fn outcome(&self, tally: &Tally, added: u64) -> String {
+        let (passed, ended) = (tally.passed, tally.ended());
+        let of = if passed < ended { format!("{passed} of ") } else { String::new() };
+        let (seeds, seconds) = (count_of(ended, "seed"), self.started.elapsed().as_secs());
+        let mut text = format!("{of}{seeds} passed in {seconds} s.");
+        if added > 0 {
+            text += &format!(" The check added {added} of them, to aim at rare situations.");
+        }
+        if let early @ 1.. = tally.blamed_on_openraft {
+            text += &format!(" {early} ended early because of OpenRaft or its configuration.");
+        }
+        text
+    }
+
+    /// Runs a seed twice, unless it fails.
     ///
     /// # Panics
     /// With the first difference, if there is one.
-    fn check_determinism(&self, seed: u64) -> Option<Finding> {
-        let trial = self.trial_of(seed);
-        let (one, finding) = self.examine(&trial, Detail::Events);
-        if finding.is_some() {
-            return finding;
+    fn check_determinism(&self, seed: u64) {
+        self.tally().started.insert(seed);
+        let run = || self.test.examine(&self.test.trial_of(seed), Detail::Events);
+        let first = run();
+        if first.finding.is_some() {
+            return self.add(seed, first);
         }
-        let (other, finding) = self.examine(&trial, Detail::Events);
+        let second = run();
+        let (one, other) = (&first.events, &second.events);
         let difference = (0..one.len().max(other.len())).find(|at| one.get(*at) != other.get(*at));
-        let (None, Some(at)) = (&finding, difference) else { return finding };
+        let (None, Some(at)) = (&second.finding, difference) else { return self.add(seed, second) };
         let [one, other] =
-            [&one, &other].map(|events| events.get(at).map_or("the run has ended", String::as_str));
+            [one, other].map(|events| events.get(at).map_or("the run has ended", String::as_str));
         panic!(
             "two runs with seed {seed} differ, so a failure could not be repeated. The first difference, in the simulator's \
              own events, whose terms and ids are not OpenRaft's:\n  {one}\n  {other}\n\

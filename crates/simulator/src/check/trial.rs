@@ -1,6 +1,5 @@
 //! One run under load, in a process of its own.
 
-use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,13 +9,14 @@ use shardscope_engine::cluster::SimulatedCluster as _;
 use shardscope_engine::script::Script;
 use shardscope_runtime::runtime::Time;
 
+use super::coverage::Tested;
 use crate::application::Application;
 use crate::cluster::Load;
-use crate::fault::{StoreCall, TimedFault};
 use crate::folder;
-use crate::observer::Comparisons;
-use crate::problem::{Kind, Problem};
+use crate::plan::Plan;
+use crate::problem::Problem;
 use crate::record::Record;
+use crate::rule::{Call, Rule};
 use crate::run::options::Options;
 use crate::run::{Run, Start};
 use crate::system::{AbortReason, Aborted, Isolated, RunThread, STEP_MAX, isolated};
@@ -26,24 +26,21 @@ const WAIT_MAX: Duration = Duration::from_secs(60);
 /// How many of the last lines of a dead process's output a report quotes.
 const QUOTED_LINES: usize = 4;
 
-/// The seed and the faults of a run.
+/// What determines a run.
 #[derive(Clone)]
 pub(crate) struct Trial {
     pub(crate) seed: u64,
-    pub(crate) faults: Faults,
-}
-
-#[derive(Clone)]
-pub(crate) enum Faults {
-    Plan(Vec<TimedFault>),
-    /// The text of a valid script.
-    Script(String),
+    pub(crate) plan: Plan,
+    /// The text of a valid script, which takes the place of the plan's faults.
+    pub(crate) script: Option<String>,
 }
 
 /// What a run records besides its problem.
 #[derive(Clone, Copy)]
-pub(crate) enum Detail {
+pub(super) enum Detail {
     None,
+    /// Nothing either, and the run is cut short at this time.
+    Until(Time),
     Events,
     /// A film, which shows every step shortly before this time. The problem then quotes entries and states.
     Film(Time),
@@ -51,28 +48,24 @@ pub(crate) enum Detail {
 
 /// The result of a run.
 #[derive(Default, Serialize, Deserialize)]
-pub(crate) struct Outcome {
-    pub(crate) problem: Option<Problem>,
+pub(super) struct Outcome {
+    pub(super) problem: Option<Problem>,
     /// Why a command of the script was refused.
-    pub(crate) refusal: Option<String>,
-    pub(crate) events: Vec<String>,
-    pub(crate) film: String,
-    pub(crate) store_calls: BTreeSet<StoreCall>,
-    pub(crate) comparisons: Comparisons,
+    pub(super) refusal: Option<String>,
+    pub(super) events: Vec<String>,
+    pub(super) film: String,
+    pub(super) tested: Tested,
     /// What the application has printed.
     #[serde(skip)]
-    pub(crate) output: String,
+    pub(super) output: String,
 }
 
 impl Trial {
-    pub(crate) fn plan(&self) -> &[TimedFault] {
-        match &self.faults {
-            Faults::Plan(plan) => plan,
-            Faults::Script(_) => &[],
-        }
+    pub(crate) fn new(seed: u64, plan: Plan) -> Self {
+        Self { seed, plan, script: None }
     }
 
-    pub(crate) fn run(&self, application: &Arc<dyn Application>, detail: Detail) -> Outcome {
+    pub(super) fn run(&self, application: &Arc<dyn Application>, detail: Detail) -> Outcome {
         let run = |report: &mut dyn FnMut(Outcome)| {
             let thread = Rc::new(RunThread::start(self.seed, true));
             thread.call(|| {
@@ -93,39 +86,47 @@ impl Trial {
         application: Arc<dyn Application>,
         detail: Detail,
     ) -> (Outcome, Run) {
-        let record = match (detail, &self.faults) {
+        let record = match (detail, &self.script) {
             (Detail::Film(failed), _) => Record::with_film(failed),
             // A script waits for events.
-            (_, Faults::Script(_)) => Record::with_reader(),
+            (_, Some(_)) => Record::with_reader(),
             (Detail::Events, _) => Record::with_events(),
-            (Detail::None, _) => Record::default(),
+            (Detail::None | Detail::Until(_), _) => Record::default(),
         };
-        let options = Options::new(self.seed, Some(self.plan().to_vec()));
+        let options = Options::new(self.seed, Some(self.plan.clone()));
         let start = Start { application, options, record, catches_panics: true };
         let (mut run, load) = Run::start(thread, start, |group| Load::start(group, false));
         let mut refusal = None;
-        match &self.faults {
-            Faults::Plan(plan) => load.plan_faults(plan.clone()),
-            Faults::Script(text) => {
+        match &self.script {
+            None => load.plan_faults(&self.plan),
+            Some(text) => {
                 let script = Script::parse(text).expect("it was read before");
                 refusal = script.run(&mut run, WAIT_MAX).err().map(|error| error.to_string());
                 load.end_faults_at(run.log().time());
             }
         }
         // The load reports a problem if the cluster does not recover in time.
-        run.advance(Time::MAX, || load.is_over());
+        run.advance(if let Detail::Until(limit) = detail { limit } else { Time::MAX }, || {
+            load.is_over()
+        });
         let problem = run.group.observer().check();
         let events = run.record.events.take().unwrap_or_default();
         let events =
             events.iter().map(|event| format!("{} {:?}", event.time, event.kind)).collect();
-        let (film, store_calls) = (run.take_film(), run.group.store_calls());
-        let (comparisons, output) = (run.group.observer().comparisons(), String::new());
-        (Outcome { problem, refusal, events, film, store_calls, comparisons, output }, run)
+        let (group, film) = (&run.group, run.take_film());
+        let tested = Tested {
+            situations: group.situations(),
+            entries: group.observer().applied_count(),
+            has_files: group.has_files(),
+            has_changed_state: group.observer().states.has_changed(),
+            answers: group.observer().comparisons(),
+        };
+        (Outcome { problem, refusal, events, film, tested, output: String::new() }, run)
     }
 }
 
 fn problem_of(Aborted { time, node, call, reason }: Aborted, output: &str) -> Problem {
-    let who = match (node, call) {
+    let who = match (node, call.as_deref().map(Call)) {
         (0, _) => "the test, a client or the simulator".to_owned(),
         (_, Some(call)) => format!("n{node}, in {call},"),
         (_, None) => format!("n{node}"),
@@ -147,5 +148,10 @@ fn problem_of(Aborted { time, node, call, reason }: Aborted, output: &str) -> Pr
             format!("{who} ended the process of the run ({status}){quote}")
         }
     };
-    Problem { time, kind: Kind::Aborted(reason), text }
+    let rule = match reason {
+        AbortReason::Stalled => Rule::Stall,
+        AbortReason::Deadlock => Rule::Deadlock,
+        AbortReason::Exited(_) => Rule::Exit,
+    };
+    Problem { time, id: rule.at(call.unwrap_or_default()), text }
 }

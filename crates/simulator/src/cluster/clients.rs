@@ -44,12 +44,12 @@ impl Group {
         loop {
             let is_last = !goes_on();
             // Sometimes several at once, so that state machines get batches.
-            let count = if times.chance(1, 4) { 3 } else { 1 };
+            let count = if times.chance(1, 4) { self.0.world.burst() } else { 1 };
             let writes = (0..count).map(|_| write(self.instance().random_request(&mut requests)));
             if join_all(writes).await.contains(&true) && is_last {
                 return;
             }
-            self.sleep(Duration::from_millis(5 + times.below(55))).await;
+            self.sleep(Duration::from_millis(5 + times.below(self.0.world.pause_ms()))).await;
         }
     }
 

@@ -8,7 +8,7 @@ use shardscope_runtime::runtime::{Owner, nanos};
 use shardscope_runtime::traffic::{LinkFaults, Traffic};
 
 use super::Group;
-use crate::fault::{Fault, StoreCall, crash_at};
+use crate::fault::{Fault, StoreCall};
 use crate::message::MemberChange;
 use crate::stores::FLUSH;
 
@@ -112,6 +112,9 @@ impl Group {
                     self.carry_out(Fault::Isolate(leader));
                 }
             }
+            Fault::FailFile(node) if call_faults.errors_in.is_some() => {
+                self.node(node).stores.await_error()
+            }
             Fault::FailFile(node) => {
                 let mut rng = runtime.rng("file failure", &[runtime.now().as_nanos()]);
                 // Most stores read only when they open, so a read fails in the next start.
@@ -122,7 +125,11 @@ impl Group {
             }
             Fault::CrashAtTruncation => {
                 let mut rng = runtime.rng("truncation", &[runtime.now().as_nanos()]);
-                self.carry_out(crash_at(&mut rng, StoreCall::Truncate));
+                let steps = [4, 4, 12, 64][rng.index(4)];
+                self.carry_out(match rng.below(6) {
+                    0..3 => Fault::CrashAfter(StoreCall::Truncate),
+                    _ => Fault::CrashIn(StoreCall::Truncate, rng.below(steps) as u16),
+                });
             }
             Fault::CrashIn(..) | Fault::CrashAfter(_) => {
                 call_faults.crashes.borrow_mut().push(fault);
@@ -166,7 +173,7 @@ impl Group {
         let group = self.clone();
         self.runtime().spawn(Owner::WORLD, async move {
             let change = async |change| group.change_members(change, CHANGE_MAX).await;
-            let is_new = node > group.setup().member_count;
+            let is_new = node > group.setup().member_count();
             while is_new && !change(MemberChange::AddLearner(node)).await {}
             let step =
                 if is_voter { MemberChange::Promote(node) } else { MemberChange::Demote(node) };

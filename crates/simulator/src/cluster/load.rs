@@ -9,10 +9,10 @@ use shardscope_runtime::runtime::{Owner, Time};
 use shardscope_runtime::traffic::Endpoint;
 
 use super::Group;
-use crate::fault::{TimedFault, faults_end};
-use crate::problem::Kind;
+use crate::fault::TimedFault;
+use crate::plan::Plan;
+use crate::rule::Rule;
 
-const CLIENTS: u64 = 3;
 /// The virtual time that a cluster has to recover from all faults, unless its election timeouts are long.
 const RECOVERY_MAX: Duration = Duration::from_secs(30);
 /// The interval at which a run polls for a leader, or for the recovery of all nodes.
@@ -40,16 +40,21 @@ impl Load {
             is_over: Rc::default(),
             faults_end,
         };
-        for client in 1..=CLIENTS {
+        for client in 1..=load.client_count() {
             group.runtime().spawn(Owner::WORLD, load.clone().run_client(client, goes_on));
         }
         load
     }
 
-    /// Schedules these faults, their end, and the check that the cluster recovers.
-    pub(crate) fn plan_faults(&self, faults: Vec<TimedFault>) {
-        let end = Time::ZERO + faults_end(&faults);
-        for TimedFault { at_ms, fault } in faults {
+    /// A world without clients has one that writes only after the faults, to show that the cluster recovers.
+    fn client_count(&self) -> u64 {
+        self.group.0.world.clients().max(1)
+    }
+
+    /// Schedules the faults of a plan, their end, and the check that the cluster recovers.
+    pub(crate) fn plan_faults(&self, plan: &Plan) {
+        let end = Time::ZERO + plan.end();
+        for &TimedFault { at_ms, fault } in &plan.faults {
             let time = Time::from_nanos(at_ms.saturating_mul(1_000_000));
             self.at(time, move |load| load.group.apply(fault));
         }
@@ -63,11 +68,14 @@ impl Load {
     }
 
     fn end_faults(&self) {
+        let build_delay = self.group.0.call_faults.build_delay.take();
         self.group.recover_all();
         // A disk that was slow first has to drain its backlog of flushes.
         let backlog = self.group.nodes().map(|(_, node)| node.stores.disk.backlog()).max();
         let elections = Duration::from_millis(self.group.0.elections.election_timeout_ms.1) * 10;
-        let recovery_max = RECOVERY_MAX.max(elections) + backlog.unwrap_or_default();
+        let recovery_max = RECOVERY_MAX.max(elections)
+            + backlog.unwrap_or_default()
+            + build_delay.unwrap_or_default();
         self.at(self.faults_end.get() + recovery_max, move |load| {
             load.check_recovery(recovery_max);
         });
@@ -82,13 +90,17 @@ impl Load {
         let group = &self.group;
         let own_client = group.instance().client(group.links(Endpoint::Client(ClientId(client))));
         let has_faults = || group.runtime().now() < self.faults_end.get();
+        while group.0.world.clients() == 0 && has_faults() {
+            group.sleep(POLL_INTERVAL).await;
+        }
         group.run_client(&[client], own_client.as_ref(), has_faults).await;
         self.stopped.update(|stopped| stopped + 1);
         // Checking all nodes after every step would dominate the run time.
         while !self.is_over() {
             group.sleep(POLL_INTERVAL).await;
-            self.is_over
-                .update(|is_over| is_over || self.stopped.get() == CLIENTS && self.is_settled());
+            self.is_over.update(|is_over| {
+                is_over || self.stopped.get() == self.client_count() && self.is_settled()
+            });
         }
         if goes_on {
             group.run_client(&[client, 1], own_client.as_ref(), || true).await;
@@ -122,12 +134,12 @@ impl Load {
         if self.is_over() {
             return;
         }
-        let group = &self.group;
-        let problem = match CLIENTS - self.stopped.get() {
+        let (group, clients) = (&self.group, self.client_count());
+        let problem = match clients - self.stopped.get() {
             0 if group.0.changes.get() > 0 => "a membership change is not complete".to_owned(),
             0 if self.is_building_snapshot() => "a snapshot is still being built".to_owned(),
             0 => "the nodes have not applied the same entries".to_owned(),
-            waiting => format!("there is still no answer for {waiting} of {CLIENTS} clients"),
+            waiting => format!("there is still no answer for {waiting} of {clients} clients"),
         };
         let joined = group.nodes().filter(|(_, state)| state.has_started());
         let nodes: Vec<_> = joined.map(|(node, _)| self.describe(node)).collect();
@@ -138,8 +150,8 @@ impl Load {
         );
         // If a call hangs, OpenRaft is waiting for the application, so the application is at fault.
         let call = group.nodes().find_map(|(_, state)| state.stores.hanging_call());
-        let kind = call.map_or(Kind::NoRecovery, |call| Kind::Application(format!("{call} ends")));
-        group.observer().report(kind, text);
+        let id = call.map_or(Rule::NoRecovery.into(), |call| Rule::Hang.at(call.0));
+        group.observer().report(id, text);
     }
 
     /// A short description of a node's progress.

@@ -9,7 +9,6 @@ mod requests;
 mod view;
 
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,13 +20,14 @@ use shardscope_runtime::runtime::{Owner, Runtime, WakeOrder};
 use shardscope_runtime::wire::{LinkOptions, Locations, SimulatedWire};
 
 use crate::application::{Application, ElectionChanges, Instance, Setup};
-use crate::fault::StoreCall;
 use crate::message::{Message, Replica};
 use crate::observer::{Observer, Terms};
 use crate::raft::Status;
 use crate::record::Record;
+use crate::situation::Situation;
 use crate::stores::{CallFaults, NodeStores};
 use crate::system::{Host, Processes, catch_panic, with_real_names};
+use crate::world::World;
 
 pub(crate) use load::{Load, POLL_INTERVAL};
 
@@ -37,6 +37,7 @@ pub(crate) struct Group(Rc<Inner>);
 
 struct Inner {
     setup: Setup,
+    world: World,
     elections: ElectionSettings,
     /// `None` once the run has ended.
     instance: RefCell<Option<Rc<dyn Instance>>>,
@@ -77,6 +78,7 @@ impl Group {
     pub(crate) fn start(
         application: Arc<dyn Application>,
         seed: u64,
+        world: World,
         changes: ElectionChanges,
         record: Rc<Record>,
     ) -> Self {
@@ -84,7 +86,7 @@ impl Group {
         let elections = application.elections(changes).unwrap_or_else(|error| panic!("{error}"));
         let runtime = Runtime::new(seed, WakeOrder::Fifo);
         let terms = Rc::new(Terms::new(setup.node_count()));
-        let instance = application.instantiate(changes, Rc::clone(&terms));
+        let instance = application.instantiate(changes, &world, Rc::clone(&terms));
         let observer = Rc::new(Observer::new(runtime.clone(), terms, instance.model(), record));
         let dispatcher = Rc::new(Dispatcher::default());
         let links = LinkOptions {
@@ -100,9 +102,9 @@ impl Group {
             links,
             Rc::clone(&dispatcher),
         );
-        let call_faults = Rc::<CallFaults>::default();
-        let node = |node| {
-            let host = Host::new(setup.power_loss);
+        let call_faults = Rc::new(CallFaults::new(&world));
+        let node = |node: u16| {
+            let host = Host::new(setup.power_loss, runtime.rng("power loss", &[node.into()]));
             let make_disk = || host.files.make_disk(|| instance.make_disk(node));
             runtime.enter(Owner::WORLD, || with_real_names(setup.uses_tokio, make_disk));
             let stores =
@@ -121,6 +123,7 @@ impl Group {
         let group = Self(Rc::new(Inner {
             nodes: (1..=setup.node_count()).map(node).collect(),
             setup,
+            world,
             elections,
             instance: RefCell::new(Some(instance)),
             observer,
@@ -130,7 +133,7 @@ impl Group {
             call_faults,
             changes: Cell::default(),
         }));
-        (1..=group.setup().member_count).for_each(|node| group.start_node(node));
+        (1..=group.setup().member_count()).for_each(|node| group.start_node(node));
         group
     }
 
@@ -150,9 +153,17 @@ impl Group {
         &self.0.processes
     }
 
-    /// The calls that have changed a store.
-    pub(crate) fn store_calls(&self) -> BTreeSet<StoreCall> {
-        self.0.call_faults.made.borrow().clone()
+    /// The situations that the run has reached, each as often as it did.
+    pub(crate) fn situations(&self) -> Vec<Situation> {
+        let mut reached = self.0.call_faults.reached.borrow().clone();
+        // The others are counted when their nodes stop.
+        let running = self.nodes().filter(|(_, node)| node.stores.host.files.errors().no_room > 0);
+        reached.extend(running.map(|_| Situation::FullDisk));
+        reached
+    }
+
+    pub(crate) fn has_files(&self) -> bool {
+        self.nodes().any(|(_, node)| node.stores.host.files.exist())
     }
 
     pub(crate) fn instance(&self) -> Rc<dyn Instance> {

@@ -14,7 +14,8 @@ use shardscope_runtime::traffic::Endpoint;
 use super::Group;
 use crate::application::NodeStart;
 use crate::message::{Message, Replica};
-use crate::problem::Kind;
+use crate::rule::Rule;
+use crate::situation::Situation;
 
 /// How long a node is down if it restarts by itself.
 const DOWN: Duration = Duration::from_millis(100);
@@ -27,7 +28,7 @@ impl Group {
         }
         let origin = match state.has_started() {
             true => Origin::Restart,
-            false if node <= self.setup().member_count => Origin::Bootstrap,
+            false if node <= self.setup().member_count() => Origin::Bootstrap,
             false => Origin::Message,
         };
         state.starts.update(|starts| starts + 1);
@@ -44,7 +45,7 @@ impl Group {
             let host = &group.node(node).stores.host;
             // OpenRaft reads and writes the file of a snapshot itself.
             if !host.is_stopping() && !host.files.has_failed() {
-                group.observer().report(Kind::RaftError, format!("OpenRaft {problem}"));
+                group.observer().report(Rule::RaftError, format!("OpenRaft {problem}"));
             }
             host.files.crash();
         });
@@ -55,7 +56,7 @@ impl Group {
         let (state, from) = (self.node(node), Endpoint::Node(NodeId(node)));
         let start = NodeStart {
             stores: Rc::clone(&state.stores),
-            is_restart: origin == Origin::Restart,
+            restart: (origin == Origin::Restart).then(|| state.stores.begin_restart()),
             port: self.port(from),
             links: self.links(from),
         };
@@ -67,7 +68,7 @@ impl Group {
         self.serve(node, Rc::clone(&raft));
         if node == 1 {
             // This has no effect unless the node crashed before it was initialized.
-            raft.initialize(self.setup().member_count).await;
+            raft.initialize(self.setup().member_count()).await;
         }
         let mut last = None;
         let mut record_role = || {
@@ -112,7 +113,10 @@ impl Group {
             return;
         }
         let (stores, files) = (&state.stores, &state.stores.host.files);
-        self.report_panic(node);
+        stores.report_panic();
+        if self.nodes().all(|(_, other)| !other.is_up.get()) {
+            self.0.call_faults.reach(Situation::Blackout);
+        }
         state.is_paused.set(false);
         stores.crash();
         files.crash();
@@ -130,20 +134,6 @@ impl Group {
         stores.crashed.is_crashing.set(false);
         files.restore();
         self.observer().trace.record(EventKind::NodeCrashed { node: NodeId(node), unflushed: 0 });
-    }
-
-    /// A store may panic if a file operation fails. Any other panic is a problem.
-    fn report_panic(&self, node: u16) {
-        let host = &self.node(node).stores.host;
-        if let Some(panic) = host.take_panic().filter(|_| !host.files.has_failed()) {
-            let kind = Kind::from(&panic);
-            let who = match kind {
-                Kind::RaftPanic(_) => format!("OpenRaft panicked on n{node}"),
-                _ if host.files.is_opening() => format!("n{node} cannot open its stores"),
-                _ => format!("n{node} panicked"),
-            };
-            self.observer().report(kind, format!("{who}: {panic}{}", host.files.remarks()));
-        }
     }
 
     /// Runs everything that is ready at this instant. A node that crashes or panics meanwhile stops, and restarts after

@@ -9,7 +9,7 @@ use shardscope_runtime::traffic::{Endpoint, MessageKind};
 use super::Group;
 use crate::links::{Links, Purpose, Request, RequestError};
 use crate::message::{Content, Port, Replica};
-use crate::problem::Kind;
+use crate::rule::Rule;
 
 /// How long it takes until a connection is refused.
 const REFUSAL: Duration = Duration::from_millis(1);
@@ -39,7 +39,7 @@ impl Group {
                 "{from} sent a request for {} to {address:?}, which {owner}",
                 NodeId(target)
             );
-            self.observer().report(Kind::Application("requests go to their node".into()), text);
+            self.observer().report(Rule::WrongAddress, text);
         }
         let Some(to) = to.filter(|to| self.node(*to).replica().is_some()) else {
             self.sleep(REFUSAL).await;

@@ -97,8 +97,13 @@ impl Group {
 
     fn replica_view(&self, node: u16, state: &Node) -> GroupReplica {
         let stores = &state.stores;
-        let status =
-            self.status(node).and_then(|status| Some((RoleView::from(status.role?), status)));
+        // Right after a restart, OpenRaft reports a learner in term 0 until it has read its stores.
+        let is_read =
+            |status: &Status| status.last_index.is_some() || stores.log.borrow().last() == 0;
+        let status = self
+            .status(node)
+            .filter(is_read)
+            .and_then(|status| Some((RoleView::from(status.role?), status)));
         if let Some((_, status)) = &status {
             state.applied.set(status.applied.map_or(0, |applied| applied.index));
         }

@@ -15,9 +15,10 @@ use shardscope_runtime::probe::{Probe, Timed};
 use shardscope_runtime::runtime::Runtime;
 use shardscope_runtime::trace::Trace;
 
-use crate::problem::{Kind, Problem};
+use crate::problem::Problem;
 use crate::raft::{Entry, LogId, Request, entry_text};
 use crate::record::Record;
+use crate::rule::{DefectId, Rule};
 
 pub(crate) use model::{Comparisons, Model, Replay};
 pub(crate) use states::{Difference, State, States};
@@ -79,10 +80,10 @@ impl Observer {
     }
 
     /// Reports a problem. Only the first one is kept, because others may follow from it.
-    pub(crate) fn report(&self, kind: Kind, text: impl Into<String>) {
+    pub(crate) fn report(&self, id: impl Into<DefectId>, text: impl Into<String>) {
         // The checkers run in batches, so they may not have seen an earlier one yet.
         self.check();
-        self.record.report(Problem { time: self.runtime.now(), kind, text: text.into() });
+        self.record.report(Problem { time: self.runtime.now(), id: id.into(), text: text.into() });
     }
 
     /// Runs the checkers on what is new. Returns the first problem.
@@ -93,8 +94,8 @@ impl Observer {
         checkers.run(&self.trace, &self.probe, facts, keep);
         if let Some(found) = checkers.violations().first() {
             let text = self.terms.in_words(&format!("\"{}\" is false: {}", found.name, found.text));
-            let kind = Kind::Violation(found.name.to_owned());
-            self.record.report(Problem { time: found.event.time, kind, text });
+            let id = Rule::Guarantee.at(found.id);
+            self.record.report(Problem { time: found.event.time, id, text });
         }
         self.record.problem.borrow().clone()
     }
@@ -153,6 +154,11 @@ impl Observer {
         self.applied.borrow().get(&index).copied()
     }
 
+    /// The number of entries that some node has begun to apply.
+    pub(crate) fn applied_count(&self) -> u64 {
+        self.applied.borrow().len() as u64
+    }
+
     /// The last entry for which a client has received a response.
     pub(crate) fn last_answered(&self) -> u64 {
         self.answered.get()
@@ -172,7 +178,7 @@ impl Observer {
         match model.check_request(last_answered, request, answer) {
             Ok(Some(index)) => self.answered.set(self.answered.get().max(index)),
             Ok(None) => {}
-            Err(wrong) => self.report(Kind::Application("answers follow the model".into()), wrong),
+            Err(wrong) => self.report(Rule::WrongResponse, wrong),
         }
     }
 
@@ -186,18 +192,18 @@ impl Observer {
                 "a client got the answer to entry {id}, but the nodes applied {} there",
                 entry_text(applied)
             );
-            self.report(Kind::Violation("answered entries are applied".into()), text);
+            self.report(Rule::Guarantee.at("answered"), text);
         }
         if index <= last_answered {
             let text = format!(
                 "a client's request became entry {index}, but entry {last_answered} had been answered before it was sent"
             );
-            self.report(Kind::Violation("requests keep their order".into()), text);
+            self.report(Rule::Guarantee.at("order"), text);
         }
         if let Some(model) = &mut *self.model.borrow_mut()
             && let Err(wrong) = model.check(index, answer)
         {
-            self.report(Kind::Application("answers follow the model".into()), wrong);
+            self.report(Rule::WrongResponse, wrong);
         }
     }
 }

@@ -120,6 +120,13 @@ impl Hasher for Values {
 pub(crate) struct States(RefCell<BTreeMap<u64, (NodeId, State)>>);
 
 impl States {
+    /// Whether the state after some entry differs from that after another one.
+    pub(crate) fn has_changed(&self) -> bool {
+        let states = self.0.borrow();
+        let mut digests = states.values().map(|(_, state)| state.digest);
+        digests.next().is_some_and(|first| digests.any(|other| other != first))
+    }
+
     /// Compares the state of `node` after the entry at `index` with the first one there.
     pub(crate) fn compare(&self, index: u64, node: NodeId, state: &State) -> Option<Difference> {
         let mut states = self.0.borrow_mut();

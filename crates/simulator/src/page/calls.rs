@@ -29,8 +29,8 @@ type ScriptFile = shardscope_engine::script::ScriptFile<Options>;
 
 /// How far the initial timeline extends past the failure, so that it includes the failure.
 const AFTER_FAILURE: Duration = Duration::from_millis(1);
-/// Where the page opens if the run does not fail: after all faults, when the clients write again.
-const CALM: Duration = Duration::from_millis(8_500);
+/// How long after the end of all faults the page opens if the run does not fail. The clients write again by then.
+const CALM: Duration = Duration::from_millis(500);
 
 /// How to start a run, as the page asks for it.
 #[derive(Deserialize)]
@@ -211,7 +211,7 @@ impl Player {
         let session = Session::new(&first).expect("the test has run it");
         let (end, before) = match failed {
             Some(time) => (time + AFTER_FAILURE, BEFORE_FAILURE + AFTER_FAILURE),
-            None => (Time::ZERO + CALM, Duration::ZERO),
+            None => (Time::ZERO + first.plan().end() + CALM, Duration::ZERO),
         };
         let opens_at = end.as_nanos().saturating_sub(nanos(before));
         let opening = [end.as_nanos(), opens_at].map(SeekTarget::Time);

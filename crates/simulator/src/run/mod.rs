@@ -18,8 +18,8 @@ use shardscope_runtime::traffic::{Endpoint, MessageKind};
 
 use crate::application::Application;
 use crate::cluster::Group;
-use crate::problem::Kind;
 use crate::record::Record;
+use crate::rule::DefectId;
 use crate::run::options::{Options, set_application};
 use crate::system::{RunThread, catch_panic};
 
@@ -54,8 +54,13 @@ impl Run {
         thread.call(|| {
             set_application(Arc::clone(&application));
             let record = Rc::new(record);
-            let group =
-                Group::start(application, options.seed, options.changes(), Rc::clone(&record));
+            let group = Group::start(
+                application,
+                options.seed,
+                options.plan().world,
+                options.changes(),
+                Rc::clone(&record),
+            );
             let runtime = group.runtime().clone();
             let log = RunLog::start(runtime.clone(), group.observer().trace.clone());
             let begun =
@@ -75,7 +80,7 @@ impl Run {
             if let Err(panic) = &result {
                 // It can be a client, the test or the simulator. The panic's location tells which.
                 let text = format!("code outside the nodes panicked: {panic}");
-                self.group.observer().report(Kind::from(panic), text);
+                self.group.observer().report(DefectId::of_panic(panic, None), text);
                 // After such a panic the nodes stop; time still advances.
                 drop(catch_panic(|| self.group.shut_down()));
             }

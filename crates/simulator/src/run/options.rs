@@ -13,10 +13,12 @@ use shardscope_runtime::runtime::Time;
 
 use crate::application::{Application, ElectionChanges};
 use crate::cluster::Load;
-use crate::fault::{Fault, TimedFault, repeat_call};
+use crate::fault::{Fault, TimedFault};
+use crate::plan::Plan;
 use crate::record::Record;
 use crate::run::{Run, Start};
 use crate::system::RunThread;
+use crate::world::World;
 
 /// The options of a run of the application that this thread shows.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,7 +28,10 @@ pub(crate) struct Options {
     pub(crate) seed: u64,
     /// The faults; `None` for the random ones of the seed.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) faults: Option<Vec<TimedFault>>,
+    faults: Option<Vec<TimedFault>>,
+    /// `None` for the world of the seed or, with `faults`, for the default one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    world: Option<World>,
     /// Overrides the heartbeat interval in the application's configuration.
     #[serde(skip_serializing_if = "Option::is_none")]
     heartbeat_ms: Option<u64>,
@@ -39,9 +44,14 @@ pub(crate) struct Options {
 }
 
 impl Options {
-    /// A run with the application's own configuration.
-    pub(crate) fn new(seed: u64, faults: Option<Vec<TimedFault>>) -> Self {
-        Self { seed, faults, ..Self::default() }
+    /// A run with the application's own timeouts. Without a plan, it has that of its seed.
+    pub(crate) fn new(seed: u64, plan: Option<Plan>) -> Self {
+        let options = Self { seed, ..Self::default() };
+        plan.into_iter().fold(options, Self::with_plan)
+    }
+
+    fn with_plan(self, Plan { world, faults }: Plan) -> Self {
+        Self { faults: Some(faults), world: (!world.is_default()).then_some(world), ..self }
     }
 
     pub(super) fn changes(&self) -> ElectionChanges {
@@ -49,8 +59,12 @@ impl Options {
         ElectionChanges { heartbeat_ms, election_timeout_ms, pre_vote }
     }
 
-    fn plan(&self) -> Vec<TimedFault> {
-        self.faults.clone().unwrap_or_else(|| application().setup().plan(self.seed))
+    pub(crate) fn plan(&self) -> Plan {
+        let plan = match self.faults.clone() {
+            Some(faults) => Plan { faults, ..Plan::default() },
+            None => Plan::of_seed(self.seed, &application().setup().bounds),
+        };
+        Plan { world: self.world.clone().unwrap_or(plan.world), ..plan }
     }
 
     fn validate_elections(&self) -> Result<(), Error> {
@@ -118,11 +132,11 @@ impl RunOptions for Options {
     fn start(&self) -> Result<Run, Error> {
         self.validate()?;
         let record = FILMS.get().map_or_else(Record::with_reader, Record::with_film);
-        let (application, options, faults) = (application(), self.clone(), self.plan());
+        let (application, options, plan) = (application(), self.clone(), self.plan());
         let start = Start { application, options, record, catches_panics: true };
         // A person controls this run, so it may be idle for any time.
         let thread = Rc::new(RunThread::start(self.seed, false));
-        Ok(Run::start(&thread, start, |group| Load::start(group, true).plan_faults(faults)).0)
+        Ok(Run::start(&thread, start, |group| Load::start(group, true).plan_faults(&plan)).0)
     }
 
     fn validate(&self) -> Result<(), Error> {
@@ -146,9 +160,9 @@ impl RunOptions for Options {
         self.seed
     }
 
-    /// The same faults happen, at the same times.
+    /// The same faults happen, at the same times and in the same world.
     fn with_seed(&self, seed: u64) -> Self {
-        Self { seed, faults: Some(self.plan()), ..*self }
+        Self { seed, ..self.clone() }.with_plan(self.plan())
     }
 
     fn nodes(&self) -> u16 {
@@ -161,24 +175,25 @@ impl RunOptions for Options {
 
     fn planned_faults(&self) -> Vec<(u64, String)> {
         let describe = |timed: &TimedFault| (timed.at_ms * 1_000_000, timed.fault.to_string());
-        self.plan().iter().map(describe).collect()
+        self.plan().faults.iter().map(describe).collect()
     }
 
     fn remove_planned_fault(&mut self, position: usize) {
-        let mut faults = self.plan();
-        faults.remove(position);
-        self.faults = Some(faults);
+        let mut plan = self.plan();
+        plan.faults.remove(position);
+        *self = self.clone().with_plan(plan);
     }
 
     fn test_of_planned_faults(&self) -> Option<String> {
-        let faults = Some(self.plan()).filter(|faults| !faults.is_empty())?;
+        let plan = Some(self.plan()).filter(|plan| !plan.faults.is_empty())?;
         let has_call =
             |timed: &TimedFault| matches!(timed.fault, Fault::CrashIn(..) | Fault::CrashAfter(_));
-        let names = if faults.iter().any(has_call) { "{Fault, StoreCall}" } else { "Fault" };
+        let names = if plan.faults.iter().any(has_call) { "{Fault, StoreCall}" } else { "Fault" };
         Some(format!(
-            "#[test]\nfn survives_seed_{}() {{\n    use openraft_simulator::{names};\n    kv().{};\n}}\n",
+            "#[test]\nfn survives_seed_{}() {{\n    use openraft_simulator::{names};\n    kv().{}{};\n}}\n",
             self.seed,
-            repeat_call(self.seed, &faults)
+            application().setup().power_loss_calls(),
+            plan.repeat_call(self.seed)
         ))
     }
 }

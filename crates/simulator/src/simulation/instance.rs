@@ -6,20 +6,25 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use futures::future::{FutureExt, LocalBoxFuture};
-use openraft::Config;
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
+use openraft::{Config, SnapshotPolicy};
 use shardscope_engine::cluster::ElectionSettings;
 use shardscope_runtime::runtime::Rng;
 
-use super::{MakeClient, Simulation};
+use super::{MakeClient, Simulation, config};
 use crate::adapter::version::{self, SimulatedTypes};
 use crate::adapter::{self, Names, Stores};
-use crate::application::{Application, ElectionChanges, Instance, NodeStart, OwnClient, Setup};
+use crate::application::{
+    Application, ElectionChanges, Instance, NodeStart, OwnClient, Setup, TestOption,
+};
 use crate::links::Links;
 use crate::message::Replica;
 use crate::observer::{Model, Terms};
+use crate::plan::Bounds;
 use crate::raft::{Answer, Request};
+use crate::rule::Call;
 use crate::stores::NodeStores;
+use crate::world::{Setting, World};
 
 /// The application in one run.
 pub(super) struct TypedInstance<C: SimulatedTypes, D, L: 'static, S: RaftStateMachine<C>> {
@@ -27,6 +32,8 @@ pub(super) struct TypedInstance<C: SimulatedTypes, D, L: 'static, S: RaftStateMa
     config: Arc<Config>,
     pub(super) names: Rc<Names<C>>,
     disks: Vec<OnceCell<D>>,
+    /// The maximum size of requests, if the world has one.
+    request_bytes: Option<u64>,
 }
 
 impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>> Application
@@ -36,12 +43,36 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         let nodes = self.nodes();
         let addresses =
             self.network.iter().flat_map(|own| nodes.iter().map(|(_, node)| (own.address)(node)));
+        let count = |count: usize| u16::try_from(count).expect("a cluster has few nodes");
+        let options = [
+            (TestOption::SameState, self.checks.compares_states()),
+            (TestOption::Invariant, self.checks.has_invariants()),
+            (TestOption::Model, self.model.is_some()),
+            (TestOption::Joining, !self.joining.is_empty()),
+            (TestOption::Network, self.network.is_some()),
+            (TestOption::Client, self.client.is_some()),
+            (TestOption::SizedRequests, self.sized_request.is_some()),
+        ];
         Setup {
             names: nodes.iter().map(|(id, _)| id.to_string()).collect(),
             addresses: addresses.collect(),
-            member_count: u16::try_from(self.members.len()).expect("a cluster has few nodes"),
+            bounds: Bounds {
+                member_count: count(self.members.len()),
+                node_count: count(nodes.len()),
+                election_timeout_ms: self.config.election_timeout_max,
+                request_bytes_max: self.sized_request.as_ref().map(|(bytes_max, _)| *bytes_max),
+                world: self.world.clone(),
+                left_out: self.left_out.clone(),
+            },
             power_loss: self.power_loss,
-            left_out: self.left_out.clone(),
+            options: options
+                .into_iter()
+                .filter(|(_, is_on)| *is_on)
+                .map(|(name, _)| name)
+                .collect(),
+            takes_snapshots: self.config.snapshot_policy != SnapshotPolicy::Never,
+            fails_fast: self.fails_fast,
+            known_defects: self.known_defects.clone(),
             uses_tokio: version::uses_tokio::<C>(),
             fails_on_openraft_defects: self.fails_on_openraft_defects,
             shortening: self.shortening,
@@ -51,19 +82,23 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     }
 
     fn elections(&self, changes: ElectionChanges) -> Result<ElectionSettings, String> {
-        configure(&self.config, changes).map(|(_, settings)| settings)
+        config::with_elections(&self.config, changes).map(|(_, settings)| settings)
     }
 
     fn instantiate(
         self: Arc<Self>,
         changes: ElectionChanges,
+        world: &World,
         terms: Rc<Terms>,
     ) -> Rc<dyn Instance> {
-        let (config, _) = configure(&self.config, changes).expect("the options were validated");
+        let config = config::in_world(&self.config, world, self.snapshots);
+        let (config, _) =
+            config::with_elections(&config, changes).expect("the options were validated");
         let nodes = self.nodes();
         let disks = nodes.iter().map(|_| OnceCell::new()).collect();
         let (config, names) = (Arc::new(config), Rc::new(Names::new(nodes, terms)));
-        Rc::new(TypedInstance { simulation: self, config, names, disks })
+        let request_bytes = world.number(Setting::RequestBytes);
+        Rc::new(TypedInstance { simulation: self, config, names, disks, request_bytes })
     }
 
     fn with_reference_stores(&self) -> Option<Arc<dyn Application>> {
@@ -74,21 +109,6 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     }
 }
 
-/// The application's configuration with these changes, and its settings for elections.
-fn configure(own: &Config, changes: ElectionChanges) -> Result<(Config, ElectionSettings), String> {
-    let mut config = own.clone();
-    let settings = ElectionSettings {
-        heartbeat_ms: changes.heartbeat_ms.unwrap_or(own.heartbeat_interval),
-        election_timeout_ms: changes
-            .election_timeout_ms
-            .unwrap_or((own.election_timeout_min, own.election_timeout_max)),
-        pre_vote: version::set_pre_vote(&mut config, changes.pre_vote)?,
-    };
-    config.heartbeat_interval = settings.heartbeat_ms;
-    (config.election_timeout_min, config.election_timeout_max) = settings.election_timeout_ms;
-    Ok((config.validate().map_err(|error| error.to_string())?, settings))
-}
-
 impl<C: SimulatedTypes, D, L, S: RaftStateMachine<C>> TypedInstance<C, D, L, S> {
     pub(super) fn disk(&self, node: u16) -> &D {
         self.disks[usize::from(node) - 1].get().expect("all disks are made before the run starts")
@@ -96,12 +116,9 @@ impl<C: SimulatedTypes, D, L, S: RaftStateMachine<C>> TypedInstance<C, D, L, S> 
 
     async fn open(&self, stores: &NodeStores) -> (L, S) {
         let (id, disk) = (self.names.node(stores.node.0).0, self.disk(stores.node.0));
-        let open = || {
-            stores.run("the function that opens its stores", async {
-                (self.simulation.open)(id.clone(), disk).await
-            })
-        };
-        stores.host.files.set_opening(true);
+        let open =
+            || stores.run(Call::OPEN, async { (self.simulation.open)(id.clone(), disk).await });
+        stores.host.files.begin_opening();
         let opened = match AssertUnwindSafe(open()).catch_unwind().await {
             Ok(opened) => opened,
             // The stores from before a crash may have locked a file that is not in a folder of the node.
@@ -111,7 +128,7 @@ impl<C: SimulatedTypes, D, L, S: RaftStateMachine<C>> TypedInstance<C, D, L, S> 
             }
             Err(panic) => resume_unwind(panic),
         };
-        stores.host.files.set_opening(false);
+        stores.host.files.end_opening();
         opened
     }
 }
@@ -136,14 +153,21 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
                 machine,
                 checks: checks.clone(),
                 network: network.clone(),
-                power_loss: *power_loss,
+                power_loss: power_loss.is_some(),
             };
             adapter::start(node, Rc::clone(&self.names), Arc::clone(&self.config), stores).await
         })
     }
 
     fn random_request(&self, rng: &mut Rng) -> Request {
-        Names::<C>::request((self.simulation.request)(rng))
+        Names::<C>::request(match self.simulation.sized_request.as_ref().zip(self.request_bytes) {
+            Some(((_, request), bytes_max)) => {
+                // Half of them have the full size, because limits are found at the extremes.
+                let bytes = if rng.chance(1, 2) { bytes_max } else { rng.below(bytes_max + 1) };
+                request(rng, bytes as usize)
+            }
+            None => (self.simulation.request)(rng),
+        })
     }
 
     fn client(&self, links: Links) -> Option<OwnClient> {

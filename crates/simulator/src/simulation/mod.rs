@@ -1,6 +1,7 @@
 //! The builder with which a test describes its application and starts runs.
 
 mod cluster;
+mod config;
 mod instance;
 #[cfg(not(feature = "single-threaded"))]
 mod reference;
@@ -12,38 +13,30 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::{LocalBoxFuture, ready};
+use openraft::Config;
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
-use openraft::{Config, SnapshotPolicy};
 use shardscope_engine::script::Script;
 use shardscope_runtime::runtime::Rng;
 
 use crate::adapter::version::{self, NetworkFor, SimulatedRaft, SimulatedTypes};
 use crate::adapter::{OwnNetwork, StateChecks};
-use crate::application::OwnClient;
-use crate::check::{Faults, Seeds, Test, Trial};
-use crate::failure::Failure;
+use crate::application::{Application, OwnClient};
+use crate::check::{Seeds, Test, Trial};
+use crate::failure::{Failure, SavedFailure};
 use crate::fault::{FAULT_MAX_MS, Fault, TimedFault};
 use crate::folder::Folder;
 use crate::links::Links;
 use crate::observer::{Model, Replay};
-use crate::system::SIMULATES_TOKIO;
+use crate::plan::Plan;
+use crate::rule::DefectId;
+use crate::system::{PowerLoss, SIMULATES_TOKIO};
+use crate::world::{REQUEST_BYTES_MAX, Setting, World};
+use config::Snapshots;
 
 pub use cluster::{Cluster, WriteError};
 
 /// More nodes would only make runs slow.
 const NODES_MAX: usize = 64;
-
-/// The number of entries between two snapshots, and the number that a node keeps before its snapshot.
-#[derive(Clone, Copy)]
-struct Snapshots {
-    interval: u64,
-    kept: u64,
-}
-
-/// With these, a node that is down for half a second needs a snapshot to catch up.
-const SNAPSHOTS_UNDER_LOAD: Snapshots = Snapshots { interval: 50, kept: 10 };
-/// A test with its own steps may count its writes and rely on these numbers.
-const SNAPSHOTS_OF_STEPS: Snapshots = Snapshots { interval: 100, kept: 20 };
 
 /// An application under test, with the options of its runs.
 ///
@@ -68,8 +61,14 @@ pub struct Simulation<C: SimulatedTypes, D, L: 'static, S: RaftStateMachine<C>> 
     make_disk: MakeDisk<C::NodeId, D>,
     open: Open<C::NodeId, D, (L, S)>,
     request: MakeRequest<C::D>,
+    /// With the maximum size.
+    sized_request: Option<(u64, MakeSizedRequest<C::D>)>,
     config: Arc<Config>,
-    power_loss: bool,
+    snapshots: Snapshots,
+    world: World,
+    power_loss: Option<PowerLoss>,
+    known_defects: Vec<String>,
+    fails_fast: bool,
     left_out: Vec<fn(Fault) -> bool>,
     fails_on_openraft_defects: bool,
     shortening: Duration,
@@ -83,6 +82,7 @@ type MakeDisk<I, D> = Arc<dyn Fn(&I) -> D + Send + Sync>;
 /// Opens the stores of a node on its disk.
 type Open<I, D, T> = Arc<dyn for<'a> Fn(I, &'a D) -> LocalBoxFuture<'a, T> + Send + Sync>;
 type MakeRequest<D> = Arc<dyn Fn(&mut Rng) -> D + Send + Sync>;
+type MakeSizedRequest<D> = Arc<dyn Fn(&mut Rng, usize) -> D + Send + Sync>;
 type MakeModel = Arc<dyn Fn() -> Box<dyn Model> + Send + Sync>;
 /// Creates a client that sends through these links.
 type MakeClient = Arc<dyn Fn(Links) -> OwnClient + Send + Sync>;
@@ -164,7 +164,12 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
             open,
             request,
             config: Arc::default(),
-            power_loss: false,
+            sized_request: None,
+            snapshots: Snapshots::UNDER_LOAD,
+            world: World::default(),
+            power_loss: None,
+            known_defects: Vec::new(),
+            fails_fast: false,
             left_out: Vec::new(),
             fails_on_openraft_defects: false,
             shortening: Duration::from_secs(20),
@@ -189,18 +194,69 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
 
     /// Uses this configuration for all nodes.
     ///
-    /// Three settings are replaced if they have OpenRaft's default values:
+    /// In [`check`](Self::check), most seeds replace its thresholds for snapshots and purges, and its batch sizes: see
+    /// [`world`](Self::world). A configuration that turns snapshots or purges off keeps them off. With longer election
+    /// timeouts, all faults last longer in proportion.
+    ///
+    /// In other runs, only settings with OpenRaft's default values are replaced:
     ///
     /// * `snapshot_policy`: nodes take a snapshot every 50 entries, or every 100 in [`run`](Self::run).
     /// * `max_in_snapshot_log_to_keep`: nodes keep 10 entries before the snapshot, or 20 in `run`.
-    /// * `enable_leader_restore`, on the 0.10 alphas only: a restarted leader does not resume its old term. This avoids
-    ///   the defect in `docs/findings/leader-restore.md` in the repository.
     ///
-    /// With your own thresholds or with long timeouts, a run may never reach a snapshot or a truncation. A check of ten
-    /// or more seeds prints a warning if none of its runs did.
+    /// On the 0.10 alphas, `enable_leader_restore` is off unless you set it. This avoids the defect in
+    /// `docs/findings/leader-restore.md` in the repository.
     #[must_use]
     pub fn config(self, config: Config) -> Self {
         Self { config: Arc::new(config), ..self }
+    }
+
+    /// Fixes settings of the runs' world, such as `"snapshot_every=never clients=1"`.
+    ///
+    /// In [`check`](Self::check), each seed draws the other settings. Elsewhere they have their defaults, so a report
+    /// prints this call if its failure needs another world.
+    ///
+    /// | setting | meaning | default |
+    /// | --- | --- | --- |
+    /// | `snapshot_every` | Entries between two snapshots, `never`, or `own` for the value in your `Config`. | see [`config`](Self::config) |
+    /// | `kept_entries` | Entries that stay in the log before a snapshot, or `own`. | see `config` |
+    /// | `purge_batch` | OpenRaft's `purge_batch_size`. | your own |
+    /// | `append_batch` | A limit on OpenRaft's `max_payload_entries`. | your own |
+    /// | `build_delay_ms` | How long some calls of `build_snapshot` are held up, before they begin or at one of their waits. | none |
+    /// | `clients` | Clients that write during the faults. It can be 0. | 3 |
+    /// | `burst` | Requests that a client sometimes sends at once. | 3 |
+    /// | `pause_ms` | A client waits 5 ms between its requests, and a random time up to this. | 55 |
+    /// | `request_bytes` | The maximum size that [`sized_requests`](Self::sized_requests) gets. | not used |
+    /// | `errors_in` | The call for which [`Fault::FailFile`] waits: `open`, `save_vote`, `append`, `truncate`, `purge`, `apply`, `build_snapshot` or `install_snapshot`. | none |
+    /// | `end_ms` | When all faults end. | 8000 |
+    ///
+    /// # Panics
+    /// If a setting does not exist, or cannot have its value.
+    #[must_use]
+    #[track_caller]
+    pub fn world(self, settings: &str) -> Self {
+        match settings.parse() {
+            Ok(world) => Self { world: self.world.with(&world), ..self },
+            Err(error) => panic!("{error}"),
+        }
+    }
+
+    /// Lets half of the seeds of [`check`](Self::check) vary the size of requests, up to `bytes_max`.
+    ///
+    /// `request` gets a size in bytes, and generates a random request of about that size. Large requests reach what small
+    /// ones never do, such as a record that spans pages or a log segment that fills up.
+    ///
+    /// # Panics
+    /// If `bytes_max` is more than 16 MiB.
+    #[must_use]
+    #[track_caller]
+    pub fn sized_requests(
+        self,
+        bytes_max: usize,
+        request: impl Fn(&mut Rng, usize) -> C::D + Send + Sync + 'static,
+    ) -> Self {
+        let bytes_max = bytes_max as u64;
+        assert!(bytes_max <= REQUEST_BYTES_MAX, "a request can have at most 16 MiB");
+        Self { sized_request: Some((bytes_max, Arc::new(request))), ..self }
     }
 
     /// Makes each crash a power loss, in which a node also loses what it has not
@@ -211,10 +267,60 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     /// half-rewritten file, and only a power loss finds a missing flush.
     #[must_use]
     pub fn power_loss(self) -> Self {
-        Self { power_loss: true, ..self }
+        Self { power_loss: Some(self.power_loss.unwrap_or_default()), ..self }
     }
 
-    /// Leaves the matching faults out of the runs of [`check`](Self::check), so that it gets past a known bug.
+    /// Makes each crash a [`power_loss`](Self::power_loss) that also undoes changes of names. A new name, a rename or a
+    /// removal is durable only once its directory is flushed, as with `File::open(directory)?.sync_all()`.
+    ///
+    /// The names that exist once a node has first opened its stores are durable. A power loss undoes either all of a
+    /// node's unflushed changes of names, or none.
+    #[must_use]
+    pub fn strict_directories(self) -> Self {
+        let power_loss =
+            PowerLoss { strict_directories: true, ..self.power_loss.unwrap_or_default() };
+        Self { power_loss: Some(power_loss), ..self }
+    }
+
+    /// Makes each crash a [`power_loss`](Self::power_loss) that keeps some unflushed writes and loses others, in any
+    /// order. It can also tear a write, at multiples of 512 bytes in its file.
+    ///
+    /// A lost part keeps its old contents, or reads as zeros if it had none. A write that extends its file loses only
+    /// its end.
+    #[must_use]
+    pub fn torn_writes(self) -> Self {
+        let power_loss = PowerLoss { torn_writes: true, ..self.power_loss.unwrap_or_default() };
+        Self { power_loss: Some(power_loss), ..self }
+    }
+
+    /// Lets [`check`](Self::check) pass despite this defect, while it still fails for any other.
+    ///
+    /// A report prints the id of each defect, such as `"vote-lost/read_vote"`: the rule, and the call that broke it. The
+    /// start of an id names all defects that share it, as `"vote-lost"` or `"panic/apply"` do.
+    ///
+    /// A seed ends at its first defect, so a known one can hide others. The check says how many seeds have ended in it,
+    /// or that none has. [`repeat`](Self::repeat) and the other methods still fail for a known defect.
+    ///
+    /// # Panics
+    /// If the id does not start with a rule.
+    #[must_use]
+    #[track_caller]
+    pub fn known_defect(mut self, id: &str) -> Self {
+        assert!(
+            DefectId::is_pattern(id),
+            "{id:?} is not the id of a defect: copy one from a report, such as \"vote-lost/read_vote\""
+        );
+        self.known_defects.push(id.to_owned());
+        self
+    }
+
+    /// Makes [`check`](Self::check) stop at its first failure, instead of looking for further defects.
+    #[must_use]
+    pub fn fail_fast(self) -> Self {
+        Self { fails_fast: true, ..self }
+    }
+
+    /// Leaves the matching faults out of the runs of [`check`](Self::check).
     ///
     /// Do not leave out the end of a fault, such as [`Fault::Restart`]. This example turns off file errors, but not
     /// full disks, which are the separate fault [`Fault::FillDisk`]:
@@ -381,7 +487,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         Self { fails_on_openraft_defects: true, ..self }
     }
 
-    /// Limits the search for the minimal faults of a failure, in real time. The default is 20 s.
+    /// Limits the search for the minimal faults of each defect, in real time. The default is 20 s.
     ///
     /// The search starts no new run after that time, and the report says if it was incomplete. With fewer faults, the
     /// same rule may be broken at a different time, node or entry.
@@ -390,12 +496,16 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         Self { shortening: duration, ..self }
     }
 
-    /// Runs the seeds 1 to `seeds` in parallel, each under load and with its own random faults. Seed 1 runs twice, to
-    /// check that runs are deterministic.
+    /// Runs the seeds 1 to `seeds` in parallel, each in its own [`world`](Self::world) and with its own random faults.
+    /// Seed 1 runs twice, to check that runs are deterministic.
     ///
-    /// A failure is printed at once, and its full report follows after the search for the minimal faults. A long check
-    /// prints its progress when a seed ends, at most every ten seconds. What your stores print is shown if the test
-    /// fails, or with `--nocapture`.
+    /// Each seed aims at one of the [situations](crate#situations). If some are still rare at the end, the check adds
+    /// later seeds that aim at these: at most a quarter as many. It then prints what it has covered, and what not.
+    ///
+    /// A check goes on after a failure, until 200 seeds have shown no new defect. Each defect is printed at once. The
+    /// reports follow after the search for the minimal faults, and end with a list of all defects. A long check prints
+    /// its progress when a seed ends, at most every ten seconds. What your stores print is shown if the test fails, or
+    /// with `--nocapture`.
     ///
     /// # Environment variables
     ///
@@ -421,7 +531,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     /// says "crashed" when a node stops after an error or a panic, or because the test has failed.
     ///
     /// # Panics
-    /// With a report, if a run finds a problem. With the first pair of differing events, if the two runs of seed 1
+    /// With the reports, if a run finds a problem. With the first pair of differing events, if the two runs of seed 1
     /// differ. Also if `SEED` is not a number.
     #[track_caller]
     pub fn check(&self, seeds: u64) {
@@ -464,11 +574,12 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         seed: u64,
         test: impl AsyncFnOnce(Cluster<C, D, L, S>) -> T + 'static,
     ) -> Result<T, Failure> {
-        self.test_with(SNAPSHOTS_OF_STEPS)
+        Self { snapshots: Snapshots::OF_STEPS, ..self.duplicate() }
+            .test()
             .run(seed, |group| Box::pin(async move { test(Cluster::new(group)).await }))
     }
 
-    /// Runs a script under the same load as [`check`](Self::check). After its last command, all faults end, and the
+    /// Runs a script while clients write. After its last command, all faults end, and the
     /// cluster has to recover.
     ///
     /// The commands are those of the page's Script tab, such as `at 2 s crash leader for 3 s`. Where a command needs a
@@ -482,30 +593,31 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     #[track_caller]
     pub fn follow(&self, seed: u64, script: &str) -> Result<(), Failure> {
         Script::parse(script).unwrap_or_else(|error| panic!("{error}"));
-        self.test().repeat(&Trial { seed, faults: Faults::Script(script.to_owned()) }, "script")
+        let plan = Plan { world: self.world.clone(), faults: Vec::new() };
+        self.test().repeat(&Trial { seed, plan, script: Some(script.to_owned()) }, "script")
     }
 
-    /// Runs the seed and the faults that a failure saved in its [`Failure::file`]. The simulation needs the same
-    /// options as the one that failed.
+    /// Runs the seed, the world and the faults that a failure saved in its [`Failure::file`], with power losses if it
+    /// had them. The simulation needs the other options of the one that failed.
     ///
     /// # Errors
     /// If a check still fails.
     ///
     /// # Panics
-    /// If the file cannot be read.
+    /// If the file cannot be read, or if the failed test had an option that this one lacks, such as `same_state`.
     #[track_caller]
     pub fn replay(&self, file: impl AsRef<Path>) -> Result<(), Failure> {
-        let Failure { seed, faults, .. } = Failure::read(file.as_ref());
-        self.repeat(
-            seed,
-            &faults.iter().map(|timed| (timed.at_ms, timed.fault)).collect::<Vec<_>>(),
-        )
+        let SavedFailure { failure: Failure { seed, faults, .. }, world, power_loss, .. } =
+            SavedFailure::read(file.as_ref(), &self.setup());
+        let faults: Vec<_> = faults.iter().map(|timed| (timed.at_ms, timed.fault)).collect();
+        let (world, power_loss) = (self.world.clone().with(&world), power_loss.or(self.power_loss));
+        Self { world, power_loss, ..self.duplicate() }.repeat(seed, &faults)
     }
 
     /// Runs a seed under load with exactly these faults, each at its time in milliseconds.
     ///
-    /// A report prints this call, so that you can keep it as a regression test. The simulation needs the same options
-    /// as the one that failed.
+    /// A report prints this call, so that you can keep it as a regression test. Unlike [`check`](Self::check), it does
+    /// not draw a world from the seed. The simulation needs the same options as the one that failed.
     ///
     /// ```no_run
     /// # use openraft::storage::{RaftLogStorage, RaftStateMachine};
@@ -516,7 +628,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     /// # }
     /// ```
     ///
-    /// All faults end at 8 s. If one begins after that, they end 2 s after the last one.
+    /// All faults end at 8 s, or at the `end_ms` of the [`world`](Self::world). If one begins after that, they end 2 s after the last one.
     ///
     /// # Errors
     /// If a check fails.
@@ -533,20 +645,13 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
             assert!(at_ms <= FAULT_MAX_MS, "cannot {fault} at {at_ms} ms: the limit is an hour");
             TimedFault { at_ms, fault }
         };
-        self.test().repeat(
-            &Trial { seed, faults: Faults::Plan(faults.iter().map(timed).collect()) },
-            "faults",
-        )
-    }
-
-    #[track_caller]
-    fn test(&self) -> Test {
-        self.test_with(SNAPSHOTS_UNDER_LOAD)
+        let plan = Plan { world: self.world.clone(), faults: faults.iter().map(timed).collect() };
+        self.test().repeat(&Trial::new(seed, plan), "faults")
     }
 
     /// Panics if this setup cannot be simulated.
     #[track_caller]
-    fn test_with(&self, snapshots: Snapshots) -> Test {
+    fn test(&self) -> Test {
         let nodes = self.nodes();
         assert!(!self.members.is_empty(), "a cluster needs at least one member");
         assert!(nodes.len() <= NODES_MAX, "a cluster can have at most {NODES_MAX} nodes");
@@ -561,20 +666,31 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
             "OpenRaft's `TokioRuntime` can be simulated only on 64-bit Linux with glibc, and without the feature `single-threaded`. \
              With OpenRaft 0.10.2 or 0.10.0-alpha.37, a type configuration can have `AsyncRuntime = openraft_simulator::RaftRuntime` instead"
         );
-        Test::new(Arc::new(Self {
+        assert!(
+            self.sized_request.is_some() || self.world.get(Setting::RequestBytes).is_none(),
+            "a world with `request_bytes` needs `sized_requests`"
+        );
+        Test::new(Arc::new(self.duplicate()))
+    }
+
+    fn duplicate(&self) -> Self {
+        Self {
             members: self.members.clone(),
             joining: self.joining.clone(),
             make_disk: Arc::clone(&self.make_disk),
             open: Arc::clone(&self.open),
             request: Arc::clone(&self.request),
-            config: Arc::new(simulated(Config::clone(&self.config), snapshots)),
+            sized_request: self.sized_request.clone(),
+            config: Arc::clone(&self.config),
+            world: self.world.clone(),
+            known_defects: self.known_defects.clone(),
             left_out: self.left_out.clone(),
             checks: self.checks.clone(),
             model: self.model.clone(),
             network: self.network.clone(),
             client: self.client.clone(),
             ..*self
-        }))
+        }
     }
 
     /// All nodes, in the order of their numbers.
@@ -586,17 +702,4 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         };
         [sorted(&self.members), sorted(&self.joining)].concat()
     }
-}
-
-/// The configuration of simulated nodes. Settings with OpenRaft's default values get values that suit short runs.
-fn simulated(mut config: Config, snapshots: Snapshots) -> Config {
-    let default = Config::default();
-    if config.snapshot_policy == default.snapshot_policy {
-        config.snapshot_policy = SnapshotPolicy::LogsSinceLast(snapshots.interval);
-    }
-    if config.max_in_snapshot_log_to_keep == default.max_in_snapshot_log_to_keep {
-        config.max_in_snapshot_log_to_keep = snapshots.kept;
-    }
-    version::avoid_defects(&mut config);
-    config
 }

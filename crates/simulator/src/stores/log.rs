@@ -3,11 +3,11 @@
 use shardscope_runtime::probe::{EntryFact, LogPoint, RowFact, SnapshotFact};
 use shardscope_runtime::runtime::Time;
 
-use super::calls::Begun;
-use super::{NodeStores, RANGE};
+use super::{Begun, NodeStores, RANGE};
 use crate::fault::StoreCall;
-use crate::problem::Kind;
 use crate::raft::{Entry, LogId, Vote, next_index};
+use crate::rule::{Call, Rule};
+use crate::situation::Situation;
 
 /// An append that the store has not acknowledged yet.
 pub(crate) struct Append {
@@ -39,7 +39,7 @@ impl NodeStores {
     /// How many entries of an append the store gets. Before a crash it is one, so that the rest cannot overwrite what a
     /// truncation has left behind.
     pub(crate) fn append_limit(&self) -> usize {
-        if self.crashes_after_append.get() { 1 } else { usize::MAX }
+        if self.own_faults.crashes_after.get().is_some() { 1 } else { usize::MAX }
     }
 
     /// The store is about to append these entries.
@@ -50,21 +50,17 @@ impl NodeStores {
                 "{}'s log store got {first} right after entry {last}, which leaves a gap",
                 self.node
             );
-            self.observer.report(Kind::Violation("appends leave no gap".to_owned()), text);
+            self.observer.report(Rule::Guarantee.at("no-gap"), text);
         }
         let rows = entries.iter().map(|entry| self.row(entry)).collect();
         let end = next_index(entries.last().map(|entry| entry.id));
+        let has_membership = entries.iter().any(|entry| entry.members.is_some());
+        let kind = if has_membership { StoreCall::AppendMembership } else { StoreCall::Append };
         let call = self.log.borrow_mut().append(entries);
         self.write(call, rows);
-        let is_last = self.crashes_after_append.get();
+        let is_last = self.own_faults.crashes_after.get().is_some();
         // The flush starts now: a vote that is saved after this must not be durable before it.
-        Append {
-            call,
-            end,
-            flushed: self.disk.start_flush(),
-            begun: self.begin(StoreCall::Append),
-            is_last,
-        }
+        Append { call, end, flushed: self.disk.start_flush(), begun: self.begin(kind), is_last }
     }
 
     /// The store's call has returned, so reads must find the entries.
@@ -77,6 +73,9 @@ impl NodeStores {
         self.log.borrow_mut().acknowledged(call);
         self.end(begun).await;
         if is_last {
+            if self.own_faults.crashes_after.get() == Some(StoreCall::Truncate) {
+                self.faults.reach(Situation::CrashAfterTruncation);
+            }
             self.crash_now().await;
         }
         self.disk.end_flush(flushed).await;
@@ -103,7 +102,7 @@ impl NodeStores {
         } else {
             "dropped the callback of its latest `append` without calling it, so OpenRaft keeps waiting for these entries"
         };
-        self.report("the last callback is called", text);
+        self.report(Rule::CallbackDropped, Call("append"), text);
         self.crash_now().await;
     }
 
@@ -130,7 +129,7 @@ impl NodeStores {
     pub(crate) fn check_truncated(&self, from: u64, last: Option<LogId>) {
         let allowed_end = from.max(next_index(self.log.borrow().purged));
         if let Some(last) = last.filter(|last| last.index >= allowed_end) {
-            self.report("a truncation takes effect", format_args!(
+            self.report(Rule::TruncationIncomplete, Call::LOG_STATE, format_args!(
                 "'s `get_log_state` still returns entry {last} after it had to remove all entries from {allowed_end} on"
             ));
         }

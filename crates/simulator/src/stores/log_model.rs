@@ -9,6 +9,7 @@ use std::ops::{Bound, Range, RangeBounds};
 
 use super::Breach;
 use crate::raft::{Entry, LogId, Vote, entry_text, next_index};
+use crate::rule::{Call, Rule};
 
 /// What one log store contains, and what it may contain after a crash.
 #[derive(Default)]
@@ -27,6 +28,10 @@ pub(crate) struct LogModel {
     truncated: BTreeSet<LogId>,
     /// The first index of the last truncation.
     truncated_from: Option<u64>,
+    /// The number of entries that it has removed.
+    truncated_count: usize,
+    /// Whether nothing was purged before the last call of `purge`.
+    is_first_purge: bool,
     /// The last entry that a call of `purge` has named.
     pub(crate) purged: Option<LogId>,
     vote: Option<Vote>,
@@ -132,7 +137,7 @@ impl LogModel {
         self.last_call += 1;
         self.removals += 1;
         let (removed, call) = (self.entries.split_off(&from), self.last_call);
-        self.truncated_from = Some(from);
+        (self.truncated_from, self.truncated_count) = (Some(from), removed.len());
         self.truncated.extend(removed.values().map(|known| known.entry.id));
         self.removed.extend(removed.into_values().map(|known| KnownEntry { call, ..known }));
         self.readable_end = self.readable_end.min(from);
@@ -142,8 +147,17 @@ impl LogModel {
     /// The store is asked to remove all entries up to this one.
     pub(super) fn purge(&mut self, until: LogId) {
         self.removals += 1;
+        self.is_first_purge = self.purged.is_none();
         self.purged = self.purged.max(Some(until));
         self.entries = self.entries.split_off(&(until.index + 1));
+    }
+
+    pub(super) fn last_truncated_count(&self) -> usize {
+        self.truncated_count
+    }
+
+    pub(super) fn is_first_purge(&self) -> bool {
+        self.is_first_purge
     }
 
     pub(super) fn save_vote(&mut self, vote: Vote) {
@@ -243,7 +257,7 @@ impl LogModel {
                 "has purged its log up to {} after a restart, but {calls}",
                 entry_text(*purged)
             );
-            return Err(("only what is covered is purged", text));
+            return Err((Rule::PurgedTooMuch, Call::LOG_STATE, text));
         }
         let found: BTreeMap<u64, &Entry> =
             entries.iter().map(|entry| (entry.id.index, entry)).collect();
@@ -261,7 +275,7 @@ impl LogModel {
                  log has a hole{}",
                 called.unwrap_or_default()
             );
-            return Err(("a log has no hole", text));
+            return Err((Rule::LogHole, Call::READ_ENTRIES, text));
         }
         let end = found.values().next_back().map(|entry| entry.id).filter(|id| id.index >= first);
         let is_repaired = repairs_end && end.is_none() && last < purged;
@@ -272,7 +286,8 @@ impl LogModel {
                 _ => format!("ends with {}", entry_text(end)),
             };
             return Err((
-                "the log state has the last entry",
+                Rule::WrongLogEnd,
+                Call::LOG_STATE,
                 format!(
                     "has a log that {log} after a restart, but `get_log_state` returns {} as the last one",
                     entry_text(*last)
@@ -298,12 +313,14 @@ impl LogModel {
         let number = |vote: Option<Vote>| vote.map(|vote| vote.number);
         if number(found) >= number(saved) {
             return Err((
-                "the vote stays the same",
+                Rule::VoteChanged,
+                Call::READ_VOTE,
                 format!("has a different vote after a restart: {votes}"),
             ));
         }
         Err((
-            "the vote is kept",
+            Rule::VoteLost,
+            Call::READ_VOTE,
             format!(
                 "forgot its vote in a restart: {votes}. So it may accept a leader that it has to reject"
             ),
@@ -322,7 +339,8 @@ impl LogModel {
                     ". The last truncation should have removed only the entries after it".to_owned()
                 });
                 return Err((
-                    "acknowledged entries are kept",
+                    Rule::EntryLost,
+                    Call::READ_ENTRIES,
                     format!(
                         "restarts without {entry}, which its log store had acknowledged{}",
                         instead.or(truncation).unwrap_or_default()
@@ -339,18 +357,20 @@ impl LogModel {
                 Some(known) => {
                     let [known, entry] = known.contrast(entry);
                     return Err((
-                        "entries stay the same",
+                        Rule::EntryChanged,
+                        Call::READ_ENTRIES,
                         format!("had appended {known}, but has {entry} after a restart"),
                     ));
                 }
                 None if !self.truncated.contains(&entry.id) => {
                     let text =
                         format!("has {entry} after a restart, which was not in its log before");
-                    return Err(("no entry is added", text));
+                    return Err((Rule::EntryAdded, Call::READ_ENTRIES, text));
                 }
                 None => {
                     return Err((
-                        "truncated entries stay removed",
+                        Rule::TruncationUndone,
+                        Call::READ_ENTRIES,
                         format!(
                             "has {entry} after a restart, which its log store should have removed: it had truncated its log, and \
                          has acknowledged later entries"

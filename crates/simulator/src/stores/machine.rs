@@ -8,6 +8,7 @@ use shardscope_runtime::probe::{Fact, LogPoint, RowFact, SnapshotFact};
 use super::{NodeStores, RANGE};
 use crate::observer::{Difference, State};
 use crate::raft::{Applied, Entry, LogId, SnapshotEnd, entry_text, membership_text, next_index};
+use crate::rule::{Call, Rule};
 
 impl NodeStores {
     /// Whether the state machine gets the next entries one at a time, so that the states after all of them can be
@@ -32,20 +33,22 @@ impl NodeStores {
         if before.iter().any(|entry| Some(entry.id) == found) {
             let found = entry_text(found);
             self.report(
-                "the last entry is applied",
+                Rule::WrongLastApplied,
+                Call::APPLIED_STATE,
                 format_args!(
                     "has applied the entries up to {}, but `applied_state` returns {found}",
                     last.id
                 ),
             );
         }
-        self.check_id("`applied_state`", "its last entry", found);
+        self.check_id(Call::APPLIED_STATE, "its last entry", found);
         before.iter().for_each(|entry| self.record_applied(entry, None));
         self.record_applied(last, state);
         let state = state.filter(|_| last.id.index > 0 && self.knows_state(last.id.index));
         if let Some(Difference { from, values }) = self.difference(last.id.index, state) {
             self.report(
-                "states are equal",
+                Rule::StateDiffers,
+                Call::APPLY,
                 format_args!(
                     "has a different state from {from}, after it has applied {last}{values}"
                 ),
@@ -77,13 +80,13 @@ impl NodeStores {
     /// `build_snapshot` has returned `built`, and `get_current_snapshot` then `current`. That may be a newer one.
     pub(crate) fn snapshot_built(&self, built: &Applied, current: Option<&Applied>) {
         if let Some(last) = built.last.filter(|last| last.index > self.given.get()) {
-            self.report("a snapshot has only given entries", format_args!(
+            self.report(Rule::SnapshotTooFar, Call::BUILD_SNAPSHOT, format_args!(
                 "'s `build_snapshot` returns a snapshot up to entry {last}, but its state machine got only the entries up to {}",
                 self.given.get()
             ));
         }
-        self.check_applied("`build_snapshot`", built);
-        self.has_current_snapshot("build_snapshot", built, current);
+        self.check_applied(Call::BUILD_SNAPSHOT, built);
+        self.has_current_snapshot(Call::BUILD_SNAPSHOT, built, current);
         let ReplicaAddress { node, shard, replica } = self.address();
         let index = built.last.map_or(0, |last| last.index);
         self.observer.trace.record(EventKind::SnapshotTaken { node, shard, replica, index });
@@ -102,13 +105,14 @@ impl NodeStores {
         if found.last != snapshot.last {
             let found = entry_text(found.last);
             self.report(
-                "a snapshot is installed",
+                Rule::SnapshotNotInstalled,
+                Call::INSTALL_SNAPSHOT,
                 format_args!(
                     "has installed a snapshot up to {last}, but `applied_state` returns {found}"
                 ),
             );
         } else if found != snapshot {
-            self.report("its membership is installed", format_args!(
+            self.report(Rule::MembershipLost, Call::INSTALL_SNAPSHOT, format_args!(
                 "has installed a snapshot up to {last}, but `applied_state` does not return the snapshot's membership. \
                  It returns {} with {}, and the snapshot's metadata has {} with {}",
                 membership_text(found.membership),
@@ -118,7 +122,7 @@ impl NodeStores {
             ));
         }
         self.installed.set(snapshot.last);
-        self.has_current_snapshot("install_snapshot", snapshot, current);
+        self.has_current_snapshot(Call::INSTALL_SNAPSHOT, snapshot, current);
         let LogPoint { term, index } = snapshot.last.map(LogId::point).unwrap_or_default();
         let ReplicaAddress { node, shard, replica } = self.address();
         let (range, epoch, keys, digest) =
@@ -136,19 +140,19 @@ impl NodeStores {
         };
         self.observer.trace.record(installed);
         if let Some(Difference { from, values }) = self.difference(index, state) {
-            self.report("an installed state is equal", format_args!(
+            self.report(Rule::StateDiffers, Call::INSTALL_SNAPSHOT, format_args!(
                 "has a different state from {from}, after `install_snapshot` with a snapshot up to entry {index}{values}"
             ));
         }
     }
 
-    /// The call with this name has stored a snapshot.
-    fn has_current_snapshot(&self, call: &str, stored: &Applied, current: Option<&Applied>) {
+    /// This call has stored a snapshot.
+    fn has_current_snapshot(&self, call: Call<'_>, stored: &Applied, current: Option<&Applied>) {
         self.has_snapshot(Some(stored));
         self.has_snapshot(current);
         if next_index(self.snapshot.get().last()) < next_index(stored.last) {
-            self.report("a snapshot is stored", format_args!(
-                "'s `get_current_snapshot` returns {} right after `{call}` has completed a snapshot up to {}",
+            self.report(Rule::SnapshotNotStored, call, format_args!(
+                "'s `get_current_snapshot` returns {} right after {call} has completed a snapshot up to {}",
                 self.snapshot.get(),
                 entry_text(stored.last)
             ));
@@ -158,7 +162,7 @@ impl NodeStores {
 
     /// Records the state machine's current snapshot.
     pub(crate) fn has_snapshot(&self, snapshot: Option<&Applied>) {
-        snapshot.inspect(|snapshot| self.check_applied("`get_current_snapshot`", snapshot));
+        snapshot.inspect(|snapshot| self.check_applied(Call::CURRENT_SNAPSHOT, snapshot));
         let end = SnapshotEnd::of(snapshot);
         self.snapshot.set(end);
         let is_newer = next_index(end.last()) > next_index(self.newest_snapshot.get());
@@ -177,7 +181,7 @@ impl NodeStores {
     pub(super) fn check_snapshot_covers_purged(&self) {
         let (purged, current) = (self.log.borrow().purged, self.snapshot.get());
         if next_index(current.last()) < next_index(purged) {
-            self.report("a snapshot covers what is purged", format_args!(
+            self.report(Rule::SnapshotBehindPurge, Call::CURRENT_SNAPSHOT, format_args!(
                 "had a snapshot up to {}, and has purged its log up to {}. But now `get_current_snapshot` returns {current}",
                 entry_text(self.newest_snapshot.get()),
                 entry_text(purged)

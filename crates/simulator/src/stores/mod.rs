@@ -1,6 +1,7 @@
 //! The simulator's view of one node's stores. It adds latency to their calls, injects crashes into them, checks their
 //! results, and tells the checkers what is durable.
 
+mod call_faults;
 mod calls;
 mod disk;
 mod log;
@@ -12,7 +13,6 @@ mod undropped;
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
-use std::fmt::Display;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -23,11 +23,12 @@ use shardscope_runtime::probe::{Fact, Promise, RowFact};
 use shardscope_runtime::runtime::{Owner, Rng, Time};
 
 use crate::observer::Observer;
-use crate::problem::Kind;
 use crate::raft::{LogId, SnapshotEnd};
+use crate::rule::{Call, Rule};
 use crate::system::Host;
+use call_faults::NodeFaults;
 
-pub(crate) use calls::{BUILD_SNAPSHOT, CallFaults};
+pub(crate) use call_faults::{Begun, CallFaults};
 pub(crate) use disk::{Disk, FLUSH};
 pub(crate) use log::Append;
 pub(crate) use log_model::{FoundLog, LogModel};
@@ -37,8 +38,8 @@ pub(crate) use undropped::{Crashed, Undropped};
 /// The checkers work with key ranges. An application has a single one.
 const RANGE: KeyRange = KeyRange { start: Key(1), end: Key(2) };
 
-/// A rule that a store has broken, and a text for [`NodeStores::report`].
-type Breach = (&'static str, String);
+/// The arguments of [`NodeStores::report`].
+type Breach = (Rule, Call<'static>, String);
 
 /// What one node's stores have done. Outlives its crashes.
 pub(crate) struct NodeStores {
@@ -53,10 +54,13 @@ pub(crate) struct NodeStores {
     /// The highest such entry, including those before the last restart.
     committed_max: Cell<u64>,
     faults: Rc<CallFaults>,
+    own_faults: NodeFaults,
     /// The calls in progress, with their start times, oldest first.
-    open_calls: RefCell<Vec<(&'static str, Time)>>,
-    /// Whether the node crashes when its log store next acknowledges an entry.
-    crashes_after_append: Cell<bool>,
+    open_calls: RefCell<Vec<(Call<'static>, Time)>>,
+    /// The call that is being polled. A panic leaves it set.
+    polled_call: Cell<Option<Call<'static>>>,
+    /// Whether the node has restarted, and its stores have not been checked yet.
+    is_restarting: Cell<bool>,
     /// The tasks that wait for entries or snapshots to become durable. Each continues when its sender is dropped.
     waiting: RefCell<Vec<oneshot::Sender<()>>>,
     /// Rows that are not durable yet, each with the number of its call.
@@ -95,7 +99,9 @@ impl NodeStores {
             log: RefCell::default(),
             committed: Cell::default(),
             committed_max: Cell::default(),
-            crashes_after_append: Cell::default(),
+            own_faults: NodeFaults::default(),
+            polled_call: Cell::default(),
+            is_restarting: Cell::default(),
             waiting: RefCell::default(),
             unflushed: RefCell::default(),
             given: Cell::default(),
@@ -126,16 +132,6 @@ impl NodeStores {
         self.observer.record.has_reader
     }
 
-    /// Reports that the application has broken a rule on this node. The text follows the node's name.
-    pub(crate) fn report(&self, rule: &str, problem: impl Display) {
-        let problem = problem.to_string();
-        let space = if problem.starts_with("'s") { "" } else { " " };
-        let remarks = self.host.files.remarks();
-        let (sentence, lines) = problem.split_at(problem.find('\n').unwrap_or(problem.len()));
-        let text = format!("{}{space}{sentence}{remarks}{lines}", self.node);
-        self.observer.report(Kind::Application(rule.into()), text);
-    }
-
     /// The node sends a reply that promises this.
     pub(crate) fn promise(&self, promise: Promise) {
         self.observer.probe.record(|| Fact::ReplySent { address: self.address(), promise });
@@ -149,7 +145,7 @@ impl NodeStores {
     /// The node crashes.
     pub(crate) fn crash(&self) {
         self.disk.crash();
-        self.crashes_after_append.set(false);
+        self.interrupt_calls();
         self.unsure_until.set(self.given.get());
         self.unflushed.borrow_mut().clear();
         self.observer.probe.record(|| Fact::Crashed { node: self.node });

@@ -3,8 +3,11 @@
 use shardscope_runtime::id::ReplicaAddress;
 use shardscope_runtime::probe::RowFact;
 
-use super::{Breach, FoundLog, NodeStores};
+use super::{Begun, Breach, FoundLog, NodeStores};
+use crate::fault::StoreCall;
 use crate::raft::{Applied, LogId, SnapshotEnd, entry_text, membership_text, next_index};
+use crate::rule::{Call, Rule};
+use crate::situation::{LogState, Situation};
 
 /// The contents of both stores.
 pub(crate) struct Found {
@@ -36,23 +39,37 @@ impl Found {
 }
 
 impl NodeStores {
+    /// The node is about to open its stores again.
+    pub(crate) fn begin_restart(&self) -> Begun {
+        self.is_restarting.set(true);
+        self.begin(StoreCall::Open)
+    }
+
     /// Compares the contents of the stores with what they must contain.
     pub(crate) fn check_restart(&self, found: &Found, repairs: Repairs) {
         let Repairs { loads_snapshot, takes_early_end } = repairs;
         let repairs_end = takes_early_end && found.machine.last >= found.log.purged;
         let covered = found.machine.last.max(found.snapshot_end());
         let of_log = self.log.borrow().check_restart(&found.log, covered, repairs_end);
-        if let Err((rule, problem)) =
+        if let Err((rule, call, problem)) =
             of_log.and_then(|()| self.check_machine(found, loads_snapshot))
         {
-            self.report(rule, problem);
+            self.report(rule, call, problem);
         }
-        self.check_id("`get_log_state`", "the last purged entry", found.log.purged);
-        self.check_applied("`applied_state`", &found.machine);
+        self.check_id(Call::LOG_STATE, "the last purged entry", found.log.purged);
+        self.check_applied(Call::APPLIED_STATE, &found.machine);
         self.log.borrow_mut().restart(&found.log);
         self.write_durably(self.rows_of(found));
         self.newest_snapshot.set(None);
         self.has_snapshot(found.snapshot.as_ref());
+        self.is_restarting.set(false);
+        self.host.files.recovered();
+        self.faults.reach(Situation::Restart(match (found.log.purged, &found.log.entries[..]) {
+            (None, []) => LogState::Empty,
+            (None, _) => LogState::Unpurged,
+            (Some(_), []) => LogState::FullyPurged,
+            (Some(_), _) => LogState::PartlyPurged,
+        }));
     }
 
     /// Replaces everything that the checkers know about this disk. The crash may have lost more than they assume, such
@@ -78,7 +95,8 @@ impl NodeStores {
             return Ok(());
         }
         Err((
-            "an installed snapshot is kept",
+            Rule::SnapshotLost,
+            Call::CURRENT_SNAPSHOT,
             format!(
                 "restarts behind the snapshot that it has installed: `install_snapshot` had returned for a snapshot up to {}, but \
                  `get_current_snapshot` returns {}, `applied_state` returns {}, and its log ends with {}",
@@ -95,7 +113,8 @@ impl NodeStores {
             (found.machine.last, found.snapshot_end(), found.log.purged);
         if let Some(applied) = applied.filter(|applied| applied.index > self.given.get()) {
             return Err((
-                "only given entries are applied",
+                Rule::WrongLastApplied,
+                Call::APPLIED_STATE,
                 format!(
                     "says after a restart that it has applied entry {applied}, but it got only the entries up to {}",
                     self.given.get()
@@ -105,7 +124,8 @@ impl NodeStores {
         let expected = self.observer.membership_at(applied);
         if next_index(found.machine.membership) < next_index(expected) {
             return Err((
-                "the membership is kept",
+                Rule::MembershipLost,
+                Call::APPLIED_STATE,
                 format!(
                     "has forgotten its membership in a restart: `applied_state` returns {} with {}, but the last \
                  membership up to there is in {}",
@@ -115,23 +135,25 @@ impl NodeStores {
                 ),
             ));
         }
-        let consequence = match [applied, snapshot, purged].map(next_index) {
+        let (rule, consequence) = match [applied, snapshot, purged].map(next_index) {
             [applied, snapshot, purged] if applied.max(snapshot) < purged => {
-                "So it cannot restore its state"
+                (Rule::StateLost, "So it cannot restore its state")
             }
-            [applied, snapshot, _] if applied < snapshot && !loads_snapshot => {
-                "The state machine must not be behind its snapshot, because this version of OpenRaft does not load one when it starts"
-            }
+            [applied, snapshot, _] if applied < snapshot && !loads_snapshot => (
+                Rule::StateBehindSnapshot,
+                "The state machine must not be behind its snapshot, because this version of OpenRaft does not load one when it starts",
+            ),
             // Without any snapshot, OpenRaft builds one.
             [_, snapshot, purged] if found.snapshot.is_some() && snapshot < purged => {
-                "So its snapshot lacks entries that it has purged"
+                (Rule::SnapshotBehindPurge, "So its snapshot lacks entries that it has purged")
             }
             _ => return self.check_installed(found),
         };
         let purged = purged
             .map_or("is not purged".to_owned(), |last| format!("is purged up to entry {last}"));
         Err((
-            consequence,
+            rule,
+            Call::CURRENT_SNAPSHOT,
             format!(
                 "restarts with a log that {purged}, while `applied_state` returns {} and `get_current_snapshot` returns {}. {consequence}",
                 entry_text(applied),

@@ -4,7 +4,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread::{self, ThreadId};
 
-use super::files::Files;
+use shardscope_runtime::runtime::Rng;
+
+use super::files::{Files, PowerLoss};
 use super::panics::Panic;
 
 /// The files of a node, and whether its process is about to end.
@@ -16,8 +18,9 @@ pub(crate) struct Host {
 }
 
 impl Host {
-    pub(crate) fn new(loses_power: bool) -> Arc<Self> {
-        let files = Files::new(loses_power);
+    /// With `power_loss`, its crashes are power losses, and `rng` decides what they keep.
+    pub(crate) fn new(power_loss: Option<PowerLoss>, rng: Rng) -> Arc<Self> {
+        let files = Files::new(power_loss, rng);
         Arc::new(Self { files, panic: Mutex::default(), has_panicked: AtomicBool::default() })
     }
 

@@ -37,6 +37,7 @@ use std::cell::Cell;
 use serde::{Deserialize, Serialize};
 use shardscope_runtime::runtime::Time;
 
+pub(crate) use files::PowerLoss;
 pub(crate) use host::Host;
 pub(crate) use panics::{Panic, catch_panic};
 pub(crate) use platform::{

@@ -12,6 +12,8 @@ mod raft_runtime;
 mod app;
 #[cfg(target_os = "linux")]
 mod blame;
+#[cfg(target_os = "linux")]
+mod checks;
 #[cfg(all(target_os = "linux", feature = "alpha-25"))]
 mod own_network;
 #[cfg(target_os = "linux")]
@@ -20,6 +22,8 @@ mod reports;
 mod stores;
 #[cfg(target_os = "linux")]
 mod stores_with_files;
+#[cfg(target_os = "linux")]
+mod worlds;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -32,17 +36,24 @@ fn right_seeds() -> u64 {
 }
 
 /// Number of seeds within which a bug must be found.
-const WRONG_SEEDS: u64 = 100;
+const WRONG_SEEDS: u64 = 50;
 
 /// The report of a bug that random faults must find. The faults are not minimized.
 macro_rules! found_in {
     ($simulation:expr) => {
-        crate::report_of(|| {
-            $simulation.shorten_for(std::time::Duration::ZERO).check(crate::WRONG_SEEDS)
-        })
+        crate::within_wrong_seeds(crate::report_of(|| {
+            $simulation.fail_fast().shorten_for(std::time::Duration::ZERO).check(crate::WRONG_SEEDS)
+        }))
     };
 }
 use found_in;
+
+/// The seeds that a check adds do not count.
+fn within_wrong_seeds(report: String) -> String {
+    let seed = report.strip_prefix("seed ").and_then(|rest| rest.split_once(',')?.0.parse().ok());
+    assert!(seed.is_some_and(|seed: u64| seed <= WRONG_SEEDS), "{report}");
+    report
+}
 
 /// The report of a check that must fail.
 fn report_of(check: impl FnOnce()) -> String {
@@ -55,7 +66,10 @@ fn report_of(check: impl FnOnce()) -> String {
 fn printed_by(test: &str, variables: &[(&str, &str)]) -> String {
     let mut command =
         std::process::Command::new(std::env::current_exe().expect("this is a program"));
-    let output = command.args(["--exact", test]).envs(variables.iter().copied()).output();
+    let output = command
+        .args(["--exact", "--include-ignored", test])
+        .envs(variables.iter().copied())
+        .output();
     let output = output.expect("it starts");
     assert!(String::from_utf8_lossy(&output.stdout).contains("1 passed"), "{output:?}");
     String::from_utf8_lossy(&output.stderr).into_owned()

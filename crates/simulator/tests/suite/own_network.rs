@@ -286,7 +286,7 @@ fn a_check_says_which_answers_it_has_not_compared() {
     assert!(printed.contains(remark), "the second run of seed 1 is counted: {printed}{once}");
     let printed =
         printed_by("own_network::a_right_network_layer_and_client_pass", &[("SEEDS", "1")]);
-    assert!(!printed.contains("not compared"), "{printed}");
+    assert!(!printed.contains("not compared with the model"), "{printed}");
 }
 
 #[test]

@@ -9,7 +9,7 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use flate2::read::GzDecoder;
 use openraft::BasicNode;
-use openraft_simulator::{Fault, StoreCall};
+use openraft_simulator::Fault;
 use serde_json::Value;
 
 use crate::app::in_memory::{Variant, counters};
@@ -50,13 +50,14 @@ fn a_node_that_joins_later_gets_a_snapshot_and_can_vote() {
 }
 
 fn report(variant: Variant) -> String {
-    report_of(|| counters(variant).check(WRONG_SEEDS))
+    report_of(|| counters(variant).fail_fast().shorten_for(Duration::MAX).check(WRONG_SEEDS))
 }
 
 /// The film in the page that a report links.
 fn film_of(report: &str) -> Value {
     let (_, page) = report.split_once("file://").expect("the report has a link");
-    let page = std::fs::read_to_string(page.trim()).expect("the page exists");
+    let page =
+        std::fs::read_to_string(page.lines().next().unwrap_or_default()).expect("the page exists");
     assert!(page.len() < 3_000_000, "{} bytes", page.len());
     let (_, block) = page.split_once("id=\"film\"").expect("the page has a film");
     let packed = block.split(['>', '<']).nth(1).expect("the block ends");
@@ -119,11 +120,22 @@ fn the_cause_of_what_follows_a_restart_is_that_restart() {
     }
 }
 
+/// Given a run that fails at the instant of a restart: then its last frame does not call that node a learner.
+#[test]
+fn a_voter_that_restarts_is_not_shown_as_a_learner() {
+    let faults = [(1_000, Fault::Crash(2)), (1_100, Fault::Restart(2))];
+    let failure = counters(Variant::ForgottenVote).repeat(1, &faults).expect_err("it is a bug");
+    let film = film_of(&failure.to_string());
+    let view = build(&film, &list(&film, "frames").last().expect("it has frames")[5]);
+    let replica = &list(&view, "replicas")[1];
+    assert!(replica["role"] != "learner", "{replica}");
+}
+
 #[test]
 fn a_false_invariant_is_named() {
     let are_small = async |machine: &Opened| values(machine).await.values().all(|n| *n < 500);
     let small_counters = counters(Variant::Usual).invariant("all counters are small", are_small);
-    let report = report_of(|| small_counters.check(WRONG_SEEDS));
+    let report = report_of(|| small_counters.fail_fast().check(WRONG_SEEDS));
     assert!(report.contains("\"all counters are small\" is false on n"), "{report}");
 }
 
@@ -273,11 +285,9 @@ fn the_tests_in_the_reports_of_the_docs_run() {
 fn a_failure_can_be_kept_as_a_test_that_names_its_faults() {
     let faults = [(2_456, Fault::Crash(3)), (2_500, Fault::Crash(1)), (3_000, Fault::Restart(3))];
     counters(Variant::Usual).repeat(2, &faults).expect("its stores are right");
-    let mut failure =
+    let failure =
         counters(Variant::KeptByDestructor).repeat(2, &faults).expect_err("it loses entries");
-    failure.file = Some("seed-2.json".into());
-    let call = "repeat(2, &[(2456, Fault::Crash(3)), (2500, Fault::Crash(1)), (3000, Fault::Restart(3))]).unwrap()";
-    assert!(failure.to_string().contains(call), "{failure}");
+    assert!(failure.to_string().contains("  at  2456 ms  crash node 3\n"), "{failure}");
 }
 
 #[test]
@@ -325,18 +335,6 @@ fn a_store_is_not_blamed_for_the_backlog_of_a_very_slow_disk() {
     counters(Variant::Usual).follow(1, script).expect("its stores are right");
 }
 
-#[test]
-fn a_crash_in_a_call_is_printed_as_rust() {
-    let faults = [(1_000, Fault::CrashIn(StoreCall::Append, 3))];
-    let mut failure =
-        counters(Variant::AcknowledgedBeforeKept).repeat(2, &faults).expect_err("it loses entries");
-    failure.file = Some("seed-2.json".into());
-    assert!(
-        failure.to_string().contains("&[(1000, Fault::CrashIn(StoreCall::Append, 3))]"),
-        "{failure}"
-    );
-}
-
 /// Given other runs in this process, before and at the same time: then a seed still gives the same run.
 #[test]
 fn runs_in_one_process_repeat() {
@@ -361,9 +359,10 @@ fn runs_in_one_process_repeat() {
 
 #[test]
 fn a_check_can_be_limited_by_time() {
-    let report =
-        report_of(|| counters(Variant::ForgottenVote).check_for(Duration::from_secs(3_600)));
-    assert!(report.contains("forgot its vote"), "{report}");
+    // Its runs fail at once, and the check gives up when they show nothing new.
+    let broken = counters(Variant::IgnoresMemberships);
+    let report = report_of(|| broken.check_for(Duration::from_secs(3_600)));
+    assert!(report.contains("`applied_state` returns entry"), "{report}");
     counters(Variant::Usual).check_for(Duration::ZERO);
 }
 
@@ -387,23 +386,6 @@ fn a_failure_is_printed_at_once() {
     assert!(printed.contains("a leader that it has to reject."), "{printed}");
 }
 
-/// `a_check_says_what_it_has_not_tested` reads what this prints.
-#[test]
-fn a_cluster_without_snapshots_passes() {
-    let never = openraft::SnapshotPolicy::Never;
-    let config = openraft::Config { snapshot_policy: never, ..Default::default() };
-    counters(Variant::Usual).config(config).check(10);
-}
-
-#[test]
-fn a_check_says_what_it_has_not_tested() {
-    let printed = printed_by("reports::a_cluster_without_snapshots_passes", &[]);
-    let gap = "No node built a snapshot, installed a snapshot or purged its log in these runs";
-    assert!(printed.contains(gap), "{printed}");
-    let printed = printed_by("stores::a_log_may_start_after_its_snapshot", &[("SEEDS", "10")]);
-    assert!(!printed.contains("not tested"), "{printed}");
-}
-
 #[test]
 fn a_cluster_that_cannot_be_simulated_is_refused() {
     let twice =
@@ -415,7 +397,7 @@ fn a_cluster_that_cannot_be_simulated_is_refused() {
 fn a_fault_after_the_usual_end_still_happens() {
     let report = counters(Variant::ForgottenVote).repeat(1, &[(9_000, Fault::Crash(1))]);
     let report = report.expect_err("the node restarts").to_string();
-    assert!(report.contains("forgot its vote") && report.contains("11000 ms  end all"), "{report}");
+    assert!(report.contains("forgot its vote") && report.contains("after 11.0"), "{report}");
 }
 
 #[test]

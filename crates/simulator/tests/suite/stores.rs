@@ -115,6 +115,16 @@ fn an_acknowledged_entry_that_is_lost_is_found() {
 }
 
 #[test]
+fn a_log_that_is_wrong_until_its_first_purge_is_found() {
+    is_found(Variant::EndUnknownUntilPurged, &["but `get_log_state` returns"]);
+}
+
+#[test]
+fn a_membership_that_is_stored_after_its_index_is_found() {
+    is_found(Variant::MembershipAfterIndex, &["has forgotten its membership in a restart"]);
+}
+
+#[test]
 fn a_forgotten_vote_is_found() {
     is_found(Variant::ForgottenVote, &["forgot its vote in a restart"]);
 }

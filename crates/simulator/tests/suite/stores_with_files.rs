@@ -1,6 +1,6 @@
 //! Correct stores with files pass, and bugs in them are found.
 
-use openraft_simulator::Fault;
+use openraft_simulator::{Fault, StoreCall};
 
 use crate::app::in_files::{Files, counters_in_files};
 use crate::app::model;
@@ -82,7 +82,7 @@ fn a_callback_that_is_dropped_after_a_failed_flush_is_found() {
 fn a_read_error_that_looks_like_an_empty_log_is_found() {
     let report = report(Files::ErrorsAsEmptyLog, false);
     assert!(report.contains("which its log store had acknowledged"), "{report}");
-    assert!(report.contains("since it last started, a read of `log` had failed"), "{report}");
+    assert!(report.contains("A read of `log` had failed"), "{report}");
 }
 
 #[test]
@@ -95,7 +95,7 @@ fn faults_can_be_left_out() {
 #[test]
 fn a_report_says_that_writing_back_is_no_flush() {
     let report = report(Files::WrittenBack, true);
-    assert!(report.contains("it had called `sync_file_range` for `"), "{report}");
+    assert!(report.contains("had called `sync_file_range` instead"), "{report}");
 }
 
 #[test]
@@ -113,4 +113,54 @@ fn a_crash_may_take_a_built_snapshot_together_with_its_purge() {
 fn an_installed_snapshot_that_is_lost_is_found() {
     let report = report(Files::InstalledLater, false);
     assert!(report.contains("restarts behind the snapshot that it has installed"), "{report}");
+}
+
+#[test]
+fn flushed_files_and_directories_survive_the_strictest_power_losses() {
+    let simulation = counters_in_files(Files::DirectoryFlushed).model(model);
+    simulation.strict_directories().torn_writes().check(right_seeds());
+}
+
+/// These stores pass plain power losses.
+#[test]
+fn a_rename_without_a_flush_of_its_directory_is_found() {
+    let report = found_in!(counters_in_files(Files::Flushed).strict_directories());
+    assert!(
+        report.contains("A directory was not flushed") && report.contains("`vote`"),
+        "{report}"
+    );
+}
+
+#[test]
+fn a_log_that_cannot_end_in_a_torn_write_is_found() {
+    let report = found_in!(counters_in_files(Files::PartialLineIsError).torn_writes());
+    let hint = "The last file that it read is `log`";
+    assert!(report.contains("cannot open its stores") && report.contains(hint), "{report}");
+}
+
+/// Given an earlier read error, when a crash empties the snapshot: then the report names only the snapshot.
+#[test]
+fn a_report_names_the_file_that_the_failing_call_has_read() {
+    let faults = [
+        (1_000, Fault::FailFile(1)),
+        (1_000, Fault::FailFile(2)),
+        (1_000, Fault::FailFile(3)),
+        (1_100, Fault::Crash(1)),
+        (1_200, Fault::Restart(1)),
+        (3_000, Fault::CrashIn(StoreCall::BuildSnapshot, 1)),
+    ];
+    let simulation = counters_in_files(Files::SnapshotInPlace).world("errors_in=open");
+    let problem = simulation.repeat(1, &faults).expect_err("it cannot be read").problem;
+    assert!(
+        problem.ends_with("). The last file that it read is `snapshot`, which is empty"),
+        "{problem}"
+    );
+}
+
+/// Given power losses that discard harmless changes, when a store has another bug: then the report names no file.
+#[test]
+fn a_report_has_no_hint_if_the_failing_call_has_read_no_file() {
+    let simulation = counters_in_files(Files::SnapshotInTwoSteps).power_loss();
+    let report = found_in!(simulation);
+    assert!(report.contains("different state") && !report.contains("power loss had"), "{report}");
 }

@@ -18,6 +18,7 @@ use openraft::{Config, Instant, Membership, Raft, RaftLogReader, RaftMetrics, Ra
 
 use super::machine::SimulatedMachine;
 use super::replica::Parts;
+use crate::rule::Call;
 use crate::stores::Repairs;
 
 pub(crate) use alias::{
@@ -44,7 +45,7 @@ pub(crate) const NAME: &str = std::cfg_select! {
 };
 pub(crate) const CAN_TRANSFER_LEADER: bool = true;
 pub(super) const REPAIRS: Repairs = Repairs { loads_snapshot: true, takes_early_end: false };
-pub(super) const TRUNCATE: &str = "`truncate_after`";
+pub(super) const TRUNCATE: Call<'_> = Call("truncate_after");
 
 std::cfg_select! {
     feature = "openraft-0.10" => {

@@ -14,6 +14,7 @@ use shardscope_runtime::runtime::on_thread;
 use super::{DataOf, LogIdOf, MembershipOf, MetaOf, SimulatedTypes, SnapshotOf, VoteOf};
 use crate::adapter::log::{Needed, SimulatedLog, SimulatedReader, checked_read};
 use crate::adapter::machine::{SimulatedBuilder, SimulatedMachine};
+use crate::rule::Call;
 
 impl<C: SimulatedTypes, L: RaftLogStorage<C>> RaftLogStorage<C> for SimulatedLog<C, L> {
     type LogReader = SimulatedReader<C, L::LogReader>;
@@ -51,7 +52,7 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>> RaftLogStorage<C> for SimulatedLog
                 (self.begin_append(entries), Rc::clone(&self.node.stores));
             let (reported, report) = C::oneshot();
             stores
-                .call("`append`", async {
+                .call(Call("append"), async {
                     self.store.append(entries, IOFlushed::signal(reported)).await
                 })
                 .await;
@@ -59,7 +60,7 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>> RaftLogStorage<C> for SimulatedLog
             let is_last = append.is_last;
             stores.observer.runtime.clone().spawn(stores.owner(), async move {
                 let report = async { report.await.ok().transpose() };
-                if stores.call("the callback of `append`", report).await.is_none() {
+                if stores.call(Call::CALLBACK, report).await.is_none() {
                     return stores.callback_dropped(append).await;
                 }
                 stores.acknowledged(append).await;
@@ -96,7 +97,8 @@ impl<C: SimulatedTypes, R: RaftLogReader<C>> RaftLogReader<C> for SimulatedReade
     {
         let needed = (range.clone(), Needed::All);
         let read = async { self.reader.entries_stream(range).await.try_collect().await };
-        let entries = on_thread(checked_read(&self.node, "`entries_stream`", needed, read)).await;
+        let entries =
+            on_thread(checked_read(&self.node, Call("entries_stream"), needed, read)).await;
         stream::iter(entries).map(Ok)
     }
 
@@ -106,18 +108,18 @@ impl<C: SimulatedTypes, R: RaftLogReader<C>> RaftLogReader<C> for SimulatedReade
     {
         let needed = (range.clone(), Needed::All);
         let read = async { self.reader.try_get_log_entries(range).await };
-        Ok(on_thread(checked_read(&self.node, "`try_get_log_entries`", needed, read)).await)
+        Ok(on_thread(checked_read(&self.node, Call::READ_ENTRIES, needed, read)).await)
     }
 
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> Result<Vec<C::Entry>> {
         let needed = (start..end, Needed::FirstEntry);
         let read = async { self.reader.limited_get_log_entries(start, end).await };
-        Ok(on_thread(checked_read(&self.node, "`limited_get_log_entries`", needed, read)).await)
+        Ok(on_thread(checked_read(&self.node, Call("limited_get_log_entries"), needed, read)).await)
     }
 
     async fn read_vote(&mut self) -> Result<Option<VoteOf<C>>> {
         let read = async { self.reader.read_vote().await };
-        Ok(on_thread(async { self.node.stores.call("`read_vote`", read).await }).await)
+        Ok(on_thread(async { self.node.stores.call(Call::READ_VOTE, read).await }).await)
     }
 
     async fn get_key_log_ids(
@@ -125,7 +127,7 @@ impl<C: SimulatedTypes, R: RaftLogReader<C>> RaftLogReader<C> for SimulatedReade
         range: RangeInclusive<LogIdOf<C>>,
     ) -> Result<Vec<LogIdOf<C>>> {
         let read = async { self.reader.get_key_log_ids(range).await };
-        Ok(on_thread(async { self.node.stores.call("`get_key_log_ids`", read).await }).await)
+        Ok(on_thread(async { self.node.stores.call(Call("get_key_log_ids"), read).await }).await)
     }
 }
 
@@ -160,7 +162,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftStateMachine<C> for Simulate
     async fn try_create_snapshot_builder(&mut self, force: bool) -> Option<Self::SnapshotBuilder> {
         on_thread(async move {
             let create = async |machine: &mut S| machine.try_create_snapshot_builder(force).await;
-            Some(self.wrap_builder(self.run("`try_create_snapshot_builder`", create).await?))
+            Some(self.wrap_builder(self.run(Call("try_create_snapshot_builder"), create).await?))
         })
         .await
     }
@@ -172,7 +174,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftStateMachine<C> for Simulate
     #[cfg(not(feature = "alpha-32"))]
     async fn begin_receiving_snapshot(&mut self) -> Result<DataOf<C, S>> {
         let begin = async |machine: &mut S| machine.begin_receiving_snapshot().await;
-        Ok(on_thread(self.call("`begin_receiving_snapshot`", begin)).await)
+        Ok(on_thread(self.call(Call("begin_receiving_snapshot"), begin)).await)
     }
 
     async fn install_snapshot(&mut self, meta: &MetaOf<C>, data: DataOf<C, S>) -> Result<()> {

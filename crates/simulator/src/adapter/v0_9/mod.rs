@@ -22,6 +22,7 @@ use openraft::{
 
 use super::Ignoring;
 use super::replica::Parts;
+use crate::rule::Call;
 use crate::stores::Repairs;
 #[cfg(not(feature = "storage-v2"))]
 use storage_v1::split;
@@ -46,8 +47,11 @@ pub(super) type VoteResponse<C> = openraft::raft::VoteResponse<IdOf<C>>;
 pub(crate) const NAME: &str = "0.9";
 pub(crate) const CAN_TRANSFER_LEADER: bool = false;
 pub(super) const REPAIRS: Repairs = Repairs { loads_snapshot: false, takes_early_end: true };
-pub(super) const TRUNCATE: &str =
-    if cfg!(feature = "storage-v2") { "`truncate`" } else { "`delete_conflict_logs_since`" };
+pub(super) const TRUNCATE: Call<'_> = if cfg!(feature = "storage-v2") {
+    Call("truncate")
+} else {
+    Call("delete_conflict_logs_since")
+};
 
 /// The type configurations that can be simulated.
 ///

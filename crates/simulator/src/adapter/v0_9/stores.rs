@@ -12,10 +12,11 @@ use shardscope_runtime::runtime::on_thread;
 use super::{LogIdOf, SimulatedTypes, Stored, VoteOf};
 use crate::adapter::log::{Needed, SimulatedLog, SimulatedReader, checked_read};
 use crate::adapter::machine::{SimulatedBuilder, SimulatedMachine};
+use crate::rule::Call;
 
 /// This version merges the results of the call and of its callback.
-const APPEND: &str =
-    if cfg!(feature = "storage-v2") { "`append` or its callback" } else { "`append_to_log`" };
+const APPEND: Call<'_> =
+    if cfg!(feature = "storage-v2") { Call::APPEND_OR_CALLBACK } else { Call("append_to_log") };
 
 /// Only OpenRaft's error text distinguishes a dropped callback from other errors.
 fn explain_append_error(error: impl Display) -> String {
@@ -30,7 +31,7 @@ fn explain_append_error(error: impl Display) -> String {
 
 impl<C: SimulatedTypes, L: RaftLogStorage<C>> SimulatedLog<C, L> {
     pub(super) async fn vote(&mut self) -> Option<VoteOf<C>> {
-        self.node.stores.call("`read_vote`", async { self.store.read_vote().await }).await
+        self.node.stores.call(Call::READ_VOTE, async { self.store.read_vote().await }).await
     }
 
     /// Returns when the entries are durable. This version waits for that anyway, and only `blocking_append` can make a
@@ -65,7 +66,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
     }
 
     pub(super) async fn begin_receiving(&self) -> Box<C::SnapshotData> {
-        self.call("`begin_receiving_snapshot`", async |machine| {
+        self.call(Call("begin_receiving_snapshot"), async |machine| {
             machine.begin_receiving_snapshot().await
         })
         .await
@@ -82,7 +83,7 @@ macro_rules! reader {
             {
                 let needed = (range.clone(), Needed::All);
                 let read = async { self.$field.try_get_log_entries(range).await };
-                Ok(on_thread(checked_read(&self.node, "`try_get_log_entries`", needed, read)).await)
+                Ok(on_thread(checked_read(&self.node, Call::READ_ENTRIES, needed, read)).await)
             }
 
             async fn limited_get_log_entries(
@@ -92,8 +93,13 @@ macro_rules! reader {
             ) -> Stored<Vec<C::Entry>, C> {
                 let needed = (start..end, Needed::FirstEntry);
                 let read = async { self.$field.limited_get_log_entries(start, end).await };
-                Ok(on_thread(checked_read(&self.node, "`limited_get_log_entries`", needed, read))
-                    .await)
+                Ok(on_thread(checked_read(
+                    &self.node,
+                    Call("limited_get_log_entries"),
+                    needed,
+                    read,
+                ))
+                .await)
             }
         }
     };

@@ -1,5 +1,8 @@
 //! The reference stores. They are in memory, and so simple that they can be ruled out as the cause of a failure. Every
 //! call is atomic and durable.
+//!
+//! They have their own type configuration, so OpenRaft is compiled a second time for them. With the application's, they
+//! would have to make its responses and its snapshot data, which only its own state machine can do.
 
 #[cfg(feature = "alpha-25")]
 #[path = "v0_10.rs"]
@@ -29,10 +32,10 @@ type State = (Option<LogIdOf<Types>>, MembershipOf<Types>);
 /// A cluster like that of an application, with the reference stores. `None` if this system cannot run it.
 pub(super) fn application(setup: &Setup, config: &Config) -> Option<Arc<dyn Application>> {
     let node = |node: u16| (u64::from(node), BasicNode::default());
-    let members = (1..=setup.member_count).map(node);
+    let members = (1..=setup.member_count()).map(node);
     let mut simulation =
         Simulation::new(members, |store: &Store| version::open(store.clone()), Rng::next_u64)
-            .joining((setup.member_count + 1..=setup.node_count()).map(node))
+            .joining((setup.member_count() + 1..=setup.node_count()).map(node))
             .config(config.clone());
     simulation.power_loss = setup.power_loss;
     SIMULATES_TOKIO.then_some(Arc::new(simulation))

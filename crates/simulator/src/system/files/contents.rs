@@ -1,6 +1,6 @@
 //! The contents of a file, without its holes. Databases often reserve many megabytes, and write a few kilobytes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::ops::Range;
@@ -36,6 +36,48 @@ impl Contents {
             }
         }
         file.set_len(self.length)
+    }
+
+    /// Zeroes the bytes from this offset on, and keeps their pages.
+    pub(super) fn clear_from(&mut self, from: u64) {
+        for (offset, page) in self.pages.range_mut(from / PAGE_BYTES * PAGE_BYTES..) {
+            page.truncate(from.saturating_sub(*offset) as usize);
+        }
+    }
+
+    pub(super) fn resize(&mut self, length: u64) {
+        self.clear_from(length);
+        self.length = length;
+    }
+
+    /// Overwrites bytes within one page, and extends the file if they end after it.
+    pub(super) fn put(&mut self, offset: u64, bytes: &[u8]) {
+        let page = self.pages.entry(offset / PAGE_BYTES * PAGE_BYTES).or_default();
+        let start = (offset % PAGE_BYTES) as usize;
+        page.resize(page.len().max(start + bytes.len()), 0);
+        page[start..start + bytes.len()].copy_from_slice(bytes);
+        if !bytes.is_empty() {
+            self.length = self.length.max(offset + bytes.len() as u64);
+        }
+    }
+
+    /// Up to `count` bytes within one page.
+    pub(super) fn bytes_at(&self, offset: u64, count: u64) -> Vec<u8> {
+        let page = self.pages.get(&(offset / PAGE_BYTES * PAGE_BYTES));
+        let rest = page.and_then(|page| page.get((offset % PAGE_BYTES) as usize..));
+        let mut bytes = rest.unwrap_or_default().to_vec();
+        bytes.resize(count.min(self.length.saturating_sub(offset)) as usize, 0);
+        bytes
+    }
+
+    /// The offsets of the pages that either has.
+    pub(super) fn offsets_with(&self, other: &Self) -> BTreeSet<u64> {
+        self.pages.keys().chain(other.pages.keys()).copied().collect()
+    }
+
+    pub(super) fn equals(&self, other: &Self) -> bool {
+        let is_equal = |at| self.bytes_at(at, PAGE_BYTES) == other.bytes_at(at, PAGE_BYTES);
+        self.length == other.length && self.offsets_with(other).into_iter().all(is_equal)
     }
 }
 

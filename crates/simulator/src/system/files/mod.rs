@@ -1,8 +1,7 @@
 //! The files of a simulated node: which operations on them fail, and what a crash leaves.
 //!
 //! If only a node's process crashes, its files stay as they are at that moment, and whatever destructors write
-//! afterwards is rolled back. A power loss also discards what was not flushed. File names are durable at once, as if
-//! the file system committed its journal after every operation.
+//! afterwards is rolled back. A power loss also discards what was not flushed, as [`PowerLoss`] says.
 #![cfg_attr(
     not(any(all(target_os = "linux", target_env = "gnu"), target_os = "macos")),
     expect(dead_code, reason = "nothing tells this module about files here")
@@ -11,11 +10,14 @@
 #[cfg(any(all(target_os = "linux", target_env = "gnu"), target_os = "macos"))]
 mod c_library;
 mod contents;
+mod directories;
 mod flushed;
+mod hints;
+mod identity;
 mod remains;
-mod remarks;
 #[cfg(all(test, any(all(target_os = "linux", target_env = "gnu"), target_os = "macos")))]
 mod tests;
+mod torn;
 
 use std::cell::RefCell;
 use std::ops::Range;
@@ -24,10 +26,13 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, RwLock};
 use std::{fs, io};
 
+use serde::{Deserialize, Serialize};
+use shardscope_runtime::runtime::Rng;
+
 use super::{bypass, platform};
 use flushed::Flushed;
+use hints::Hints;
 use remains::Remains;
-use remarks::Remarks;
 
 /// The folders of all nodes of all runs.
 static FOLDERS: RwLock<Vec<(PathBuf, Arc<Files>)>> = RwLock::new(Vec::new());
@@ -39,6 +44,15 @@ thread_local! {
 }
 
 const NO_PANIC: &str = "nothing that holds this lock panics";
+
+/// How a power loss differs from the default, which discards all unflushed data and no name.
+#[derive(Clone, Copy, Default, Serialize, Deserialize)]
+pub(crate) struct PowerLoss {
+    /// A change of a name is durable only once its directory is flushed.
+    pub(crate) strict_directories: bool,
+    /// Some unflushed writes survive, in whole or in part.
+    pub(crate) torn_writes: bool,
+}
 
 /// The files of one node.
 pub(crate) struct Files {
@@ -53,17 +67,27 @@ struct State {
     folders: Vec<PathBuf>,
     /// Whether the node is opening its stores. Folders that it creates meanwhile belong to it.
     is_opening: bool,
+    /// Whether the node has ever opened its stores.
+    has_opened: bool,
     /// `None` unless crashes are power losses.
     flushed: Option<Flushed>,
     /// How many bytes can still be written; `None` if the disk is not full.
     room: Option<u64>,
     failure: Option<PlannedFailure>,
-    /// Whether an operation has failed since the node started.
-    has_failed: bool,
+    /// The operations that have failed since the node started.
+    errors: Errors,
     /// The number of steps until the node crashes.
     steps_left: Option<u32>,
     remains: Option<Remains>,
-    remarks: Remarks,
+    hints: Hints,
+}
+
+/// Counts of failed operations.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Errors {
+    pub(crate) planned: u32,
+    /// Writes that did not fit on a full disk.
+    pub(crate) no_room: u32,
 }
 
 /// A pending file error.
@@ -83,17 +107,26 @@ enum Operation {
     Allocate,
     /// It sets the length of the file.
     Resize(u64),
+    /// It removes or moves data within the file.
+    #[cfg_attr(
+        not(all(target_os = "linux", target_pointer_width = "64")),
+        expect(dead_code, reason = "only Linux has it")
+    )]
+    Erase,
     /// It opens the file and truncates it.
     Empty,
     Flush,
+    /// It flushes the pages with these bytes.
+    FlushRange(Range<u64>),
     /// It flushes the whole file system.
     #[cfg_attr(
         not(all(target_os = "linux", target_pointer_width = "64")),
         expect(dead_code, reason = "only Linux has it")
     )]
     FlushAll,
-    /// It deletes the file, or renames another one over it.
-    Replace,
+    Remove,
+    /// It gives this name to the file at that path.
+    RenameFrom(PathBuf),
 }
 
 /// Why an operation fails.
@@ -130,8 +163,10 @@ fn folder_created(path: &Path, is_created: bool) {
 }
 
 impl Files {
-    pub(super) fn new(loses_power: bool) -> Arc<Self> {
-        let state = State { flushed: loses_power.then(Flushed::default), ..State::default() };
+    /// `rng` decides what a power loss keeps.
+    pub(super) fn new(power_loss: Option<PowerLoss>, rng: Rng) -> Arc<Self> {
+        let flushed = power_loss.map(|power_loss| Flushed::new(power_loss, rng));
+        let state = State { flushed, ..State::default() };
         let [has_crashed, exist] = Default::default();
         Arc::new(Self { has_crashed, exist, state: Mutex::new(state) })
     }
@@ -160,9 +195,19 @@ impl Files {
         disk
     }
 
-    /// Sets whether the node is opening its stores.
-    pub(crate) fn set_opening(&self, is_opening: bool) {
-        self.state().is_opening = is_opening;
+    pub(crate) fn begin_opening(&self) {
+        self.state().is_opening = true;
+    }
+
+    /// The names that a node's first start creates are durable. Databases such as redb do not flush them, and a real
+    /// file system commits them long before a power loss is likely.
+    pub(crate) fn end_opening(&self) {
+        let State { is_opening, has_opened, folders, flushed, .. } = &mut *self.state();
+        *is_opening = false;
+        let directories = flushed.as_mut().and_then(|flushed| flushed.directories.as_mut());
+        if let (false, Some(directories)) = (std::mem::replace(has_opened, true), directories) {
+            bypass(|| directories.flush_all(folders));
+        }
     }
 
     pub(crate) fn is_opening(&self) -> bool {
@@ -212,7 +257,11 @@ impl Files {
 
     /// Whether an operation has failed since the node started.
     pub(crate) fn has_failed(&self) -> bool {
-        self.state().has_failed
+        self.errors() != Errors::default()
+    }
+
+    pub(crate) fn errors(&self) -> Errors {
+        self.state().errors
     }
 
     /// The node crashes after this many steps. Each change of a file and each flush is one.
@@ -240,11 +289,9 @@ impl Files {
 
     fn crash_with(&self, state: &mut State) {
         if !self.has_crashed.swap(true, Ordering::Relaxed) {
-            state.remains = Some(Remains::read(&state.folders, state.flushed.as_ref()));
-            let unflushed =
-                state.flushed.iter().flat_map(|flushed| flushed.changed(&state.folders));
-            let names = unflushed.map(|path| state.name_of(&path).to_owned()).collect();
-            state.remarks.discarded(names);
+            let State { folders, flushed, remains, hints, .. } = state;
+            let damaged = |path: &PathBuf, damage| hints.lost_power(name_in(folders, path), damage);
+            *remains = Some(Remains::read(folders, flushed.as_mut(), damaged));
         }
     }
 
@@ -256,11 +303,11 @@ impl Files {
     pub(crate) fn restore(&self) {
         bypass(|| {
             let mut state = self.state();
-            let State { folders, flushed, remains, remarks, .. } = &mut *state;
-            remarks.crashed(flushed.is_some());
+            let State { folders, flushed, remains, hints, .. } = &mut *state;
+            hints.crashed();
             let restored = remains.take().map_or(Ok(()), |remains| remains.write(folders));
             flushed.iter_mut().for_each(|flushed| flushed.reset(folders));
-            (state.has_failed, state.is_opening, state.steps_left) = (false, false, None);
+            (state.errors, state.is_opening, state.steps_left) = Default::default();
             self.has_crashed.store(false, Ordering::Relaxed);
             drop(state);
             match restored {
@@ -293,38 +340,74 @@ impl Files {
             return Ok(u64::MAX);
         }
         let fitting = if is_own && state.fails(operation) {
-            state.has_failed = true;
+            state.errors.planned += 1;
             let is_write = matches!(operation, Operation::Write(_) | Operation::Allocate);
             Err(if is_write { Error::DiskFull } else { Error::Device })
         } else {
             state.take_room(operation)
         };
-        let name = state.name_of(name);
-        let fitting = fitting.inspect_err(|error| state.remarks.failed(name, operation, error))?;
-        state.remarks.succeeded(name, operation, fitting);
-        match (&mut state.flushed, operation) {
-            (Some(flushed), Operation::Write(bytes)) => flushed.keep(path, bytes.clone()),
-            (Some(flushed), Operation::Resize(length)) => flushed.keep(path, *length..u64::MAX),
-            (Some(flushed), Operation::Empty) => flushed.keep(path, 0..u64::MAX),
-            (Some(flushed), Operation::Flush) => flushed.flush(path),
-            (Some(flushed), Operation::FlushAll) => flushed.flush_all(&state.folders),
-            (Some(flushed), Operation::Replace) => flushed.forget(path),
+        let State { folders, flushed, hints, .. } = state;
+        let name = name_in(folders, name);
+        match operation {
+            Operation::Read => hints.read(name, fs::metadata(path).map_or(0, |found| found.len())),
+            // Such a rename changes nothing.
+            Operation::RenameFrom(from) if from == path || from.symlink_metadata().is_err() => {
+                return fitting;
+            }
+            Operation::RenameFrom(from) => hints.renamed(name_in(folders, from), name),
             _ => {}
+        }
+        let fitting = fitting.inspect_err(|_| hints.failed(name, operation))?;
+        hints.succeeded(name, operation, fitting);
+        let Some(flushed) = flushed else { return Ok(fitting) };
+        match operation {
+            Operation::Write(bytes) => flushed.begin_write(path, bytes.clone()),
+            Operation::Resize(length) => flushed.resize(path, *length),
+            Operation::Erase => flushed.begin_erasure(path),
+            Operation::Empty => flushed.resize(path, 0),
+            Operation::Flush => flushed.flush(path, folders),
+            Operation::FlushRange(bytes) => flushed.flush_range(path, bytes.clone()),
+            Operation::FlushAll => flushed.flush_all(folders),
+            Operation::Remove | Operation::RenameFrom(_) => flushed.forget(path),
+            Operation::Read | Operation::Allocate => {}
         }
         Ok(fitting)
     }
 
-    /// The application starts a writeback of this file, which does not count as a flush.
-    #[cfg(all(target_os = "linux", target_pointer_width = "64"))]
-    fn write_back(&self, path: &Path) {
-        let mut state = self.state();
-        let name = state.name_of(path).to_owned();
-        state.remarks.written_back(name);
+    /// Tells the hints about the file at this path.
+    fn with_hints(&self, path: &Path, note: impl FnOnce(&mut Hints, &Path)) {
+        let State { folders, hints, .. } = &mut *self.state();
+        note(hints, name_in(folders, path));
     }
 
-    /// Sentences to append to a report, which may explain a failure of this node.
-    pub(crate) fn remarks(&self) -> String {
-        self.state().remarks.text()
+    /// A call of a store begins, whose reads will be recorded.
+    pub(crate) fn begin_call(&self, call: &'static str) {
+        self.state().hints.begin_call(call);
+    }
+
+    /// From now on, reads are recorded as those of this call. With `None`, they are not recorded.
+    pub(crate) fn set_reader(&self, call: Option<&'static str>) {
+        self.state().hints.reader = call;
+    }
+
+    /// The stores have passed the checks of a restart.
+    pub(crate) fn recovered(&self) {
+        self.state().hints.recovered();
+    }
+
+    /// Whether this call read a file when it last ran.
+    pub(crate) fn has_read(&self, call: &str) -> bool {
+        self.state().hints.has_read(call)
+    }
+
+    /// Sentences to append to the report of a wrong result of this call. They name it as `reader`.
+    pub(crate) fn hint_for_result(&self, call: &str, reader: &str) -> String {
+        self.state().hints.of_result(call, reader)
+    }
+
+    /// Likewise for an error or a panic.
+    pub(crate) fn hint_for_error(&self, call: &str, reader: &str) -> String {
+        self.state().hints.of_error(call, reader)
     }
 
     /// Changes the record of what is durable, if there is one.
@@ -333,18 +416,18 @@ impl Files {
     }
 }
 
-impl State {
-    /// The path within the node's folder.
-    fn name_of<'a>(&self, path: &'a Path) -> &'a Path {
-        self.folders.iter().find_map(|folder| path.strip_prefix(folder).ok()).unwrap_or(path)
-    }
+/// The path within the node's folder.
+fn name_in<'a>(folders: &[PathBuf], path: &'a Path) -> &'a Path {
+    folders.iter().find_map(|folder| path.strip_prefix(folder).ok()).unwrap_or(path)
+}
 
+impl State {
     /// Counts an operation. Returns whether it is the one that fails.
     fn fails(&mut self, operation: &Operation) -> bool {
         let Some(failure) = &mut self.failure else { return false };
         let counts = match operation {
             Operation::Read => true,
-            Operation::Empty | Operation::Replace => false,
+            Operation::Empty | Operation::Remove | Operation::RenameFrom(_) => false,
             _ => !failure.is_read,
         };
         if counts && failure.after == 0 {
@@ -364,7 +447,7 @@ impl State {
             _ => (0, 0),
         };
         *room -= fitting;
-        self.has_failed |= fitting < wanted;
+        self.errors.no_room += u32::from(fitting < wanted);
         if fitting == 0 && wanted > 0 { Err(Error::DiskFull) } else { Ok(fitting) }
     }
 }

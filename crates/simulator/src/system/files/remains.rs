@@ -1,11 +1,15 @@
 //! What a crash leaves in the folders of a node.
 
-use std::fs::{self, FileType};
+use std::collections::BTreeMap;
+use std::fs;
 use std::io;
 use std::path::PathBuf;
 
 use super::contents::Contents;
+use super::directories::{Target, current_tree};
 use super::flushed::Flushed;
+use super::hints::Damage;
+use super::identity::list;
 
 /// Everything in some folders, each folder before its contents.
 pub(super) struct Remains(Vec<(PathBuf, Item)>);
@@ -17,19 +21,58 @@ enum Item {
 }
 
 impl Remains {
-    /// With `flushed`, the crash is a power loss.
-    pub(super) fn read(folders: &[PathBuf], flushed: Option<&Flushed>) -> Self {
-        let read = |(path, kind): (PathBuf, FileType)| {
-            let item = match flushed {
-                _ if kind.is_dir() => Item::Folder,
-                _ if kind.is_symlink() => Item::Link(fs::read_link(&path).ok()?),
-                _ if !kind.is_file() => return None,
-                Some(flushed) => Item::File(flushed.contents(&path).ok()?),
-                None => Item::File(Contents::read(&path).ok()?),
+    /// With `flushed`, the crash is a power loss, and `damaged` gets each path that loses something.
+    pub(super) fn read(
+        folders: &[PathBuf],
+        mut flushed: Option<&mut Flushed>,
+        mut damaged: impl FnMut(&PathBuf, Damage),
+    ) -> Self {
+        let current = current_tree(folders);
+        let mut files = BTreeMap::new();
+        for (path, target) in &current {
+            let Target::File(id) = target else { continue };
+            // It has another name too.
+            if files.contains_key(id) {
+                continue;
+            }
+            let Ok(now) = Contents::read(path) else { continue };
+            let Some(flushed) = &mut flushed else {
+                files.insert(*id, now);
+                continue;
             };
-            Some((path, item))
+            let left = flushed.after_power_loss(*id, &now);
+            if !left.equals(&now) {
+                damaged(
+                    path,
+                    if flushed.tears_writes() { Damage::Torn } else { Damage::Discarded },
+                );
+            }
+            files.insert(*id, left);
+        }
+        let directories = flushed.and_then(|flushed| match flushed.keeps_names() {
+            true => None,
+            false => flushed.directories.as_ref(),
+        });
+        let item = |target: &Target| match target {
+            Target::Directory(_) => Some(Item::Folder),
+            Target::Link(target) => Some(Item::Link(target.clone())),
+            Target::File(id) => {
+                files.get(id).or_else(|| directories?.copy_of(*id)).cloned().map(Item::File)
+            }
         };
-        Self(list(folders).into_iter().filter_map(read).collect())
+        let mut tree = directories.map_or_else(|| current.clone(), |all| all.tree(folders));
+        // A large file that a direct system call has deleted cannot come back.
+        for (path, _) in tree.clone().iter().filter(|(_, target)| item(target).is_none()) {
+            match current.get(path) {
+                Some(now) => tree.insert(path.clone(), now.clone()),
+                None => tree.remove(path),
+            };
+        }
+        let paths = tree.keys().chain(current.keys());
+        paths
+            .filter(|path| tree.get(*path) != current.get(*path))
+            .for_each(|path| damaged(path, Damage::NameUndone));
+        Self(tree.into_iter().filter_map(|(path, target)| Some((path, item(&target)?))).collect())
     }
 
     /// Replaces everything in these folders. All files are new ones, so old handles and locks do not apply to them.
@@ -48,18 +91,4 @@ impl Remains {
             Item::Link(_) => Ok(()),
         })
     }
-}
-
-/// Everything in these folders, in the order of the paths.
-pub(super) fn list(folders: &[PathBuf]) -> Vec<(PathBuf, FileType)> {
-    let (mut found, mut unread) = (Vec::new(), folders.to_vec());
-    while let Some(folder) = unread.pop() {
-        for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
-            let Ok(kind) = entry.file_type() else { continue };
-            unread.extend(kind.is_dir().then(|| entry.path()));
-            found.push((entry.path(), kind));
-        }
-    }
-    found.sort_by(|(one, _), (other, _)| one.cmp(other));
-    found
 }

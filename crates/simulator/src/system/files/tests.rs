@@ -1,17 +1,30 @@
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, IoSlice, Write};
 use std::os::fd::AsRawFd;
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
+use std::path::Path;
 use std::sync::Arc;
 
 use shardscope_runtime::runtime::{Runtime, WakeOrder};
 use tempfile::TempDir;
 
-use crate::system::Host;
+use crate::system::{Host, PowerLoss};
+
+const STRICT: PowerLoss = PowerLoss { strict_directories: true, torn_writes: false };
+const TORN: PowerLoss = PowerLoss { strict_directories: false, torn_writes: true };
+
+fn host(power_loss: Option<PowerLoss>) -> Arc<Host> {
+    Host::new(power_loss, Runtime::new(1, WakeOrder::Fifo).rng("power loss", &[]))
+}
 
 /// A node with a folder.
 fn node(loses_power: bool) -> (Arc<Host>, TempDir) {
-    let host = Host::new(loses_power);
+    node_with(loses_power.then(PowerLoss::default))
+}
+
+fn node_with(power_loss: Option<PowerLoss>) -> (Arc<Host>, TempDir) {
+    let host = host(power_loss);
     let folder = host.files.make_disk(|| TempDir::new().expect("there is a temporary folder"));
     assert!(host.files.exist());
     (host, folder)
@@ -20,6 +33,16 @@ fn node(loses_power: bool) -> (Arc<Host>, TempDir) {
 fn crash(host: &Host) {
     host.files.crash();
     host.files.restore();
+}
+
+/// The hint for a call that has read these files.
+fn hint_after_reading(host: &Host, folder: &TempDir, names: &[&str]) -> String {
+    host.files.begin_call("read");
+    host.files.set_reader(Some("read"));
+    for name in names {
+        host.files.with_hints(&folder.path().join(name), |hints, name| hints.read(name, 1));
+    }
+    host.files.hint_for_result("read", "it")
 }
 
 #[test]
@@ -52,8 +75,8 @@ fn a_power_loss_leaves_what_was_flushed() -> io::Result<()> {
     assert!(!path("old name").exists());
     // A second crash during the restart must not hide the first one.
     crash(&host);
-    let remarks = host.files.remarks();
-    assert!(remarks.ends_with("changes to `cut`, `never flushed`, `new name`"), "{remarks}");
+    let hint = hint_after_reading(&host, &folder, &["cut", "new name", "synchronous"]);
+    assert!(hint.ends_with("changes to `cut`, `new name`, which it has read"), "{hint}");
     Ok(())
 }
 
@@ -112,9 +135,10 @@ fn a_write_that_was_cut_off_is_remembered_after_other_errors() -> io::Result<()>
     for name in ["log", "other"] {
         assert!(fs::write(folder.path().join(name), "record").is_err());
     }
-    assert!(host.files.remarks().ends_with("cut off a write to `log`"), "{}", host.files.remarks());
+    let hint = || hint_after_reading(&host, &folder, &["log"]);
+    assert_eq!(hint(), ". A full disk had cut off a write to `log`, which it has read");
     fs::remove_file(folder.path().join("log"))?;
-    assert!(!host.files.remarks().contains("cut off"), "{}", host.files.remarks());
+    assert_eq!(hint(), "");
     Ok(())
 }
 
@@ -248,7 +272,7 @@ fn what_a_destructor_writes_after_a_crash_is_taken_back() -> io::Result<()> {
 fn a_crash_leaves_the_folders_of_other_nodes_alone() -> io::Result<()> {
     let base = TempDir::new()?;
     let folder = |node: &str| base.path().join("cluster").join(node);
-    let hosts = ["1", "2"].map(|node| (Host::new(true), node));
+    let hosts = ["1", "2"].map(|node| (host(Some(PowerLoss::default())), node));
     for (host, node) in &hosts {
         host.files.make_disk(|| fs::create_dir_all(folder(node)))?;
         fs::write(folder(node).join("file"), "not flushed")?;
@@ -256,5 +280,177 @@ fn a_crash_leaves_the_folders_of_other_nodes_alone() -> io::Result<()> {
     crash(&hosts[0].0);
     assert_eq!(fs::read_to_string(folder("1").join("file"))?, "");
     assert_eq!(fs::read_to_string(folder("2").join("file"))?, "not flushed");
+    Ok(())
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn msync_flushes_only_its_range() -> io::Result<()> {
+    const PAGE: usize = 4_096;
+    let (host, folder) = node(true);
+    let path = folder.path().join("mapped");
+    let file = File::options().read(true).write(true).create_new(true).open(&path)?;
+    file.set_len(4 * PAGE as u64)?;
+    let (start, access) = (std::ptr::null_mut(), libc::PROT_READ | libc::PROT_WRITE);
+    // SAFETY: the mapping has the last three pages of the file, and stays until the test ends.
+    unsafe {
+        let start =
+            libc::mmap(start, 3 * PAGE, access, libc::MAP_SHARED, file.as_raw_fd(), PAGE as _);
+        assert_ne!(start, libc::MAP_FAILED);
+        start.write_bytes(7, 3 * PAGE);
+        assert_eq!(libc::msync(start.byte_add(PAGE), 1, libc::MS_SYNC), 0);
+    }
+    crash(&host);
+    assert!(fs::read(path)? == [[0; PAGE], [0; PAGE], [7; PAGE], [0; PAGE]].concat());
+    Ok(())
+}
+
+/// Given random writes, of which some are synchronous, when the power fails: then the file has what its last flush or
+/// synchronous write left in each page, and at least the length that these need.
+#[cfg(target_os = "linux")]
+#[test]
+fn a_synchronous_write_flushes_only_its_pages() -> io::Result<()> {
+    const PAGE: usize = 4_096;
+    let mut rng = Runtime::new(1, WakeOrder::Fifo).rng("changes", &[]);
+    let (host, folder) = node(true);
+    let path = folder.path().join("file");
+    for round in 0..300 {
+        let open = |flags| {
+            File::options().write(true).create(true).truncate(false).custom_flags(flags).open(&path)
+        };
+        let (plain, synchronous) = (open(0)?, open(libc::O_DSYNC)?);
+        let (mut durable, mut shrunk_to) = (fs::read(&path)?, usize::MAX);
+        for _ in 0..rng.below(10) {
+            let (bytes, at) =
+                (vec![1 + rng.below(255) as u8; 1 + rng.index(5_000)], rng.index(30_000));
+            match rng.below(8) {
+                0 => (plain.set_len(at as u64)?, shrunk_to = shrunk_to.min(at)).0,
+                1 => (plain.sync_data()?, (durable, shrunk_to) = (fs::read(&path)?, usize::MAX)).0,
+                2..5 => plain.write_all_at(&bytes, at as u64)?,
+                _ => {
+                    synchronous.write_all_at(&bytes, at as u64)?;
+                    let now = fs::read(&path)?;
+                    let pages =
+                        at / PAGE * PAGE..(at + bytes.len()).next_multiple_of(PAGE).min(now.len());
+                    durable.truncate(std::mem::replace(&mut shrunk_to, usize::MAX));
+                    durable.resize(durable.len().max(pages.end), 0);
+                    durable[pages.clone()].copy_from_slice(&now[pages]);
+                }
+            }
+        }
+        crash(&host);
+        let left = fs::read(&path)?;
+        let is_zeros = |rest: &[u8]| rest.iter().all(|byte| *byte == 0);
+        assert!(left.strip_prefix(&durable[..]).is_some_and(is_zeros), "round {round}");
+    }
+    Ok(())
+}
+
+/// Each file below this folder, with its text.
+fn files_in(folder: &Path) -> Vec<String> {
+    let files = super::identity::list(&[folder.to_owned()]).into_iter();
+    let text = |(path, _): (std::path::PathBuf, _)| {
+        let name = path.strip_prefix(folder).ok()?.display();
+        Some(format!("{name}={}", fs::read_to_string(&path).ok()?))
+    };
+    files.filter_map(text).collect()
+}
+
+fn write_flushed(path: impl AsRef<Path>, text: &str) -> io::Result<()> {
+    fs::write(&path, text)?;
+    File::open(path)?.sync_all()
+}
+
+/// All that power losses leave after `change`, in a folder that has the durable files `a/old` and `b/other`.
+fn outcomes(
+    change: impl Fn(&dyn Fn(&str) -> std::path::PathBuf) -> io::Result<()>,
+) -> io::Result<Vec<String>> {
+    let (host, folder) = node_with(Some(STRICT));
+    let (path, mut found) = (|name: &str| folder.path().join(name), BTreeSet::new());
+    for _ in 0..30 {
+        fs::read_dir(folder.path())?.try_for_each(|entry| fs::remove_dir_all(entry?.path()))?;
+        ["a", "b"].iter().try_for_each(|name| fs::create_dir(path(name)))?;
+        fs::write(path("a/old"), "1")?;
+        fs::write(path("b/other"), "2")?;
+        host.files.with_flushed(|flushed| flushed.reset(&[folder.path().to_owned()]));
+        change(&path)?;
+        crash(&host);
+        found.insert(files_in(folder.path()).join(" "));
+    }
+    Ok(found.into_iter().collect())
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_name_is_durable_only_once_its_directory_is_flushed() -> io::Result<()> {
+    type Paths<'a> = &'a dyn Fn(&str) -> std::path::PathBuf;
+    const BEFORE: &str = "a/old=1 b/other=2";
+    let create = |path: Paths<'_>| write_flushed(path("a/new"), "3");
+    let replace =
+        |path: Paths<'_>| create(path).and_then(|()| fs::rename(path("a/new"), path("a/old")));
+    let remove = |path: Paths<'_>| fs::remove_file(path("a/old"));
+    let move_out = |path: Paths<'_>| fs::rename(path("a/old"), path("b/moved"));
+    let remove_unseen = |path: Paths<'_>| crate::system::bypass(|| remove(path));
+    let changes: [(&dyn Fn(Paths<'_>) -> io::Result<()>, &str); 5] = [
+        (&create, "a/new=3 a/old=1 b/other=2"),
+        (&replace, "a/old=3 b/other=2"),
+        (&remove, "b/other=2"),
+        (&remove_unseen, "b/other=2"),
+        (&move_out, "b/moved=1 b/other=2"),
+    ];
+    for (change, after) in changes {
+        let then_flush =
+            |name| outcomes(|path| change(path).and_then(|()| File::open(path(name))?.sync_all()));
+        assert_eq!(then_flush("a")?, [after]);
+        assert_eq!(BTreeSet::from_iter(then_flush(".")?), [BEFORE, after].map(String::from).into());
+    }
+    let in_new_directory = outcomes(|path| {
+        fs::create_dir(path("c"))?;
+        write_flushed(path("c/new"), "3")?;
+        File::open(path("c"))?.sync_all()
+    });
+    assert_eq!(in_new_directory?, [BEFORE, "a/old=1 b/other=2 c/new=3"]);
+    Ok(())
+}
+
+#[test]
+fn a_rename_that_changes_nothing_loses_nothing() -> io::Result<()> {
+    let (host, folder) = node(true);
+    let path = folder.path().join("file");
+    write_flushed(&path, "flushed")?;
+    fs::rename(&path, &path)?;
+    assert!(fs::rename(folder.path().join("missing"), &path).is_err());
+    crash(&host);
+    assert_eq!(fs::read_to_string(path)?, "flushed");
+    Ok(())
+}
+
+/// The first byte of each sector in all that power losses leave, after these writes to a file of two flushed sectors.
+fn torn(writes: &[(u64, &str)]) -> io::Result<Vec<String>> {
+    let (host, folder) = node_with(Some(TORN));
+    let (path, mut found) = (folder.path().join("file"), BTreeSet::new());
+    for _ in 0..200 {
+        write_flushed(&path, &"-".repeat(1_024))?;
+        let file = File::options().write(true).open(&path)?;
+        for (sector, letters) in writes {
+            let bytes: Vec<u8> = letters.bytes().flat_map(|letter| [letter; 512]).collect();
+            file.write_all_at(&bytes, sector * 512)?;
+        }
+        crash(&host);
+        let left = fs::read(&path)?;
+        assert!(left.chunks(512).all(|sector| *sector == [sector[0]; 512]), "a sector is torn");
+        found.insert(left.chunks(512).map(|sector| char::from(sector[0].max(b' '))).collect());
+    }
+    Ok(found.into_iter().collect())
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn a_power_loss_can_tear_and_reorder_unflushed_writes() -> io::Result<()> {
+    assert_eq!(torn(&[])?, ["--"]);
+    assert_eq!(torn(&[(0, "ab")])?, ["--", "-b", "a-", "ab"]);
+    assert_eq!(torn(&[(0, "a"), (0, "b")])?, ["--", "a-", "b-"]);
+    assert_eq!(torn(&[(2, "ab")])?, ["--", "--a", "--ab"]);
+    assert_eq!(torn(&[(2, "a"), (3, "b")])?, ["--", "-- b", "--a", "--ab"]);
     Ok(())
 }

@@ -17,7 +17,7 @@ fn on_node<T: 'static>(seed: u64, task: impl AsyncFnOnce() -> T + 'static) -> T 
     RunThread::start(seed, true).call(|| {
         let runtime = Runtime::new(seed, WakeOrder::Fifo);
         let (processes, result) = (Processes::new(&runtime), Rc::new(Cell::new(None)));
-        processes.start(1, Some(Host::new(false)));
+        processes.start(1, Some(Host::new(None, runtime.rng("power loss", &[]))));
         let slot = Rc::clone(&result);
         runtime.spawn(Owner { node: 1, scope: 0 }, async move { slot.set(Some(task().await)) });
         while runtime.fire_next(Time::ZERO + 10 * HOUR).is_some() {}

@@ -20,7 +20,9 @@ use super::{Add, Backend, Call, Callback, Counters, Range, Store};
 pub(crate) enum Files {
     /// All files are flushed before a call returns.
     Flushed,
-    /// The same, but in tokio's blocking threads, as `tokio::fs` does it.
+    /// The directory is flushed too, after each rename. No other variant survives `strict_directories`.
+    DirectoryFlushed,
+    /// Like `Flushed`, but in tokio's blocking threads, as `tokio::fs` does it.
     BlockingTasks,
     /// A thread flushes the log, and then acknowledges its entries.
     FlushedByThread,
@@ -53,6 +55,10 @@ pub(crate) enum Files {
     SnapshotInTwoSteps,
     /// Like `CompactedLater`, and an installed snapshot is only in memory until the next append.
     InstalledLater,
+    /// It cannot open a log whose last line is partial.
+    PartialLineIsError,
+    /// A new snapshot overwrites the old one.
+    SnapshotInPlace,
 }
 
 pub(crate) fn counters_in_files(files: Files) -> Simulation<Types, Folder, Opened, Opened> {
@@ -90,12 +96,15 @@ fn read<T: DeserializeOwned>(folder: &Path, name: &str) -> io::Result<Option<T>>
 }
 
 /// A later line replaces an earlier one with the same index.
-fn read_log(folder: &Path) -> io::Result<BTreeMap<u64, Entry>> {
+fn read_log(folder: &Path, files: Files) -> io::Result<BTreeMap<u64, Entry>> {
     let (mut log, truncated) =
         (BTreeMap::new(), read::<Vec<LogId>>(folder, "truncated")?.unwrap_or_default());
     for line in BufReader::new(File::open(folder.join("log"))?).lines() {
         // A crash can leave half of the last line.
-        let Ok(entry) = serde_json::from_str::<Entry>(&line?) else { break };
+        let entry = match serde_json::from_str::<Entry>(&line?) {
+            Err(_) if files != Files::PartialLineIsError => break,
+            entry => entry?,
+        };
         log.insert(entry.log_id.index, entry);
     }
     log.retain(|_, entry| !truncated.contains(&entry.log_id));
@@ -128,10 +137,13 @@ fn start_flusher(files: Files) -> Option<mpsc::Sender<(File, Callback)>> {
 impl Inner {
     fn open(folder: &Path, files: Files) -> io::Result<Self> {
         let file = OpenOptions::new().create(true).append(true).open(folder.join("log"))?;
-        let mut log = match read_log(folder) {
+        let mut log = match read_log(folder, files) {
             Err(_) if files == Files::ErrorsAsEmptyLog => BTreeMap::new(),
             log => log?,
         };
+        if files == Files::SnapshotInPlace && folder.join("snapshot").exists() {
+            serde_json::from_slice::<Counters>(&fs::read(folder.join("snapshot"))?)?;
+        }
         // A crash can leave entries that were about to be purged, and a snapshot that was about to be loaded.
         let purged: Option<LogId> = read(folder, "purged")?;
         let (machine, snapshot): (Counters, Option<Counters>) =
@@ -168,11 +180,20 @@ impl Inner {
 
     /// Replaces a file.
     fn write(&self, name: &str, value: &impl Serialize) -> io::Result<()> {
-        let new = self.folder.join("new");
-        let mut file = File::create(&new)?;
+        let is_in_place = (self.files, name) == (Files::SnapshotInPlace, "snapshot");
+        let new = if is_in_place { name } else { "new" };
+        let mut file = File::create(self.folder.join(new))?;
         file.write_all(&serde_json::to_vec(value)?)?;
         self.sync(&file, name)?;
-        fs::rename(new, self.folder.join(name))
+        self.rename(new, name)
+    }
+
+    fn rename(&self, from: &str, to: &str) -> io::Result<()> {
+        fs::rename(self.folder.join(from), self.folder.join(to))?;
+        if self.files == Files::DirectoryFlushed {
+            File::open(&self.folder)?.sync_all()?;
+        }
+        Ok(())
     }
 
     /// Writes the whole log into the file with this name, which then becomes the log.
@@ -183,7 +204,7 @@ impl Inner {
         }
         file.flush()?;
         self.sync(file.get_ref(), name)?;
-        fs::rename(self.folder.join(name), self.folder.join("log"))?;
+        self.rename(name, "log")?;
         self.log_file = file;
         Ok(())
     }

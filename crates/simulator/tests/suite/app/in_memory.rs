@@ -87,6 +87,12 @@ pub(crate) enum Variant {
     /// The last entry of the log counts as committed.
     AllCommitted,
     DropsCallback,
+    /// After a restart, it finds the end of its log only if that has been purged before.
+    EndUnknownUntilPurged,
+    /// It finds only its last 200 entries after a restart.
+    LongLogLost,
+    /// It keeps only the first 255 bytes of a counter's name.
+    LongNamesCut,
 
     // Bugs of the state machine.
     SnapshotWithoutMembership,
@@ -115,6 +121,10 @@ pub(crate) enum Variant {
     /// A snapshot claims entries that it does not have.
     SnapshotTooFar,
     BuildNeverEnds,
+    /// It stores a membership a moment after the id of its entry.
+    MembershipAfterIndex,
+    /// `TruncatedInSteps`, `EndUnknownUntilPurged` and `MembershipAfterIndex`.
+    ThreeBugs,
 
     // These end a run, at the entry `FATAL_INDEX`.
     Deadlocks,
@@ -179,6 +189,9 @@ impl Disk {
         {
             machine.files().machine = snapshot;
         }
+        while variant == Variant::LongLogLost && self.files().log.len() > 200 {
+            self.files().log.pop_first();
+        }
         if variant == Variant::MembershipInMemory {
             machine.files().machine.membership = Membership::default();
         }
@@ -189,7 +202,11 @@ impl Disk {
                 }
             });
         }
-        let memory = Arc::new(Mutex::new(Memory { vote: self.files().vote, ..Memory::default() }));
+        let has_no_end = matches!(variant, Variant::EndUnknownUntilPurged | Variant::ThreeBugs)
+            && self.files().purged.is_none()
+            && self.files().log.len() > 20;
+        let memory = Memory { vote: self.files().vote, has_no_end, ..Memory::default() };
+        let memory = Arc::new(Mutex::new(memory));
         split(Store(Arc::new(InMemory { variant, log: self.clone(), machine, snapshots, memory })))
     }
 
@@ -284,6 +301,7 @@ struct Memory {
     last_callback: Option<Callback>,
     vote: Option<Vote>,
     unwritten: Vec<Entry>,
+    has_no_end: bool,
     /// Entries after this one are removed, but still on the disk.
     truncated_after: Option<u64>,
     /// A cache, for [`Variant::AnswersFromOldCopy`].
@@ -388,7 +406,8 @@ impl Backend for InMemory {
     }
 
     fn last(&self) -> Option<LogId> {
-        self.entries(super::owned(&..)).last().map(|entry| entry.log_id)
+        let last = self.entries(super::owned(&..)).last().map(|entry| entry.log_id);
+        last.filter(|_| !self.memory().has_no_end)
     }
 
     fn read(&self, range: Range) -> Vec<Entry> {
@@ -410,7 +429,12 @@ impl Backend for InMemory {
         entries
     }
 
-    fn append(&self, entries: Vec<Entry>, done: Callback) -> Call<'_, ()> {
+    fn append(&self, mut entries: Vec<Entry>, done: Callback) -> Call<'_, ()> {
+        for entry in entries.iter_mut().filter(|_| self.variant == Variant::LongNamesCut) {
+            if let EntryPayload::Normal(add) = &mut entry.payload {
+                add.counter.truncate(255);
+            }
+        }
         let is_fatal = entries.iter().any(|entry| entry.log_id.index == FATAL_INDEX);
         self.write_rest();
         self.memory().unwritten = entries;
@@ -474,7 +498,7 @@ impl Backend for InMemory {
         let from = from.saturating_sub((self.variant == Variant::TruncatedTooMuch).into());
         Box::pin(async move {
             match self.variant {
-                Variant::TruncatedInSteps => {
+                Variant::TruncatedInSteps | Variant::ThreeBugs => {
                     for entry in self.entries(super::owned(&(from..))) {
                         self.log.files().log.remove(&entry.log_id.index);
                         sleep(Duration::from_micros(200)).await;
@@ -511,6 +535,14 @@ impl Backend for InMemory {
         Box::pin(async move {
             let mut answers = Vec::new();
             for entry in &entries {
+                if let (
+                    Variant::MembershipAfterIndex | Variant::ThreeBugs,
+                    EntryPayload::Membership(_),
+                ) = (self.variant, &entry.payload)
+                {
+                    self.machine.files().machine.applied = Some(entry.log_id);
+                    sleep(Duration::from_micros(10)).await;
+                }
                 answers.push(self.apply_one(entry));
                 if self.variant == Variant::MachineWithoutItsIndex {
                     // The index goes into another file, a little later.

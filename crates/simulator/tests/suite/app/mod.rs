@@ -60,13 +60,13 @@ pub(crate) fn model(counters: &mut BTreeMap<String, u64>, add: &Add, _index: u64
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Counters {
     pub(crate) values: BTreeMap<String, u64>,
-    applied: Option<LogId>,
+    pub(crate) applied: Option<LogId>,
     membership: Membership,
 }
 
 impl Counters {
     /// Applies an entry, except for its id. Returns the answer.
-    fn apply(&mut self, entry: &Entry) -> u64 {
+    pub(crate) fn apply(&mut self, entry: &Entry) -> u64 {
         match &entry.payload {
             EntryPayload::Normal(add) => return model(&mut self.values, add, 0),
             EntryPayload::Membership(new) => {
@@ -78,12 +78,12 @@ impl Counters {
     }
 }
 
-type Range = (Bound<u64>, Bound<u64>);
-type Call<'a, T> = BoxFuture<'a, io::Result<T>>;
-type Callback = Box<dyn FnOnce(io::Result<()>) + Send>;
+pub(crate) type Range = (Bound<u64>, Bound<u64>);
+pub(crate) type Call<'a, T> = BoxFuture<'a, io::Result<T>>;
+pub(crate) type Callback = Box<dyn FnOnce(io::Result<()>) + Send>;
 
 /// Both stores of a node, without the traits of a version of OpenRaft.
-trait Backend: Send + Sync {
+pub(crate) trait Backend: Send + Sync {
     fn vote(&self) -> Option<Vote>;
     fn save_vote(&self, vote: Vote) -> Call<'_, ()>;
     fn purged(&self) -> Option<LogId>;
@@ -105,7 +105,7 @@ trait Backend: Send + Sync {
 
 /// The log store and the state machine.
 #[derive(Clone)]
-pub(crate) struct Store(Arc<dyn Backend>);
+pub(crate) struct Store(pub(crate) Arc<dyn Backend>);
 
 fn owned(range: &impl std::ops::RangeBounds<u64>) -> Range {
     (range.start_bound().cloned(), range.end_bound().cloned())

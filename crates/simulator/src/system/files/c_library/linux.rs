@@ -5,9 +5,10 @@ use std::ffi::{c_char, c_int, c_uint, c_void};
 use libc::{iovec, mode_t, off_t};
 
 use super::{
-    Operation, WriteMode, announce, node_file, open_node_file, path_at, reading, resizing,
-    unless_failing, writing, writing_parts,
+    Operation, WriteMode, announce, named_file, node_file, open_node_file, path_at, reading,
+    records_reads, resizing, unless_failing, writing, writing_parts,
 };
+use crate::system::files::hints::Hints;
 use crate::system::replace::fail;
 use crate::system::{bypass, platform};
 
@@ -71,7 +72,10 @@ replace! {
 
     fn sync_file_range(file: c_int, at: off_t, size: off_t, flags: c_uint) -> c_int, with original {
         let Some(own) = open_node_file(file) else { return original(file, at, size, flags) };
-        bypass(|| own.files.write_back(&own.name));
+        // Without this flag it is only advice, as in RocksDB, and no store takes it for a flush.
+        if flags & libc::SYNC_FILE_RANGE_WAIT_AFTER != 0 {
+            bypass(|| own.files.with_hints(&own.name, Hints::written_back));
+        }
         0
     }
 
@@ -99,6 +103,11 @@ replace! {
     fn openat64(folder: c_int, path: *const c_char, flags: c_int, mode: mode_t) -> c_int, with original {
         opening(folder, path, flags);
         original(folder, path, flags, mode)
+    }
+
+    fn opendir(path: *const c_char) -> *mut libc::DIR, with original {
+        looking_up(libc::AT_FDCWD, path);
+        original(path)
     }
 
     fn mmap(address: *mut c_void, size: usize, access: c_int, flags: c_int, file: c_int, at: off_t) -> *mut c_void, with original {
@@ -135,17 +144,29 @@ fn allocating(file: c_int, mode: c_int, allocate: impl FnOnce() -> c_int) -> c_i
     match mode & !libc::FALLOC_FL_KEEP_SIZE {
         0 => unless_failing(open_node_file(file), &Operation::Allocate, allocate),
         // The other modes remove or move data.
-        _ => unless_failing(open_node_file(file), &Operation::Resize(0), allocate),
+        _ => unless_failing(open_node_file(file), &Operation::Erase, allocate),
     }
 }
 
 fn opening(folder: c_int, path: *const c_char, flags: c_int) {
     if flags & libc::O_TRUNC != 0 {
         announce(folder, path, &Operation::Empty);
+    } else if flags & libc::O_ACCMODE != libc::O_WRONLY {
+        looking_up(folder, path);
+    }
+}
+
+fn looking_up(folder: c_int, path: *const c_char) {
+    if let Some(file) = records_reads().then(|| named_file(folder, path)).flatten() {
+        bypass(|| file.files.with_hints(&file.name, Hints::looked_up));
     }
 }
 
 fn mapping(file: c_int, access: c_int, flags: c_int) {
+    if let Some(file) = (file >= 0 && records_reads()).then(|| open_node_file(file)).flatten() {
+        let length = || file.path.metadata().map_or(0, |found| found.len());
+        bypass(|| file.files.with_hints(&file.name, |hints, name| hints.read(name, length())));
+    }
     let writes = file >= 0 && access & libc::PROT_WRITE != 0 && flags & libc::MAP_SHARED != 0;
     if let Some(file) = writes.then(|| open_node_file(file)).flatten() {
         bypass(|| file.files.with_flushed(|flushed| flushed.map(&file.path)));

@@ -5,7 +5,7 @@ use std::os::unix::ffi::OsStrExt;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicUsize;
 
-use super::{flushing, open_node_file};
+use super::{Operation, flushing, open_node_file};
 use crate::system::replace::find;
 
 /// Rust flushes files with this function. It has a variable number of arguments. On ARM, macOS passes those in memory,
@@ -24,7 +24,7 @@ unsafe extern "C" fn fcntl(
 ) -> c_int {
     let is_flush = matches!(command, libc::F_FULLFSYNC | libc::F_BARRIERFSYNC);
     let flushed = is_flush.then(|| open_node_file(file)).flatten();
-    flushing(flushed, || original_fcntl(file, command, argument))
+    flushing(flushed, &Operation::Flush, || original_fcntl(file, command, argument))
 }
 
 fn original_fcntl(file: c_int, command: c_int, argument: usize) -> c_int {
@@ -44,15 +44,15 @@ pub(super) fn path_of(file: c_int) -> Option<PathBuf> {
     path_in(&path).filter(|_| result != -1)
 }
 
-/// The file that is mapped at this address.
-pub(super) fn mapped_file(address: *mut c_void) -> Option<PathBuf> {
+/// The file that is mapped at this address. The offset in it is not known.
+pub(super) fn mapped_file(address: *mut c_void) -> Option<(PathBuf, Option<u64>)> {
     let mut path = [0_u8; libc::PATH_MAX as usize];
     let size = libc::PATH_MAX as u32;
     // SAFETY: the buffer has this size.
     unsafe {
         libc::proc_regionfilename(libc::getpid(), address as u64, path.as_mut_ptr().cast(), size)
     };
-    path_in(&path)
+    Some((path_in(&path)?, None))
 }
 
 fn path_in(buffer: &[u8]) -> Option<PathBuf> {

@@ -12,6 +12,7 @@ use std::sync::Arc;
 
 use libc::{iovec, off_t};
 
+use super::flushed::Flushed;
 use super::{Error, Files, Operation, current, folder_created, is_watching, owner_of};
 use crate::system::replace::fail;
 use crate::system::{IS_BYPASSED, bypass, platform};
@@ -48,17 +49,24 @@ replace! {
     }
 
     fn fsync(file: c_int) -> c_int, with original {
-        flushing(open_node_file(file), || original(file))
+        flushing(open_node_file(file), &Operation::Flush, || original(file))
     }
 
     // macOS has this function too, without a declaration.
     fn fdatasync(file: c_int) -> c_int, with original {
-        flushing(open_node_file(file), || original(file))
+        flushing(open_node_file(file), &Operation::Flush, || original(file))
     }
 
     fn msync(address: *mut c_void, length: usize, flags: c_int) -> c_int, with original {
-        let file = node_file(|| mapped_file(address).filter(|_| flags & libc::MS_ASYNC == 0));
-        flushing(file, || original(address, length, flags))
+        let mut operation = Operation::Flush;
+        let file = node_file(|| {
+            let (path, offset) = mapped_file(address).filter(|_| flags & libc::MS_ASYNC == 0)?;
+            if let Some(offset) = offset {
+                operation = Operation::FlushRange(offset..offset + length as u64);
+            }
+            Some(path)
+        });
+        flushing(file, &operation, || original(address, length, flags))
     }
 
     fn mkdir(path: *const c_char, mode: libc::mode_t) -> c_int, with original {
@@ -72,17 +80,20 @@ replace! {
     }
 
     fn rename(from: *const c_char, to: *const c_char) -> c_int, with original {
-        announce(libc::AT_FDCWD, to, &Operation::Replace);
+        if let Some(target) = named_file(libc::AT_FDCWD, to) {
+            let source = bypass(|| resolve(libc::AT_FDCWD, from)).unwrap_or_default();
+            let _ = target.begin(&Operation::RenameFrom(source));
+        }
         original(from, to)
     }
 
     fn unlink(path: *const c_char) -> c_int, with original {
-        announce(libc::AT_FDCWD, path, &Operation::Replace);
+        announce(libc::AT_FDCWD, path, &Operation::Remove);
         original(path)
     }
 
     fn unlinkat(folder: c_int, path: *const c_char, flags: c_int) -> c_int, with original {
-        announce(folder, path, &Operation::Replace);
+        announce(folder, path, &Operation::Remove);
         original(folder, path, flags)
     }
 }
@@ -138,9 +149,15 @@ fn unless_failing<T: From<i8>>(
     }
 }
 
+/// Only a run with a report does, because finding the path of each read is slow.
+fn records_reads() -> bool {
+    let has_reader = || current().is_some_and(|files| files.state().hints.reader.is_some());
+    is_watching() && !IS_BYPASSED.get() && bypass(has_reader)
+}
+
 fn reading(file: c_int, read: impl FnOnce() -> isize) -> isize {
     let may_fail = || current().is_some_and(|files| files.state().failure.is_some());
-    match is_watching() && !IS_BYPASSED.get() && bypass(may_fail) {
+    match is_watching() && !IS_BYPASSED.get() && bypass(may_fail) || records_reads() {
         true => unless_failing(open_node_file(file), &Operation::Read, read),
         false => read(),
     }
@@ -183,8 +200,12 @@ fn writing(file: c_int, mode: WriteMode, size: usize, write: impl FnOnce(usize) 
         Ok(fitting) => write(size.min(fitting.try_into().unwrap_or(usize::MAX))),
         Err(error) => return fail(error),
     };
-    if written > 0 && flags & (libc::O_DSYNC | libc::O_SYNC) != 0 {
-        bypass(|| own.files.with_flushed(|flushed| flushed.flush(&own.path)));
+    if let Ok(count @ 1..) = u64::try_from(written) {
+        let record = |flushed: &mut Flushed| match flags & (libc::O_DSYNC | libc::O_SYNC) {
+            0 => flushed.end_write(&own.path, at..at + count),
+            _ => flushed.flush_range(&own.path, at..at + count),
+        };
+        bypass(|| own.files.with_flushed(record));
     }
     written
 }
@@ -213,22 +234,29 @@ fn writing_parts(
 }
 
 /// The files of nodes are never really flushed.
-fn flushing(file: Option<NodeFile>, flush: impl FnOnce() -> c_int) -> c_int {
+fn flushing(file: Option<NodeFile>, operation: &Operation, flush: impl FnOnce() -> c_int) -> c_int {
     let Some(file) = file else { return flush() };
     platform::wait_for_flush();
-    file.begin(&Operation::Flush).map_or_else(fail, |_| 0)
+    file.begin(operation).map_or_else(fail, |_| 0)
 }
 
 /// Tells the owner of a file about an operation that never fails. `path` is relative to `folder`.
 fn announce(folder: c_int, path: *const c_char, operation: &Operation) {
-    let find = || {
-        let path = match folder {
-            libc::AT_FDCWD => Path::new(".").join(path_at(path)),
-            _ => path_of(folder)?.join(path_at(path)),
-        };
-        Some(path.parent()?.canonicalize().ok()?.join(path.file_name()?))
+    let _ = named_file(folder, path).map(|file| file.begin(operation));
+}
+
+/// The file need not exist.
+fn named_file(folder: c_int, path: *const c_char) -> Option<NodeFile> {
+    node_file(|| resolve(folder, path))
+}
+
+/// Resolves all links except the last part of the path.
+fn resolve(folder: c_int, path: *const c_char) -> Option<PathBuf> {
+    let path = match folder {
+        libc::AT_FDCWD => Path::new(".").join(path_at(path)),
+        _ => path_of(folder)?.join(path_at(path)),
     };
-    let _ = node_file(find).map(|file| file.begin(operation));
+    Some(path.parent()?.canonicalize().ok()?.join(path.file_name()?))
 }
 
 fn path_at<'a>(path: *const c_char) -> &'a Path {
@@ -247,15 +275,18 @@ fn link_to(file: c_int) -> PathBuf {
     format!("/proc/self/fd/{file}").into()
 }
 
-/// The file that is mapped at this address.
+/// The file that is mapped at this address, and the offset of that address in it.
 #[cfg(target_os = "linux")]
-fn mapped_file(address: *mut c_void) -> Option<PathBuf> {
-    let maps = std::fs::read_to_string("/proc/self/maps").ok()?;
-    let is_there = |line: &&str| {
-        let range = line.split(' ').next().and_then(|range| range.split_once('-'));
-        let number = |text| usize::from_str_radix(text, 16).unwrap_or_default();
-        range.is_some_and(|(from, to)| (number(from)..number(to)).contains(&(address as usize)))
-    };
-    let line = maps.lines().find(is_there)?;
-    Some(PathBuf::from(&line[line.find('/')?..]))
+fn mapped_file(address: *mut c_void) -> Option<(PathBuf, Option<u64>)> {
+    let (maps, address) = (std::fs::read_to_string("/proc/self/maps").ok()?, address as u64);
+    // A line is `FROM-TO PERMISSIONS OFFSET DEVICE INODE PATH`.
+    maps.lines().find_map(|line| {
+        let mut fields = line.split(' ');
+        let ((from, to), offset) = (fields.next()?.split_once('-')?, fields.nth(1)?);
+        let [from, to, offset] =
+            [from, to, offset].map(|text| u64::from_str_radix(text, 16).unwrap_or_default());
+        let path =
+            line.find('/').filter(|_| (from..to).contains(&address)).map(|at| &line[at..])?;
+        Some((path.into(), Some(offset + address - from)))
+    })
 }

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-pub(crate) fn cargo_test() -> String {
+pub(super) fn cargo_test() -> String {
     let program = std::env::current_exe().unwrap_or_default();
     // It lists the sources, beginning with the root of the crate.
     let sources = std::fs::read_to_string(program.with_extension("d")).unwrap_or_default();

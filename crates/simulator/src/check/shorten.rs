@@ -1,0 +1,121 @@
+//! Simplifies the plan of a failure while the same defect remains.
+
+use std::time::{Duration, Instant};
+
+use shardscope_engine::shrink::remove_parts;
+use shardscope_runtime::runtime::Time;
+
+use super::trial::{Detail, Trial};
+use super::{Finding, Test};
+use crate::fault::Fault;
+use crate::plan::Plan;
+
+/// While many faults are left, a run counts as passed this long after the time of the failure. Most of these runs do
+/// pass, and would otherwise go on until their cluster has recovered.
+const GRACE: Duration = Duration::from_millis(1_200);
+
+/// Kinds of faults, each with its end. Most failures need only one or two kinds.
+const GROUPS: [fn(&Fault) -> bool; 6] = {
+    use Fault::*;
+    [
+        |fault| matches!(fault, SlowDisk(..) | Pause(_) | Resume(_) | MoveClock(..)),
+        |fault| matches!(fault, FailFile(_) | FailSnapshot | FillDisk(..) | FreeDisk(_)),
+        |fault| matches!(fault, Demote(_) | Join(_)),
+        |fault| matches!(fault, Isolate(_) | IsolateLeader | Cut(..) | LoseMessages(_) | HealLinks),
+        |fault| matches!(fault, CrashIn(..) | CrashAfter(_) | CrashAtTruncation),
+        |fault| matches!(fault, Crash(_) | Restart(_)),
+    ]
+};
+
+/// A search in progress. Its finding is the simplest so far.
+struct Search<'a> {
+    test: &'a Test,
+    finding: &'a mut Finding,
+    started: Instant,
+    is_out_of_time: bool,
+}
+
+impl Test {
+    /// Returns whether the remaining faults are minimal: none of them can be removed alone.
+    pub(super) fn shorten(&self, finding: &mut Finding) -> bool {
+        finding.drop_later_faults();
+        let mut search =
+            Search { test: self, finding, started: Instant::now(), is_out_of_time: false };
+        search.remove_groups();
+        search.remove_parts();
+        loop {
+            while search.remove_single_faults() {}
+            let is_minimal = !search.is_out_of_time;
+            if !search.reset_settings() {
+                return is_minimal;
+            }
+        }
+    }
+}
+
+impl Search<'_> {
+    fn plan(&self) -> &Plan {
+        &self.finding.trial.plan
+    }
+
+    /// Runs the plan with a change, and keeps that if the defect remains. With `is_quick`, it must appear in time.
+    fn attempt(&mut self, is_quick: bool, change: impl FnOnce(&mut Plan)) -> bool {
+        let mut plan = self.plan().clone();
+        change(&mut plan);
+        if plan == *self.plan() {
+            return false;
+        }
+        self.is_out_of_time |= self.started.elapsed() >= self.test.setup.shortening;
+        if self.is_out_of_time {
+            return false;
+        }
+        let limit = if is_quick { self.finding.problem.time + GRACE } else { Time::MAX };
+        let trial = Trial::new(self.finding.trial.seed, plan);
+        let problem = trial.run(&self.test.application, Detail::Until(limit)).problem;
+        let Some(problem) = problem.filter(|found| found.id == self.finding.problem.id) else {
+            return false;
+        };
+        (self.finding.trial, self.finding.problem) = (trial, problem);
+        self.finding.drop_later_faults();
+        true
+    }
+
+    fn remove_groups(&mut self) {
+        // The last faults before a failure are often all that it needs.
+        let keep_last = |plan: &mut Plan, count: usize| {
+            plan.faults.drain(..plan.faults.len().saturating_sub(count));
+        };
+        [0, 2, 4].into_iter().any(|count| self.attempt(true, |plan| keep_last(plan, count)));
+        for is_in_group in GROUPS {
+            self.attempt(true, |plan| plan.faults.retain(|timed| !is_in_group(&timed.fault)));
+        }
+    }
+
+    fn remove_parts(&mut self) {
+        remove_parts(self.plan().faults.len(), |part| {
+            let is_removed =
+                part.len() > 1 && self.attempt(true, |plan| drop(plan.faults.drain(part)));
+            is_removed.then(|| self.plan().faults.len())
+        });
+    }
+
+    /// Returns whether any was removed.
+    fn remove_single_faults(&mut self) -> bool {
+        let (mut at, count) = (0, self.plan().faults.len());
+        while at < self.plan().faults.len() {
+            at += usize::from(!self.attempt(false, |plan| drop(plan.faults.drain(at..=at))));
+        }
+        self.plan().faults.len() < count
+    }
+
+    /// Gives settings their defaults, except those of the test itself. Returns whether any has changed.
+    fn reset_settings(&mut self) -> bool {
+        let (before, own) = (self.plan().world.clone(), &self.test.setup.bounds.world);
+        if !self.attempt(true, |plan| plan.world = own.clone()) {
+            for setting in before.settings() {
+                self.attempt(true, |plan| plan.world.set(setting, own.get(setting)));
+            }
+        }
+        self.plan().world != before
+    }
+}
