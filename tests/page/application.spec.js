@@ -160,7 +160,7 @@ test('a report has the faults of a seed as a test, and the settings of the appli
   const page = await show(browser, '2', 'stores::the_usual_stores_pass');
   await openTab(page, 'Report');
   const report = page.locator('#panel-report');
-  await expect(report).toContainText(/kv\(\)\.repeat\(2, &\[\(\d+, Fault::/);
+  await expect(report).toContainText(/kv\(\)\.world\("[^"]+"\)\.repeat\(2, &\[\(\d+, Fault::/);
   await report.getByText('Try other settings').click();
   await expect(report.getByLabel('election_timeout_ms')).toHaveValue('150, 300');
   await openTab(page, 'Messages');

@@ -50,7 +50,7 @@ pub(crate) struct Setup {
     pub(crate) power_loss: Option<PowerLoss>,
     /// The other options of the test that decide what a run does or checks.
     pub(crate) options: Vec<TestOption>,
-    /// False if the application's configuration turns snapshots off.
+    /// False if the application's configuration or the test's world turns snapshots off.
     pub(crate) takes_snapshots: bool,
     /// Whether OpenRaft runs on tokio, and not on `RaftRuntime`.
     pub(crate) uses_tokio: bool,

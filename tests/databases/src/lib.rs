@@ -80,5 +80,5 @@ fn sqlite_without_a_flush_of_its_directory_is_found() {
     let strict = simulation.strict_directories();
     let panic = catch_unwind(AssertUnwindSafe(|| strict.check(10))).expect_err("it loses data");
     let report = panic.downcast_ref::<String>().expect("it is a report");
-    assert!(report.contains("removal of `data.sqlite-journal`"), "{report}");
+    assert!(report.contains("`data.sqlite-journal`"), "{report}");
 }

@@ -143,7 +143,7 @@ impl Coverage {
             ),
             (
                 !setup.takes_snapshots,
-                "Snapshots and purges were not tested: your `Config` has `SnapshotPolicy::Never`.",
+                "Snapshots and purges were not tested: your `Config` or `.world` turns them off.",
             ),
             (!has_files, "Flushes and file errors were not tested: your stores keep no files."),
             (

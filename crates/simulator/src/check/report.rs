@@ -2,6 +2,8 @@
 
 use std::sync::Mutex;
 
+use shardscope_runtime::trace::digest_of;
+
 use super::parallel::on_all_processors;
 use super::tally::{Defect, Tally, count_of};
 use super::{Finding, Test};
@@ -36,7 +38,7 @@ impl Test {
         let mut reports = reports.into_inner().expect("no thread panics with it");
         reports.sort();
         let reports: Vec<_> = reports.into_iter().map(|(_, report)| report).collect();
-        format!("{}\n{}", reports.join("\n"), list(tally, &defects))
+        format!("{}\n{}", reports.join("\n"), list(tally, &defects, &self.setup.known_defects))
     }
 
     fn report_of(&self, mut finding: Finding, check: u32) -> String {
@@ -63,7 +65,9 @@ impl Test {
             options: self.setup.options.clone(),
         };
         let text = serde_json::to_string_pretty(&saved).unwrap_or_default();
-        if let Some(file) = self.name.write_file(&format!("seed-{seed}.json"), &text) {
+        // Another failure of this seed must not replace the file that an earlier report names.
+        let name = format!("seed-{seed}-{:06x}.json", digest_of(&text) & 0xff_ffff);
+        if let Some(file) = self.name.write_file(&name, &text) {
             advice.push(format!(
                 "To repeat just these faults: replay({:?}).unwrap()",
                 file.display()
@@ -76,7 +80,7 @@ impl Test {
 }
 
 /// A table of the defects, of which at least one is not known.
-fn list(tally: &Tally, defects: &[&Defect]) -> String {
+fn list(tally: &Tally, defects: &[&Defect], known: &[String]) -> String {
     let ids: Vec<_> = defects.iter().map(|one| one.first.problem.id.to_string()).collect();
     let width = ids.iter().map(|id| id.chars().count()).max().unwrap_or_default();
     let mut lines = vec![
@@ -92,6 +96,7 @@ fn list(tally: &Tally, defects: &[&Defect]) -> String {
         let known = if *is_known { "  known" } else { "" };
         lines.push(format!("  {id:width$}  {:>10}  {seeds:>5}{known}", first.trial.seed));
     }
+    lines.extend(tally.missing(known));
     if defects.len() > 1 {
         lines.push("One bug can cause several defects, and can hide others.".to_owned());
     }

@@ -4,7 +4,7 @@ use std::sync::{Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
 use super::parallel::on_all_processors;
-use super::tally::{Tally, count_of};
+use super::tally::{Defect, Tally, count_of};
 use super::test_name::begin_check;
 use super::trial::Detail;
 use super::{Examined, Test};
@@ -98,23 +98,13 @@ impl Test {
         if passed > 0 {
             lines.extend(tally.coverage.summary(&self.setup));
         }
-        lines.extend(self.known_defects(&tally));
+        for Defect { first, seeds, .. } in tally.defects() {
+            let (id, seeds) = (&first.problem.id, count_of(*seeds, "seed"));
+            lines
+                .push(format!("Known defect {id} ended {seeds}, first seed {}.", first.trial.seed));
+        }
+        lines.extend(tally.missing(&self.setup.known_defects));
         self.name.say(lines.join("\n  "));
-    }
-
-    /// A line for each defect that the test tolerates, whether or not it was found.
-    fn known_defects(&self, tally: &Tally) -> Vec<String> {
-        let defects = tally.defects();
-        let found = defects.iter().map(|defect| {
-            let (id, seeds) = (&defect.first.problem.id, count_of(defect.seeds, "seed"));
-            format!("Known defect {id} ended {seeds}, first seed {}.", defect.first.trial.seed)
-        });
-        let is_found = |id: &&String| defects.iter().any(|one| one.first.problem.id.matches(id));
-        let missing = self.setup.known_defects.iter().filter(|id| !is_found(id));
-        let missing = missing.map(|id| {
-            format!("Known defect {id} did not occur. If it is fixed, remove it from the test.")
-        });
-        found.chain(missing).collect()
     }
 }
 

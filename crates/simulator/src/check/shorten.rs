@@ -3,16 +3,15 @@
 use std::time::{Duration, Instant};
 
 use shardscope_engine::shrink::remove_parts;
-use shardscope_runtime::runtime::Time;
 
 use super::trial::{Detail, Trial};
 use super::{Finding, Test};
 use crate::fault::Fault;
 use crate::plan::Plan;
 
-/// While many faults are left, a run counts as passed this long after the time of the failure. Most of these runs do
-/// pass, and would otherwise go on until their cluster has recovered.
-const GRACE: Duration = Duration::from_millis(1_200);
+/// A simpler run counts as passed if it has not failed this many election timeouts after the original. Most of these
+/// runs do pass, and would otherwise go on until their cluster has recovered.
+const GRACE_TIMEOUTS: u32 = 3;
 
 /// Kinds of faults, each with its end. Most failures need only one or two kinds.
 const GROUPS: [fn(&Fault) -> bool; 6] = {
@@ -33,14 +32,21 @@ struct Search<'a> {
     finding: &'a mut Finding,
     started: Instant,
     is_out_of_time: bool,
+    /// The plans that have not shown the defect.
+    rejected: Vec<Plan>,
 }
 
 impl Test {
-    /// Returns whether the remaining faults are minimal: none of them can be removed alone.
+    /// Returns whether the remaining faults are minimal: without any one of them, the defect is gone or comes later.
     pub(super) fn shorten(&self, finding: &mut Finding) -> bool {
         finding.drop_later_faults();
-        let mut search =
-            Search { test: self, finding, started: Instant::now(), is_out_of_time: false };
+        let mut search = Search {
+            test: self,
+            finding,
+            started: Instant::now(),
+            is_out_of_time: false,
+            rejected: Vec::new(),
+        };
         search.remove_groups();
         search.remove_parts();
         loop {
@@ -58,21 +64,23 @@ impl Search<'_> {
         &self.finding.trial.plan
     }
 
-    /// Runs the plan with a change, and keeps that if the defect remains. With `is_quick`, it must appear in time.
-    fn attempt(&mut self, is_quick: bool, change: impl FnOnce(&mut Plan)) -> bool {
+    /// Runs the plan with a change, and keeps that if the defect remains.
+    fn attempt(&mut self, change: impl FnOnce(&mut Plan)) -> bool {
         let mut plan = self.plan().clone();
         change(&mut plan);
-        if plan == *self.plan() {
+        if plan == *self.plan() || self.rejected.contains(&plan) {
             return false;
         }
         self.is_out_of_time |= self.started.elapsed() >= self.test.setup.shortening;
         if self.is_out_of_time {
             return false;
         }
-        let limit = if is_quick { self.finding.problem.time + GRACE } else { Time::MAX };
+        let timeout = Duration::from_millis(self.test.setup.bounds.election_timeout_ms);
+        let limit = self.finding.problem.time + timeout * GRACE_TIMEOUTS;
         let trial = Trial::new(self.finding.trial.seed, plan);
         let problem = trial.run(&self.test.application, Detail::Until(limit)).problem;
         let Some(problem) = problem.filter(|found| found.id == self.finding.problem.id) else {
+            self.rejected.push(trial.plan);
             return false;
         };
         (self.finding.trial, self.finding.problem) = (trial, problem);
@@ -85,16 +93,15 @@ impl Search<'_> {
         let keep_last = |plan: &mut Plan, count: usize| {
             plan.faults.drain(..plan.faults.len().saturating_sub(count));
         };
-        [0, 2, 4].into_iter().any(|count| self.attempt(true, |plan| keep_last(plan, count)));
+        [0, 1, 2, 4].into_iter().any(|count| self.attempt(|plan| keep_last(plan, count)));
         for is_in_group in GROUPS {
-            self.attempt(true, |plan| plan.faults.retain(|timed| !is_in_group(&timed.fault)));
+            self.attempt(|plan| plan.faults.retain(|timed| !is_in_group(&timed.fault)));
         }
     }
 
     fn remove_parts(&mut self) {
         remove_parts(self.plan().faults.len(), |part| {
-            let is_removed =
-                part.len() > 1 && self.attempt(true, |plan| drop(plan.faults.drain(part)));
+            let is_removed = part.len() > 1 && self.attempt(|plan| drop(plan.faults.drain(part)));
             is_removed.then(|| self.plan().faults.len())
         });
     }
@@ -103,7 +110,7 @@ impl Search<'_> {
     fn remove_single_faults(&mut self) -> bool {
         let (mut at, count) = (0, self.plan().faults.len());
         while at < self.plan().faults.len() {
-            at += usize::from(!self.attempt(false, |plan| drop(plan.faults.drain(at..=at))));
+            at += usize::from(!self.attempt(|plan| drop(plan.faults.drain(at..=at))));
         }
         self.plan().faults.len() < count
     }
@@ -111,9 +118,9 @@ impl Search<'_> {
     /// Gives settings their defaults, except those of the test itself. Returns whether any has changed.
     fn reset_settings(&mut self) -> bool {
         let (before, own) = (self.plan().world.clone(), &self.test.setup.bounds.world);
-        if !self.attempt(true, |plan| plan.world = own.clone()) {
+        if !self.attempt(|plan| plan.world = own.clone()) {
             for setting in before.settings() {
-                self.attempt(true, |plan| plan.world.set(setting, own.get(setting)));
+                self.attempt(|plan| plan.world.set(setting, own.get(setting)));
             }
         }
         self.plan().world != before

@@ -58,6 +58,14 @@ impl Tally {
         self.defects.values().filter(|defect| !defect.is_known).map(|defect| &defect.first)
     }
 
+    /// A line for each of these patterns of known defects that no seed has matched.
+    pub(super) fn missing(&self, known: &[String]) -> Vec<String> {
+        let missing = known.iter().filter(|known| !self.defects.keys().any(|id| id.matches(known)));
+        missing
+            .map(|id| format!("Known defect {id} did not occur: it is fixed, rare or mistyped."))
+            .collect()
+    }
+
     /// The number of seeds that have passed, or have ended in a defect.
     pub(super) fn ended(&self) -> u64 {
         let failed: u64 = self.defects.values().map(|defect| defect.seeds).sum();

@@ -188,7 +188,7 @@ impl Episodes {
             }),
             Situation::Restart(_) => self.provoke_call(StoreCall::Open, node, |_| ()),
             Situation::InstallDuringBuild => {
-                self.during(Fault::Isolate(node), 600, Fault::HealLinks);
+                self.during(Fault::Isolate(node), 300, Fault::HealLinks);
             }
             Situation::FullDisk => {
                 // Often, the last record that fits is cut off.

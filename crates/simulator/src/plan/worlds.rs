@@ -53,7 +53,12 @@ const PURGING: [Choices; 5] = [
     (Setting::PauseMs, &[number(200)]),
 ];
 
-const SLOW_BUILDS: [Choices; 1] = [(Setting::BuildDelayMs, &[number(2_500)])];
+/// Followers are nearly always building, and need a snapshot before they would campaign.
+const SLOW_BUILDS: [Choices; 3] = [
+    (Setting::BuildDelayMs, &[number(1_200)]),
+    (Setting::SnapshotEvery, &[number(10)]),
+    (Setting::KeptEntries, &[number(0)]),
+];
 
 /// The settings without which a run would seldom reach this situation.
 fn needed_for(aim: Situation) -> Vec<Choices> {

@@ -24,7 +24,7 @@ use crate::plan::Bounds;
 use crate::raft::{Answer, Request};
 use crate::rule::Call;
 use crate::stores::NodeStores;
-use crate::world::{Setting, World};
+use crate::world::{Setting, Value, World};
 
 /// The application in one run.
 pub(super) struct TypedInstance<C: SimulatedTypes, D, L: 'static, S: RaftStateMachine<C>> {
@@ -70,7 +70,8 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
                 .filter(|(_, is_on)| *is_on)
                 .map(|(name, _)| name)
                 .collect(),
-            takes_snapshots: self.config.snapshot_policy != SnapshotPolicy::Never,
+            takes_snapshots: self.config.snapshot_policy != SnapshotPolicy::Never
+                && self.world.get(Setting::SnapshotEvery) != Some(Value::Never),
             fails_fast: self.fails_fast,
             known_defects: self.known_defects.clone(),
             uses_tokio: version::uses_tokio::<C>(),

@@ -221,7 +221,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     /// | `kept_entries` | Entries that stay in the log before a snapshot, or `own`. | see `config` |
     /// | `purge_batch` | OpenRaft's `purge_batch_size`. | your own |
     /// | `append_batch` | A limit on OpenRaft's `max_payload_entries`. | your own |
-    /// | `build_delay_ms` | How long some calls of `build_snapshot` are held up, before they begin or at one of their waits. | none |
+    /// | `build_delay_ms` | How long half of the followers' calls of `build_snapshot` are held up, before they begin or at one of their waits. | none |
     /// | `clients` | Clients that write during the faults. It can be 0. | 3 |
     /// | `burst` | Requests that a client sometimes sends at once. | 3 |
     /// | `pause_ms` | A client waits 5 ms between its requests, and a random time up to this. | 55 |
@@ -285,8 +285,8 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     /// Makes each crash a [`power_loss`](Self::power_loss) that keeps some unflushed writes and loses others, in any
     /// order. It can also tear a write, at multiples of 512 bytes in its file.
     ///
-    /// A lost part keeps its old contents, or reads as zeros if it had none. A write that extends its file loses only
-    /// its end.
+    /// A lost part keeps its old contents, or reads as zeros if it had none. A write that extends its file is either
+    /// cut short, or replaced by zeros as a whole.
     #[must_use]
     pub fn torn_writes(self) -> Self {
         let power_loss = PowerLoss { torn_writes: true, ..self.power_loss.unwrap_or_default() };
@@ -490,7 +490,8 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     /// Limits the search for the minimal faults of each defect, in real time. The default is 20 s.
     ///
     /// The search starts no new run after that time, and the report says if it was incomplete. With fewer faults, the
-    /// same rule may be broken at a different time, node or entry.
+    /// same rule may be broken at a different time, node or entry. A fault stays if the failure would come more than three
+    /// election timeouts later without it.
     #[must_use]
     pub fn shorten_for(self, duration: Duration) -> Self {
         Self { shortening: duration, ..self }
@@ -628,7 +629,8 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     /// # }
     /// ```
     ///
-    /// All faults end at 8 s, or at the `end_ms` of the [`world`](Self::world). If one begins after that, they end 2 s after the last one.
+    /// All faults end at 8 s, or at the `end_ms` of the [`world`](Self::world). If one begins after that, they end 2 s
+    /// after the last one.
     ///
     /// # Errors
     /// If a check fails.

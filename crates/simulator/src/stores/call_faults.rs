@@ -148,8 +148,7 @@ impl NodeStores {
         let mut rng = runtime.rng("build delay", &[self.node.0.into(), runtime.now().as_nanos()]);
         // A leader with a slow build would send no snapshots.
         let leads = self.log.borrow().vote().is_some_and(|vote| vote.candidate == self.node.0);
-        let delay =
-            self.faults.build_delay.get().filter(|_| rng.chance(1, if leads { 8 } else { 2 }));
+        let delay = self.faults.build_delay.get().filter(|_| !leads && rng.chance(1, 2));
         // A builder reads its state either when it is created, or at the start of the call.
         let waits = delay.map(|_| if rng.chance(1, 3) { 0 } else { 1 + rng.below(2) });
         if let (Some(delay), Some(0)) = (delay, waits) {

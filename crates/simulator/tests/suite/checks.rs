@@ -68,7 +68,7 @@ fn a_check_says_what_became_of_its_known_defects() {
     for text in [
         ": 0 of 2 seeds passed in",
         "Known defect vote-lost/read_vote ended 2 seeds, first seed 1.",
-        "Known defect log-hole did not occur.",
+        "Known defect log-hole did not occur",
     ] {
         assert!(printed.contains(text) && !printed.contains("Checked"), "{printed}");
     }

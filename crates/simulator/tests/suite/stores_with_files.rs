@@ -126,7 +126,7 @@ fn flushed_files_and_directories_survive_the_strictest_power_losses() {
 fn a_rename_without_a_flush_of_its_directory_is_found() {
     let report = found_in!(counters_in_files(Files::Flushed).strict_directories());
     assert!(
-        report.contains("A directory was not flushed") && report.contains("`vote`"),
+        report.contains("Only a flush of the directory") && report.contains("`vote`"),
         "{report}"
     );
 }

@@ -40,6 +40,9 @@ pub(super) struct Hints {
 #[derive(Default)]
 struct Reads {
     damaged: BTreeMap<PathBuf, Damage>,
+    /// The names that a power loss has changed in the directories that the call has listed. Most are temporary files,
+    /// so they are a hint only if there is no other.
+    listed: BTreeSet<PathBuf>,
     /// The last file, with its length.
     last: Option<(PathBuf, u64)>,
 }
@@ -61,13 +64,19 @@ impl Hints {
     }
 
     /// The application opens a file that may be missing, or lists a directory.
+    #[cfg(all(target_os = "linux", target_pointer_width = "64"))]
     pub(super) fn looked_up(&mut self, path: &Path) {
-        let is_affected = |(name, damage): &(&PathBuf, &Damage)| {
-            **damage == Damage::NameUndone && (*name == path || name.parent() == Some(path))
+        let undone = self.damaged.iter().filter(|(_, damage)| **damage == Damage::NameUndone);
+        let Some(reads) = self.reader.map(|call| self.reads.entry(call).or_default()) else {
+            return;
         };
-        let affected = self.damaged.iter().filter(is_affected);
-        let affected: Vec<_> = affected.map(|(name, damage)| (name.clone(), *damage)).collect();
-        self.reads().map(|reads| reads.damaged.extend(affected));
+        for (name, damage) in undone {
+            if name == path {
+                reads.damaged.insert(name.clone(), *damage);
+            } else if name.parent() == Some(path) {
+                reads.listed.insert(name.clone());
+            }
+        }
     }
 
     pub(super) fn failed(&mut self, path: &Path, operation: &Operation) {
@@ -135,13 +144,19 @@ impl Hints {
     }
 
     pub(super) fn has_read(&self, call: &str) -> bool {
-        self.reads.get(call).is_some_and(|reads| reads.last.is_some() || !reads.damaged.is_empty())
+        self.reads.get(call).is_some_and(|reads| {
+            reads.last.is_some() || !reads.damaged.is_empty() || !reads.listed.is_empty()
+        })
     }
 
     /// Sentences about the damaged files that a call has read, each preceded by a full stop. `reader` names the call.
     pub(super) fn of_result(&self, call: &str, reader: &str) -> String {
+        let Some(Reads { damaged, listed, .. }) = self.reads.get(call) else {
+            return String::new();
+        };
         let mut by_damage = BTreeMap::<Damage, Vec<&Path>>::new();
-        for (path, damage) in self.reads.get(call).iter().flat_map(|reads| &reads.damaged) {
+        let listed = listed.iter().filter(|_| damaged.is_empty());
+        for (path, damage) in damaged.iter().chain(listed.map(|path| (path, &Damage::NameUndone))) {
             by_damage.entry(*damage).or_default().push(path);
         }
         by_damage.into_iter().map(|(damage, paths)| damage.sentence(&paths, reader)).collect()
@@ -149,15 +164,17 @@ impl Hints {
 
     /// Likewise for a call that has failed. A store usually gives up right after the file that it cannot use.
     pub(super) fn of_error(&self, call: &str, reader: &str) -> String {
-        let Some(Reads { damaged, last: Some((path, length)) }) = self.reads.get(call) else {
+        let Some(Reads { damaged, last: Some((path, length)), .. }) = self.reads.get(call) else {
             return self.of_result(call, reader);
         };
         let size = if *length == 0 { "is empty".to_owned() } else { format!("has {length} bytes") };
         let last = format!(". The last file that it read is {}, which {size}", names(&[path]));
         match damaged.get(path) {
             Some(damage) => last + &damage.sentence(&[path], ""),
-            None if *length == 0 || damaged.is_empty() => last,
-            None => self.of_result(call, reader),
+            None if *length == 0 => last,
+            None => {
+                Some(self.of_result(call, reader)).filter(|hint| !hint.is_empty()).unwrap_or(last)
+            }
         }
     }
 }
@@ -187,7 +204,8 @@ impl Damage {
                 )
             }
             Self::NameUndone => format!(
-                ". A directory was not flushed, so a power loss had undone the creation, renaming or removal of {names}{needed}"
+                ". A power loss had undone the creation, renaming or removal of {names}{needed}. Only a flush of the directory \
+                 makes such a change durable"
             ),
         }
     }

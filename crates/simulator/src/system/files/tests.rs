@@ -450,7 +450,7 @@ fn a_power_loss_can_tear_and_reorder_unflushed_writes() -> io::Result<()> {
     assert_eq!(torn(&[])?, ["--"]);
     assert_eq!(torn(&[(0, "ab")])?, ["--", "-b", "a-", "ab"]);
     assert_eq!(torn(&[(0, "a"), (0, "b")])?, ["--", "a-", "b-"]);
-    assert_eq!(torn(&[(2, "ab")])?, ["--", "--a", "--ab"]);
-    assert_eq!(torn(&[(2, "a"), (3, "b")])?, ["--", "-- b", "--a", "--ab"]);
+    assert_eq!(torn(&[(2, "ab")])?, ["--", "--  ", "--a", "--ab"]);
+    assert_eq!(torn(&[(2, "a"), (3, "b")])?, ["--", "-- ", "--  ", "-- b", "--a", "--a ", "--ab"]);
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! The unflushed changes to a file, of which a power loss keeps only some.
 //!
-//! A sector is written whole or not at all. A write that extends its file is torn only at its end, as on file systems
-//! that update a file's length after its data.
+//! A sector is written whole or not at all. A write that extends its file leaves its start, or zeros in place of all
+//! of it. Other outcomes are rare on real file systems, and RocksDB's manifest does not survive them.
 
 use std::fs::File;
 use std::io::{Read, Seek, SeekFrom};
@@ -89,6 +89,12 @@ impl Changes {
                 if is_whole || if appends { number < end } else { rng.chance(1, 2) } {
                     contents.put(*offset, bytes);
                 }
+            }
+            // The new length has reached the disk before the data.
+            if let Some((offset, bytes)) =
+                sectors.last().filter(|_| appends && end == 0 && rng.chance(1, 2))
+            {
+                contents.length = contents.length.max(offset + bytes.len() as u64);
             }
         }
     }

@@ -5,8 +5,8 @@ use std::ffi::{c_char, c_int, c_uint, c_void};
 use libc::{iovec, mode_t, off_t};
 
 use super::{
-    Operation, WriteMode, announce, named_file, node_file, open_node_file, path_at, reading,
-    records_reads, resizing, unless_failing, writing, writing_parts,
+    Operation, WriteMode, announce, is_current, named_file, node_file, open_node_file, path_at,
+    reading, resizing, unless_failing, writing, writing_parts,
 };
 use crate::system::files::hints::Hints;
 use crate::system::replace::fail;
@@ -154,6 +154,10 @@ fn opening(folder: c_int, path: *const c_char, flags: c_int) {
     } else if flags & libc::O_ACCMODE != libc::O_WRONLY {
         looking_up(folder, path);
     }
+}
+
+fn records_reads() -> bool {
+    is_current(|state| state.hints.reader.is_some())
 }
 
 fn looking_up(folder: c_int, path: *const c_char) {

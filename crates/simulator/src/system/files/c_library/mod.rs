@@ -13,7 +13,7 @@ use std::sync::Arc;
 use libc::{iovec, off_t};
 
 use super::flushed::Flushed;
-use super::{Error, Files, Operation, current, folder_created, is_watching, owner_of};
+use super::{Error, Files, Operation, State, current, folder_created, is_watching, owner_of};
 use crate::system::replace::fail;
 use crate::system::{IS_BYPASSED, bypass, platform};
 #[cfg(target_os = "macos")]
@@ -149,15 +149,15 @@ fn unless_failing<T: From<i8>>(
     }
 }
 
-/// Only a run with a report does, because finding the path of each read is slow.
-fn records_reads() -> bool {
-    let has_reader = || current().is_some_and(|files| files.state().hints.reader.is_some());
-    is_watching() && !IS_BYPASSED.get() && bypass(has_reader)
+/// Whether the files of the node whose code runs on this thread are in such a state.
+fn is_current(holds: impl Fn(&State) -> bool) -> bool {
+    let holds = || current().is_some_and(|files| holds(&files.state()));
+    is_watching() && !IS_BYPASSED.get() && bypass(holds)
 }
 
 fn reading(file: c_int, read: impl FnOnce() -> isize) -> isize {
-    let may_fail = || current().is_some_and(|files| files.state().failure.is_some());
-    match is_watching() && !IS_BYPASSED.get() && bypass(may_fail) || records_reads() {
+    // Finding the path of each read is slow.
+    match is_current(|state| state.failure.is_some() || state.hints.reader.is_some()) {
         true => unless_failing(open_node_file(file), &Operation::Read, read),
         false => read(),
     }
