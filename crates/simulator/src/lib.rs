@@ -147,8 +147,9 @@
 //! or right after the call. Your code runs on until its next wait, so it may still print, but its file changes after
 //! the crash are discarded. So is whatever destructors write.
 //!
-//! A report names the files that the failing call has read, if a fault had damaged them. After a restart, those that the
-//! node read while it opened its stores count too. For an error or a panic, it names the file that the call read last.
+//! A report names the files that the failing call has read or opened for reading, if a fault had damaged them. If a call
+//! reads none after a restart, those count that the node read while it opened its stores. For an error or a panic, the
+//! report names the file that the call read last.
 //!
 //! ## What counts as a flush
 //!

@@ -15,14 +15,16 @@ mod store;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
+use app::version::{Opened, Types};
+use openraft_simulator::{Fault, Folder, Simulation};
 use store::{Database, counters_in};
 
 type Runtime = openraft::impls::TokioRuntime;
 
 /// The variable `SEEDS` can set another number.
-fn survives<D: Database>() {
+fn survives(simulation: Simulation<Types, Folder, Opened, Opened>) {
     let seeds = std::env::var("SEEDS").map_or(50, |seeds| seeds.parse().expect("it is a number"));
-    counters_in::<D>(true).strict_directories().torn_writes().check(seeds);
+    simulation.strict_directories().torn_writes().check(seeds);
 }
 
 /// The report of a database that does not flush its commits.
@@ -34,22 +36,25 @@ fn report_without_flushes<D: Database>() -> String {
 
 #[test]
 fn redb_survives() {
-    survives::<in_redb::Redb>();
+    survives(counters_in::<in_redb::Redb>(true));
 }
 
 #[test]
 fn sqlite_survives_with_a_write_ahead_log() {
-    survives::<in_sqlite::Sqlite<true>>();
+    survives(counters_in::<in_sqlite::Sqlite<true>>(true));
 }
 
 #[test]
 fn sqlite_survives_with_a_rollback_journal() {
-    survives::<in_sqlite::Sqlite<false>>();
+    survives(counters_in::<in_sqlite::Sqlite<false>>(true));
 }
 
+/// Debian's build has assertions, one of which aborts the process after a failed write.
 #[test]
 fn rocksdb_survives() {
-    survives::<in_rocksdb::RocksDb>();
+    let is_error =
+        |fault| matches!(fault, Fault::FailFile(_) | Fault::FailSnapshot | Fault::FillDisk(..));
+    survives(counters_in::<in_rocksdb::RocksDb>(true).without(is_error));
 }
 
 #[test]
@@ -61,7 +66,7 @@ fn redb_without_flushes_is_found() {
 #[test]
 fn sqlite_without_flushes_is_found() {
     let report = report_without_flushes::<in_sqlite::Sqlite<true>>();
-    assert!(report.contains("`data.sqlite"), "{report}");
+    assert!(report.contains("`data.sqlite-wal`"), "{report}");
 }
 
 /// RocksDB calls `sync_file_range`, but not in place of a flush.

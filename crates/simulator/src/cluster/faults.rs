@@ -113,7 +113,7 @@ impl Group {
                 }
             }
             Fault::FailFile(node) if call_faults.errors_in.is_some() => {
-                self.node(node).stores.await_error()
+                self.node(node).stores.await_error();
             }
             Fault::FailFile(node) => {
                 let mut rng = runtime.rng("file failure", &[runtime.now().as_nanos()]);

@@ -186,7 +186,10 @@ fn a_read_with_too_many_entries_is_found() {
 
 #[test]
 fn a_read_that_changes_an_entry_is_found() {
-    is_found(Variant::ChangedReads, &["` returned entry T1-N1.50 (", "` returned entry T1.50 ("]);
+    let report = found_in!(counters(Variant::ChangedReads).model(model));
+    let returned = report.split_once("` returned entry T").map(|(_, entry)| entry);
+    let id = returned.and_then(|entry| entry.split_once(" (")).map(|(id, _)| id);
+    assert!(id.is_some_and(|id| id.ends_with(".50")), "{report}");
 }
 
 #[test]

@@ -93,27 +93,25 @@ fn a_saved_failure_does_not_pass_for_lack_of_an_option() {
 #[cfg(feature = "openraft-0.10")]
 #[test]
 fn an_old_failure_repeats_to_the_nanosecond() {
-    // That variable changes the run of every seed.
-    let is_pinned = std::env::var_os("SHARDSCOPE_EXTRA_DRAWS").is_none();
-    let path = |name: &str| std::path::Path::new(file!()).with_file_name("saved").join(name);
+    use openraft_simulator::Failure;
     // The path of this file is absolute, or relative to the workspace.
-    let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let repeats =
-        |name, replay: &dyn Fn(&std::path::Path) -> Result<(), openraft_simulator::Failure>| {
-            let file = root.join(path(name));
-            let text = std::fs::read_to_string(&file).expect("it exists");
-            let saved: openraft_simulator::Failure =
-                serde_json::from_str(&text).expect("it is valid");
-            let time = replay(&file).map_err(|failure| failure.time);
-            assert!(!is_pinned || time == Err(saved.time), "{name}: {time:?}");
-        };
-    repeats("truncated-in-steps.json", &|file| counters(Variant::TruncatedInSteps).replay(file));
-    repeats("snapshot-in-two-steps.json", &|file| {
-        counters_in_files(Files::SnapshotInTwoSteps).replay(file)
-    });
-    repeats("truncation-not-flushed.json", &|file| {
-        counters_in_files(Files::TruncationNotFlushed).power_loss().replay(file)
-    });
+    let this = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(file!());
+    let files = ["truncated-in-steps", "snapshot-in-two-steps", "truncation-not-flushed"]
+        .map(|name| this.with_file_name(format!("saved/{name}.json")));
+    let results = [
+        counters(Variant::TruncatedInSteps).replay(&files[0]),
+        counters_in_files(Files::SnapshotInTwoSteps).replay(&files[1]),
+        counters_in_files(Files::TruncationNotFlushed).power_loss().replay(&files[2]),
+    ];
+    // That variable changes the run of every seed.
+    if std::env::var_os("SHARDSCOPE_EXTRA_DRAWS").is_some() {
+        return;
+    }
+    for (file, result) in files.iter().zip(results) {
+        let text = std::fs::read_to_string(file).expect("it exists");
+        let saved: Failure = serde_json::from_str(&text).expect("it is valid");
+        assert_eq!(result.map_err(|failure| failure.time), Err(saved.time), "{file:?}");
+    }
 }
 
 #[test]

@@ -90,13 +90,16 @@ impl Flushed {
             false => Contents { length, ..Contents::default() },
         };
         self.files.insert(id, Durable { contents, ..Durable::default() });
-        self.copy_if_small(id, path, length);
+        self.copy_if(id, path, |_| length <= COPIED_BYTES_MAX);
     }
 
-    fn copy_if_small(&mut self, id: FileId, path: &Path, length: u64) {
-        let is_copied = self.directories.is_some() && length <= COPIED_BYTES_MAX;
-        let copy = is_copied.then(|| self.contents(path).ok()).flatten();
-        self.directories.as_mut().map(|all| all.keep(id, copy));
+    /// Copies the durable contents of a file, if a power loss can undo its removal.
+    fn copy_if(&mut self, id: FileId, path: &Path, is_needed: impl FnOnce(&Directories) -> bool) {
+        let is_needed = self.directories.as_ref().is_some_and(is_needed);
+        let copy = is_needed.then(|| self.contents(path).ok()).flatten();
+        if let Some(directories) = &mut self.directories {
+            directories.keep(id, copy);
+        }
     }
 
     /// Flushes the pages with these bytes, as `msync` and a write with `O_DSYNC` do. Earlier truncations become durable
@@ -131,7 +134,7 @@ impl Flushed {
         }
         (contents.length, *grown_from) = (length, (length < current).then_some(length));
         changes.flush(&range);
-        self.copy_if_small(id, path, current);
+        self.copy_if(id, path, |_| current <= COPIED_BYTES_MAX);
     }
 
     /// These bytes of the file are about to be written.
@@ -204,9 +207,7 @@ impl Flushed {
     /// This name of the file is about to be removed.
     pub(super) fn forget(&mut self, path: &Path) {
         let Some((id, _)) = identify_file(path).filter(|_| is_last_name(path)) else { return };
-        let is_named = self.directories.as_ref().is_some_and(|all| all.has_name_of(id));
-        let contents = is_named.then(|| self.contents(path).ok()).flatten();
-        self.directories.as_mut().map(|all| all.keep(id, contents));
+        self.copy_if(id, path, |directories| directories.has_name_of(id));
         self.files.remove(&id);
         self.mapped.remove(&id);
     }

@@ -3,7 +3,7 @@ use std::fs::{self, File};
 use std::io::{self, IoSlice, Write};
 use std::os::fd::AsRawFd;
 use std::os::unix::fs::{FileExt, OpenOptionsExt};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use shardscope_runtime::runtime::{Runtime, WakeOrder};
@@ -349,7 +349,7 @@ fn a_synchronous_write_flushes_only_its_pages() -> io::Result<()> {
 /// Each file below this folder, with its text.
 fn files_in(folder: &Path) -> Vec<String> {
     let files = super::identity::list(&[folder.to_owned()]).into_iter();
-    let text = |(path, _): (std::path::PathBuf, _)| {
+    let text = |(path, _): (PathBuf, _)| {
         let name = path.strip_prefix(folder).ok()?.display();
         Some(format!("{name}={}", fs::read_to_string(&path).ok()?))
     };
@@ -361,10 +361,11 @@ fn write_flushed(path: impl AsRef<Path>, text: &str) -> io::Result<()> {
     File::open(path)?.sync_all()
 }
 
+/// Gives the path of a name in the node's folder.
+type Paths<'a> = &'a dyn Fn(&str) -> PathBuf;
+
 /// All that power losses leave after `change`, in a folder that has the durable files `a/old` and `b/other`.
-fn outcomes(
-    change: impl Fn(&dyn Fn(&str) -> std::path::PathBuf) -> io::Result<()>,
-) -> io::Result<Vec<String>> {
+fn outcomes(change: impl Fn(Paths<'_>) -> io::Result<()>) -> io::Result<Vec<String>> {
     let (host, folder) = node_with(Some(STRICT));
     let (path, mut found) = (|name: &str| folder.path().join(name), BTreeSet::new());
     for _ in 0..30 {
@@ -383,7 +384,7 @@ fn outcomes(
 #[cfg(target_os = "linux")]
 #[test]
 fn a_name_is_durable_only_once_its_directory_is_flushed() -> io::Result<()> {
-    type Paths<'a> = &'a dyn Fn(&str) -> std::path::PathBuf;
+    type Change<'a> = &'a dyn Fn(Paths<'_>) -> io::Result<()>;
     const BEFORE: &str = "a/old=1 b/other=2";
     let create = |path: Paths<'_>| write_flushed(path("a/new"), "3");
     let replace =
@@ -391,7 +392,7 @@ fn a_name_is_durable_only_once_its_directory_is_flushed() -> io::Result<()> {
     let remove = |path: Paths<'_>| fs::remove_file(path("a/old"));
     let move_out = |path: Paths<'_>| fs::rename(path("a/old"), path("b/moved"));
     let remove_unseen = |path: Paths<'_>| crate::system::bypass(|| remove(path));
-    let changes: [(&dyn Fn(Paths<'_>) -> io::Result<()>, &str); 5] = [
+    let changes: [(Change<'_>, &str); 5] = [
         (&create, "a/new=3 a/old=1 b/other=2"),
         (&replace, "a/old=3 b/other=2"),
         (&remove, "b/other=2"),

@@ -9,6 +9,7 @@ use super::{
     reading, resizing, unless_failing, writing, writing_parts,
 };
 use crate::system::files::hints::Hints;
+use crate::system::files::identity::identify_file;
 use crate::system::replace::fail;
 use crate::system::{bypass, platform};
 
@@ -160,10 +161,17 @@ fn records_reads() -> bool {
     is_current(|state| state.hints.reader.is_some())
 }
 
+/// Opening a file counts as reading it, because the reads of C's `fread` are not seen, and a store may look only at its
+/// length.
 fn looking_up(folder: c_int, path: *const c_char) {
-    if let Some(file) = records_reads().then(|| named_file(folder, path)).flatten() {
-        bypass(|| file.files.with_hints(&file.name, Hints::looked_up));
-    }
+    let Some(file) = records_reads().then(|| named_file(folder, path)).flatten() else { return };
+    bypass(|| {
+        let length = identify_file(&file.path).map(|(_, length)| length);
+        file.files.with_hints(&file.name, |hints, name| match length {
+            Some(length) => hints.read(name, length),
+            None => hints.looked_up(name),
+        });
+    });
 }
 
 fn mapping(file: c_int, access: c_int, flags: c_int) {
