@@ -29,6 +29,7 @@ pub(crate) enum Setting {
     PauseMs,
     RequestBytes,
     ErrorsIn,
+    CompareOnRestart,
     EndMs,
 }
 
@@ -36,6 +37,7 @@ pub(crate) enum Setting {
 pub(crate) enum Value {
     Number(u64),
     Never,
+    On,
     /// As in the application's configuration.
     Own,
     Call(StoreCall),
@@ -45,9 +47,9 @@ pub(crate) enum Value {
 type Row = (Setting, &'static str, Option<RangeInclusive<u64>>, &'static [Value]);
 
 /// The upper limits keep a mistyped number from making a run endless.
-const SETTINGS: [Row; 11] = {
+const SETTINGS: [Row; 12] = {
     use StoreCall::*;
-    use Value::{Call, Never, Own};
+    use Value::{Call, Never, On, Own};
     const CALLS: [Value; 8] = [
         Call(Open),
         Call(SaveVote),
@@ -69,6 +71,7 @@ const SETTINGS: [Row; 11] = {
         (Setting::PauseMs, "pause_ms", Some(1..=60_000), &[]),
         (Setting::RequestBytes, "request_bytes", Some(0..=REQUEST_BYTES_MAX), &[]),
         (Setting::ErrorsIn, "errors_in", None, &CALLS),
+        (Setting::CompareOnRestart, "compare_on_restart", None, &[On]),
         (Setting::EndMs, "end_ms", Some(100..=FAULT_MAX_MS), &[]),
     ]
 };
@@ -134,6 +137,7 @@ impl fmt::Display for Value {
         match self {
             Self::Number(number) => write!(f, "{number}"),
             Self::Never => f.write_str("never"),
+            Self::On => f.write_str("on"),
             Self::Own => f.write_str("own"),
             Self::Call(call) => {
                 let name = serde_json::to_value(call).unwrap_or_default();

@@ -169,7 +169,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
         .await;
     }
 
-    async fn state(&self) -> Option<State> {
+    pub(super) async fn state(&self) -> Option<State> {
         let has_reader = self.node.stores.has_reader();
         self.run(Call::SAME_STATE, async |machine| self.checks.state(machine, has_reader).await)
             .await

@@ -29,6 +29,7 @@ pub(crate) struct Stores<C: SimulatedTypes, L: 'static, S: RaftStateMachine<C>> 
     pub(crate) checks: StateChecks<S>,
     pub(crate) network: Option<OwnNetwork<C, L, S>>,
     pub(crate) power_loss: bool,
+    pub(crate) compares_on_restart: bool,
 }
 
 /// What raft needs apart from its network.
@@ -44,7 +45,7 @@ pub(crate) async fn start<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateM
     NodeStart { stores, restart, port, links }: NodeStart,
     names: Rc<Names<C>>,
     config: Arc<Config>,
-    Stores { log, machine, checks, network, power_loss }: Stores<C, L, S>,
+    Stores { log, machine, checks, network, power_loss, compares_on_restart }: Stores<C, L, S>,
 ) -> Result<Rc<dyn Replica>, String> {
     let id = names.node(stores.node.0).0;
     let node = OnThread::new(Rc::new(Node { stores: Rc::clone(&stores), names }));
@@ -58,7 +59,8 @@ pub(crate) async fn start<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateM
             machine: node.names.applied(applied.as_ref(), &membership),
             snapshot: machine.snapshot_end().await,
         };
-        stores.check_restart(&found, version::REPAIRS);
+        let state = if compares_on_restart { machine.state().await } else { None };
+        stores.check_restart(&found, state.as_ref(), version::REPAIRS);
         stores.end(begun).await;
         if found.needs_snapshot() {
             machine.builder().await.build().await;

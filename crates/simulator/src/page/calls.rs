@@ -14,9 +14,9 @@ use shardscope_engine::moment::Moment;
 use shardscope_engine::replay::Question;
 use shardscope_engine::script::{CommandReference, Script};
 use shardscope_engine::session;
-use shardscope_runtime::runtime::{Time, nanos};
+use shardscope_runtime::runtime::Time;
 
-use super::{BEFORE_FAILURE, film_page};
+use super::{film_page, opening_before};
 use crate::cluster::commands;
 use crate::run::Run;
 use crate::run::options::{Options, application};
@@ -209,12 +209,11 @@ impl Player {
     /// Creates a player whose run is at its start.
     pub(super) fn new(first: Options, failed: Option<Time>) -> Self {
         let session = Session::new(&first).expect("the test has run it");
-        let (end, before) = match failed {
-            Some(time) => (time + AFTER_FAILURE, BEFORE_FAILURE + AFTER_FAILURE),
-            None => (Time::ZERO + first.plan().end() + CALM, Duration::ZERO),
+        let opening = match failed {
+            Some(time) => [time + AFTER_FAILURE, opening_before(time)],
+            None => [Time::ZERO + first.plan().end() + CALM; 2],
         };
-        let opens_at = end.as_nanos().saturating_sub(nanos(before));
-        let opening = [end.as_nanos(), opens_at].map(SeekTarget::Time);
+        let opening = opening.map(|time| SeekTarget::Time(time.as_nanos()));
         Self { first, opening, session, film: 1, parts: Vec::new() }
     }
 

@@ -20,14 +20,19 @@ use server::Routes;
 /// How long before a failure the page opens.
 const BEFORE_FAILURE: Duration = Duration::from_millis(300);
 
+/// Where the page of a failure at this time opens. At the very start, it would show a cluster that has not formed yet.
+fn opening_before(failure: Time) -> Time {
+    let failure_ns = failure.as_nanos();
+    Time::from_nanos(failure_ns.saturating_sub(nanos(BEFORE_FAILURE)).max(failure_ns / 3))
+}
+
 /// A film as a standalone page, which opens shortly before `end`.
 pub(crate) fn film_page(title: &str, parts: &[String], end: Time) -> String {
     let mut files = PageFiles::default();
     for (path, text) in shardscope_www::FILES {
         files.add(path, text.as_bytes());
     }
-    let opens_at = end.as_nanos().saturating_sub(nanos(BEFORE_FAILURE));
-    let opens_at = Time::from_nanos(opens_at);
+    let opens_at = opening_before(end);
     files
         .with_film(&FilmPage { title, parts, opens_at, is_recorded: false, report: None })
         .expect("`shardscope-www` has all files of the page")

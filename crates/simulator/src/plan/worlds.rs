@@ -85,6 +85,8 @@ pub(super) fn draw(rng: &mut Rng, aims: &[Situation], bounds: &Bounds, stretch: 
         world.set(setting, pick(rng, choices));
     }
     world.set(Setting::EndMs, number(pick(rng, &[4_000, 5_000, 6_000])));
+    // It is not the default only because reading the state can change the course of a saved run.
+    world.set(Setting::CompareOnRestart, Some(Value::On));
     if let [Situation::ErrorIn(call), ..] = *aims {
         world.set(Setting::ErrorsIn, Some(Value::Call(call)));
     }

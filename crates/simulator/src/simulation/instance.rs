@@ -34,6 +34,7 @@ pub(super) struct TypedInstance<C: SimulatedTypes, D, L: 'static, S: RaftStateMa
     disks: Vec<OnceCell<D>>,
     /// The maximum size of requests, if the world has one.
     request_bytes: Option<u64>,
+    compares_on_restart: bool,
 }
 
 impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>> Application
@@ -99,7 +100,15 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         let disks = nodes.iter().map(|_| OnceCell::new()).collect();
         let (config, names) = (Arc::new(config), Rc::new(Names::new(nodes, terms)));
         let request_bytes = world.number(Setting::RequestBytes);
-        Rc::new(TypedInstance { simulation: self, config, names, disks, request_bytes })
+        let compares_on_restart = world.get(Setting::CompareOnRestart).is_some();
+        Rc::new(TypedInstance {
+            simulation: self,
+            config,
+            names,
+            disks,
+            request_bytes,
+            compares_on_restart,
+        })
     }
 
     fn with_reference_stores(&self) -> Option<Arc<dyn Application>> {
@@ -155,6 +164,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
                 checks: checks.clone(),
                 network: network.clone(),
                 power_loss: power_loss.is_some(),
+                compares_on_restart: self.compares_on_restart,
             };
             adapter::start(node, Rc::clone(&self.names), Arc::clone(&self.config), stores).await
         })

@@ -227,6 +227,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     /// | `pause_ms` | A client waits 5 ms between its requests, and a random time up to this. | 55 |
     /// | `request_bytes` | The maximum size that [`sized_requests`](Self::sized_requests) gets. | not used |
     /// | `errors_in` | The call for which [`Fault::FailFile`] waits: `open`, `save_vote`, `append`, `truncate`, `purge`, `apply`, `build_snapshot` or `install_snapshot`. | none |
+    /// | `compare_on_restart` | With `on`, as in all seeds of `check`, [`same_state`](Self::same_state) also compares a node that has just restarted. | off |
     /// | `end_ms` | When all faults end. | 8000 |
     ///
     /// # Panics
@@ -347,7 +348,8 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     ///
     /// States are compared after each call of `apply`, so the cause can be a few entries before the one in the report.
     /// They are not compared while a restarted node catches up to where it was, because it may legitimately hold parts
-    /// of later entries.
+    /// of later entries. In [`check`](Self::check), a node that restarts with all its entries applied is compared at once,
+    /// before a snapshot can repair it.
     ///
     /// A report names two nodes, either of which can be the wrong one. It lists the hashed values around the
     /// difference, except for `usize` and `isize`.

@@ -56,6 +56,23 @@ impl NodeStores {
         }
     }
 
+    /// The state machine has restarted with this state, and reports `applied` as its last entry.
+    pub(super) fn check_restarted_state(&self, applied: Option<LogId>, state: Option<&State>) {
+        let Some(last) = applied.filter(|last| last.index > 0 && self.knows_state(last.index))
+        else {
+            return;
+        };
+        if let Some(Difference { from, values }) = self.difference(last.index, state) {
+            self.report(
+                Rule::StateDiffers,
+                Call::OPEN,
+                format_args!(
+                    "has a different state from {from}, after a restart at entry {last}{values}"
+                ),
+            );
+        }
+    }
+
     fn record_applied(&self, entry: &Entry, state: Option<&State>) {
         let at @ LogPoint { term, index: index @ 1.. } = entry.id.point() else { return };
         let address @ ReplicaAddress { node, shard, replica } = self.address();

@@ -5,6 +5,7 @@ use shardscope_runtime::probe::RowFact;
 
 use super::{Begun, Breach, FoundLog, NodeStores};
 use crate::fault::StoreCall;
+use crate::observer::State;
 use crate::raft::{Applied, LogId, SnapshotEnd, entry_text, membership_text, next_index};
 use crate::rule::{Call, Rule};
 use crate::situation::{LogState, Situation};
@@ -46,7 +47,7 @@ impl NodeStores {
     }
 
     /// Compares the contents of the stores with what they must contain.
-    pub(crate) fn check_restart(&self, found: &Found, repairs: Repairs) {
+    pub(crate) fn check_restart(&self, found: &Found, state: Option<&State>, repairs: Repairs) {
         let Repairs { loads_snapshot, takes_early_end } = repairs;
         let repairs_end = takes_early_end && found.machine.last >= found.log.purged;
         let covered = found.machine.last.max(found.snapshot_end());
@@ -58,6 +59,7 @@ impl NodeStores {
         }
         self.check_id(Call::LOG_STATE, "the last purged entry", found.log.purged);
         self.check_applied(Call::APPLIED_STATE, &found.machine);
+        self.check_restarted_state(found.machine.last, state);
         self.log.borrow_mut().restart(&found.log);
         self.write_durably(self.rows_of(found));
         self.newest_snapshot.set(None);

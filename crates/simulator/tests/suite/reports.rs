@@ -9,9 +9,10 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use flate2::read::GzDecoder;
 use openraft::BasicNode;
-use openraft_simulator::Fault;
+use openraft_simulator::{Fault, StoreCall};
 use serde_json::Value;
 
+use crate::app::in_files::{Files, counters_in_files};
 use crate::app::in_memory::{Variant, counters};
 use crate::app::version::{Opened, values};
 use crate::app::{Add, model};
@@ -120,15 +121,21 @@ fn the_cause_of_what_follows_a_restart_is_that_restart() {
     }
 }
 
-/// Given a run that fails at the instant of a restart: then its last frame does not call that node a learner.
 #[test]
-fn a_voter_that_restarts_is_not_shown_as_a_learner() {
-    let faults = [(1_000, Fault::Crash(2)), (1_100, Fault::Restart(2))];
-    let failure = counters(Variant::ForgottenVote).repeat(1, &faults).expect_err("it is a bug");
-    let film = film_of(&failure.to_string());
-    let view = build(&film, &list(&film, "frames").last().expect("it has frames")[5]);
-    let replica = &list(&view, "replicas")[1];
-    assert!(replica["role"] != "learner", "{replica}");
+fn a_voter_that_restarts_is_never_shown_as_a_learner() {
+    let are_small = async |machine: &Opened| values(machine).await.values().all(|n| *n < 3_000);
+    let simulation =
+        counters_in_files(Files::SnapshotInTwoSteps).invariant("they are small", are_small);
+    let crash = Fault::CrashAfter(StoreCall::Apply);
+    let faults = [(1_000, Fault::FailFile(2)), (1_100, Fault::Crash(2)), (1_150, crash)];
+    let film = film_of(&simulation.repeat(6, &faults).expect_err("they grow").to_string());
+    let mut later = list(&film, "frames").to_vec();
+    later.retain(|frame| frame[1].as_u64() > Some(1_000_000_000));
+    assert!(later.len() > 10, "{} frames", later.len());
+    for frame in later {
+        let replicas = build(&film, &frame[5])["replicas"].to_string();
+        assert!(!replicas.contains("\"learner\""), "at {} ns: {replicas}", frame[1]);
+    }
 }
 
 #[test]
@@ -144,6 +151,8 @@ fn a_report_names_the_faults_that_it_takes() {
     let report = report(Variant::AcknowledgedBeforeKept);
     assert!(report.contains("Minimal faults that reproduce it:"), "{report}");
     assert!(report.contains("crash "), "{report}");
+    // Any crash with its restart shows this bug, in any world with requests.
+    assert!(report.matches(" ms  ").count() <= 2 && !report.contains("In a world"), "{report}");
     let command = "cargo test --test suite reports::a_report_names_the_faults_that_it_takes";
     assert!(report.contains(command), "{report}");
 }

@@ -1,5 +1,7 @@
 //! Correct stores with files pass, and bugs in them are found.
 
+use std::time::UNIX_EPOCH;
+
 use openraft_simulator::{Fault, StoreCall};
 
 use crate::app::in_files::{Files, counters_in_files};
@@ -160,7 +162,12 @@ fn a_report_names_the_file_that_the_failing_call_has_read() {
 /// Given power losses that discard harmless changes, when a store has another bug: then the report names no file.
 #[test]
 fn a_report_has_no_hint_if_the_failing_call_has_read_no_file() {
-    let simulation = counters_in_files(Files::SnapshotInTwoSteps).power_loss();
-    let report = found_in!(simulation);
-    assert!(report.contains("different state") && !report.contains("power loss had"), "{report}");
+    let simulation = counters_in_files(Files::Flushed).power_loss();
+    // Only the node whose clock jumps is past this time.
+    let is_late = async |_: &_| UNIX_EPOCH.elapsed().is_ok_and(|now| now.as_secs() % 3_600 > 30);
+    let crash = (500, Fault::CrashIn(StoreCall::Append, 1));
+    let faults = [crash, crash, crash, (2_000, Fault::MoveClock(1, 60_000))];
+    let problem =
+        simulation.same_state(is_late).repeat(1, &faults).expect_err("it differs").problem;
+    assert!(problem.contains("different state") && !problem.contains("power loss"), "{problem}");
 }
