@@ -113,7 +113,7 @@ impl StoreCall {
         }
     }
 
-    /// The same call, whatever its entries are.
+    /// Maps a call with a membership to the plain `Append` or `Apply`.
     pub(crate) fn general(self) -> Self {
         match self {
             Self::AppendMembership => Self::Append,

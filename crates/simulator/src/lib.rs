@@ -112,9 +112,10 @@
 //!
 //! ## Recovery
 //!
-//! When the faults end, clocks and memberships stay as they were set. Once slow flushes have finished too, the cluster
-//! has 30 s, or ten election timeouts if that is longer. By then, each client must have received a response, all nodes
-//! must have applied the same entries, and each `build_snapshot` must have returned.
+//! When the faults end, clocks and memberships stay as they were set. Once slow flushes and delayed snapshot builds
+//! have finished too, the cluster has 30 s, or ten election timeouts if that is longer. By then, each client must have
+//! received a response, all nodes must have applied the same entries, and each `build_snapshot` must have
+//! returned.
 //!
 //! ## What is not reported
 //!
@@ -132,7 +133,7 @@
 //! | --- | --- |
 //! | a crash | in each [`StoreCall`]; a truncation counts only if it removes several entries |
 //! | a crash | in a node's first purge, in its first snapshot build, and soon after a truncation |
-//! | a file error | in each `StoreCall`, whatever its entries are |
+//! | a file error | in each `StoreCall`; calls with a membership do not count separately |
 //! | a restart | before the first entry, before the first purge, after a purge, and with all entries purged |
 //! | others | a snapshot is installed while another is built; a write meets a full disk; all nodes are down |
 //!

@@ -125,7 +125,7 @@ impl World {
         self.0.is_empty()
     }
 
-    /// This world, with the settings of `other` in place of its own.
+    /// Overrides settings of this world with those of `other`.
     pub(crate) fn with(mut self, other: &Self) -> Self {
         self.0.extend(&other.0);
         self

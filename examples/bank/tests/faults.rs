@@ -46,7 +46,7 @@ fn the_bank_survives_faults() {
     simulation().check(3);
 }
 
-/// A power loss can lose or tear whatever was not flushed.
+/// A power loss can lose or tear any unflushed write.
 #[test]
 fn the_bank_survives_power_losses() {
     simulation().strict_directories().torn_writes().check(3);

@@ -90,7 +90,7 @@ impl Test {
         Trial::new(seed, Plan::of_seed(seed, &self.setup.bounds))
     }
 
-    /// Runs a trial, prints its output, and finds out who is to blame for its problem.
+    /// Runs a trial, prints its output, and attributes its problem to the application or to OpenRaft.
     fn examine(&self, trial: &Trial, detail: Detail) -> Examined {
         let mut outcome = trial.run(&self.application, detail);
         // A forked process hangs if another test held a lock during the fork. That seldom happens twice.

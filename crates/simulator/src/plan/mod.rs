@@ -1,6 +1,6 @@
 //! Draws the world and the faults of a seed.
 //!
-//! Runs that are all alike miss whatever needs another shape, such as a restart before the first purge. So each seed
+//! Uniform runs never reach some states, such as a restart before the first purge. So each seed
 //! draws its own world, uses only some kinds of faults, and aims at one [`Situation`]. A plan depends on nothing but the
 //! seed and the test's options, so that a seed can run alone.
 

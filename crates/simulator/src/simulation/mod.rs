@@ -505,7 +505,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     /// Each seed aims at one of the [situations](crate#situations). If some are still rare at the end, the check adds
     /// later seeds that aim at these: at most a quarter as many. It then prints what it has covered, and what not.
     ///
-    /// A check goes on after a failure, until 200 seeds have shown no new defect. Each defect is printed at once. The
+    /// A check continues after a failure, until 200 seeds have shown no new defect. Each defect is printed at once. The
     /// reports follow after the search for the minimal faults, and end with a list of all defects. A long check prints
     /// its progress when a seed ends, at most every ten seconds. What your stores print is shown if the test fails, or
     /// with `--nocapture`.

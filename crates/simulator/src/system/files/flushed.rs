@@ -114,7 +114,7 @@ impl Flushed {
         let Durable { contents, shrunk_to, grown_from, changes } =
             self.files.entry(id).or_default();
         let length = grown_from.map_or(current, |from| from.max(range.end)).min(current);
-        // Whatever follows this has never been flushed, so it reads as zeros.
+        // The bytes from this offset on are not durable, so they read as zeros.
         let valid = contents.length.min(shrunk_to.take().unwrap_or(u64::MAX));
         if !is_copied {
             for offset in pages_with_data(&file, valid..length) {

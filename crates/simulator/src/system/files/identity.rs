@@ -1,4 +1,4 @@
-//! Lists files, and tells them apart whatever their names are.
+//! Lists files, and identifies them across renames.
 
 use std::fs::{self, FileType, Metadata};
 use std::path::{Path, PathBuf};

@@ -1,7 +1,7 @@
 //! The unflushed changes to a file, of which a power loss keeps only some.
 //!
 //! A sector is written whole or not at all. A write that extends its file leaves its start, or zeros in place of all
-//! of it. Other outcomes are rare on real file systems, and RocksDB's manifest does not survive them.
+//! of it. A record whose start is intact and whose end is zeros is not simulated.
 
 use std::fs::File;
 use std::io::{Read, Seek, SeekFrom};
