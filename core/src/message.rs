@@ -95,6 +95,8 @@ pub enum Message {
     /// Part of the check that no disk is an old copy.
     #[doc(hidden)]
     Guard(GuardMessage),
+    /// A node tells placement which nodes answer its leaders only slowly.
+    SlowNodes(Vec<NodeId>),
 }
 
 /// A [`Message::Request`] or [`Message::Forward`] with the client and the age of its operation.
@@ -294,6 +296,8 @@ pub enum PlacementOrder {
     },
     /// For any member: report the number of keys. A sleeping replica does not wake for this.
     CountKeys,
+    /// Like [`Self::CountKeys`], but also report where to split the shard.
+    Measure,
 }
 
 /// A node's reply to a [`PlacementOrder`].
@@ -317,6 +321,15 @@ pub enum OrderReply {
     Confirmed(bool),
     /// The reply to [`PlacementOrder::CountKeys`].
     Keys(u64),
+    /// The reply to [`PlacementOrder::Measure`].
+    Measured {
+        /// The shard's epoch version.
+        version: u64,
+        /// The number of keys.
+        keys: u64,
+        /// The first key of the upper half.
+        middle: Key,
+    },
 }
 
 /// The state of a shard, reported by its leader.
@@ -364,8 +377,7 @@ pub struct LedShard {
     pub term: u64,
     /// The load since the last heartbeat.
     pub load: ShardLoad,
-    /// The nodes of members that have not answered the leader for an election timeout, or only slowly while a quorum
-    /// is fast.
+    /// The nodes of members that have not answered the leader yet, or not for an election timeout.
     pub silent: Vec<NodeId>,
 }
 
@@ -420,6 +432,7 @@ impl Payload for Message {
             | Self::OrderReply(_)
             | Self::Heartbeat(_)
             | Self::Restarted
+            | Self::SlowNodes(_)
             | Self::Guard(_)
             | Self::CancelMerge(_)
             | Self::Join
@@ -467,6 +480,7 @@ impl Payload for Message {
                     | OrderReply::Destroyed
                     | OrderReply::Confirmed(true)
                     | OrderReply::Keys(_)
+                    | OrderReply::Measured { .. }
             ),
             Self::ReadIndexReply(index) => index.is_some(),
             _ => true,
@@ -492,6 +506,7 @@ impl Payload for Message {
             Self::Heartbeat(h) => format!("{} replicas, leads {}", h.holds.len(), h.leads.len()),
             Self::CancelMerge(m) => format!("cancel the merge of {} into {}", m.right, m.left),
             Self::Guard(message) => message.summary().into(),
+            Self::SlowNodes(nodes) => format!("slow nodes: {}", nodes.len()),
             Self::Restarted => "this node has restarted".into(),
             Self::Join => "my disk is empty: what is the first replica id?".into(),
             Self::JoinReply(first) => format!("first replica id is {first}"),

@@ -104,9 +104,12 @@ pub struct Options {
     /// Whether placement merges small neighbours that have been cold for ten seconds.
     #[serde(skip_serializing_if = "is_default")]
     pub auto_merge: bool,
+    /// Placement splits a shard that has more keys than this; 0 means never.
+    #[serde(skip_serializing_if = "is_default")]
+    pub shard_keys_max: u64,
     /// Whether placement balances leaders and replicas over the nodes, by number and by load.
     pub balance: bool,
-    /// How long a node is down before placement replaces its replicas; 0 means never.
+    /// How long a replica is down, stuck or cut off before placement replaces it; 0 means never.
     pub replace_after_ms: u64,
     /// Largest clock offset of a node, in either direction. Each node's offset is drawn from the
     /// seed.
@@ -161,6 +164,7 @@ impl Default for Options {
             far_latency_ns: 0,
             auto_split: AutoSplit::Off,
             auto_merge: false,
+            shard_keys_max: 0,
             balance: false,
             replace_after_ms: 30_000,
             clock_offset_ns: 2_000_000,
@@ -253,7 +257,10 @@ impl Options {
     #[must_use]
     #[doc(hidden)]
     pub fn changes_shards_automatically(&self) -> bool {
-        self.balance || self.auto_merge || self.auto_split == AutoSplit::Split
+        self.balance
+            || self.auto_merge
+            || self.shard_keys_max > 0
+            || self.auto_split == AutoSplit::Split
     }
 
     /// How long a shard is idle before it sleeps; `None` means never.

@@ -68,6 +68,7 @@ fn the_worked_examples_are_up_to_date_and_their_scripts_repeat_them() {
         if let Some(line) = text.lines().find(|line| !kept.contains(line)) {
             assert!(is_renewing(), "run `cargo xtask renew`: {name}.md lacks {line}");
             let whole = ReplayStudy::of(&original.recording(), shardscope::replay::REPORT_SEEDS)
+                .map(|study| study.with_plan(Some(ReplayPlan::from_run(&original))))
                 .and_then(|study| study.report());
             let whole = whole.expect("all replays run").to_markdown();
             compare_with_golden(&format!("../../docs/incidents/{name}.md"), &whole);

@@ -76,6 +76,16 @@ impl Cluster {
     /// # Errors
     /// If the folder cannot be created or a process cannot be started.
     pub fn start(config: ClusterConfig) -> Result<Self, Box<dyn Error>> {
+        let mut cluster = Self::create(config)?;
+        cluster.processes.start_all()?;
+        Ok(cluster)
+    }
+
+    /// Like [`start`](Self::start), but starts no process.
+    ///
+    /// # Errors
+    /// If the folder cannot be created.
+    pub fn create(config: ClusterConfig) -> Result<Self, Box<dyn Error>> {
         let ClusterConfig { server, port, nodes, shards, node_config } = config;
         let (folder, data) = create_data(&server, shards)?;
         let address = |port: u16| format!("127.0.0.1:{port}").parse::<HostPort>();
@@ -84,7 +94,6 @@ impl Cluster {
             Addresses { nodes: all, placement: address(port)?, secret: Secret::default() };
         let mut processes = Processes::new(server, data, addresses.clone());
         processes.set_node_config(node_config);
-        processes.start_all()?;
         Ok(Self { addresses, processes, _folder: folder })
     }
 
@@ -93,14 +102,25 @@ impl Cluster {
     /// # Errors
     /// If placement does not answer.
     pub async fn load(&self, clients: u16, load: &LoadOptions) -> Result<Host, Box<dyn Error>> {
-        let addresses = &self.addresses;
-        let ConnectedClient { host, client } =
-            connect(addresses, allocate_session(addresses).await?, load.clone())?;
-        let mut all = vec![client];
-        for _ in 1..clients {
-            all.push(add_client(&host, allocate_session(addresses).await?, load.clone()));
-        }
-        all.iter().for_each(|client| client.set_background_load(true));
-        Ok(host)
+        start_clients(&self.addresses, &vec![load.clone(); clients.into()]).await
     }
+}
+
+/// Starts a client for each of the `loads`. They work while the returned host runs.
+///
+/// # Errors
+/// If placement does not answer.
+pub async fn start_clients(
+    addresses: &Addresses,
+    loads: &[LoadOptions],
+) -> Result<Host, Box<dyn Error>> {
+    let (first, others) = loads.split_first().ok_or("there is no client")?;
+    let ConnectedClient { host, client } =
+        connect(addresses, allocate_session(addresses).await?, first.clone())?;
+    let mut all = vec![client];
+    for load in others {
+        all.push(add_client(&host, allocate_session(addresses).await?, load.clone()));
+    }
+    all.iter().for_each(|client| client.set_background_load(true));
+    Ok(host)
 }

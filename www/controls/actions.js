@@ -4,12 +4,12 @@
 import { isOwnApplication } from '../engine/embedded.js';
 import { shardOf } from '../selection.js';
 
-/** @import { Command, Link, Node, Replica, Selection, Shard, View } from '../types.d.ts' */
+/** @import { Command, Link, Node, Replica, SceneDetails, Selection, Shard, View } from '../types.d.ts' */
 
 /** The ids of the selection; 0 for those that do not apply. A link goes from `node` to the node `id`. */
 /** @typedef {{ id: number, node: number, shard: number, key: number }} Target */
 /** What the view knows about the selection. */
-/** @typedef {{ view: View, node?: Node, replica?: Replica, shard?: Shard, link?: Link }} Facts */
+/** @typedef {{ view: View, node?: Node, replica?: Replica, shard?: Shard, link?: Link, isDraining?: boolean }} Facts */
 /**
  * A button. It is disabled if there is an obstacle.
  * @typedef {[
@@ -111,6 +111,11 @@ const ACTIONS = {
         ({ node }) => node?.status === 'down' && `${node.name} is down`,
       ],
       ['Resume', 'Resume it where it stopped', ({ node }) => ({ type: 'resume', node })],
+    ),
+    toggle(
+      ({ isDraining }) => isDraining,
+      ['Drain', 'Move its leaderships and replicas to other nodes', ({ node }) => ({ type: 'drain', node })],
+      ['Undrain', 'Let it get leaderships and replicas again', ({ node }) => ({ type: 'undrain', node })],
     ),
     toggle(
       ({ node }) => node?.diskHeld,
@@ -348,8 +353,9 @@ const ACTIONS = {
  * The current buttons for a selection; none if it no longer exists. A button keeps its id when its label changes.
  * @param {View} view
  * @param {Selection} selection
+ * @param {SceneDetails | null} details
  */
-export function buttonsFor(view, selection) {
+export function buttonsFor(view, selection, details) {
   const { kind, id, node, key = 0 } = selection;
   const target = { id, node, key, shard: shardOf(view, selection) };
   /** @type {Facts} */
@@ -359,6 +365,7 @@ export function buttonsFor(view, selection) {
     replica: view.replicas.find((r) => r.id === id),
     shard: view.shards.find((s) => s.id === target.shard),
     link: view.links.find((l) => l.from === node && l.to === id),
+    isDraining: details?.draining.includes(node),
   };
   return (kind === 'shard' && !facts.shard ? [] : ACTIONS[kind]).map((action) => {
     const { isOn, begin, end } = 'isOn' in action ? action : toggle(() => false, action, action);

@@ -39,9 +39,9 @@ export class Tools {
   }
 
   /** @param {State} state */
-  update({ view, selection, commands, isDetailed }) {
+  update({ view, selection, commands, isDetailed, sceneDetails }) {
     if (!view) return;
-    const all = buttonsFor(view, selection).filter(({ command }) =>
+    const all = buttonsFor(view, selection, sceneDetails).filter(({ command }) =>
       commands.includes(command.type),
     );
     const areFew = all.length <= TOOLS_MAX + 1;
@@ -69,8 +69,8 @@ export class Tools {
    * @param {string} id
    */
   #submit(id) {
-    const { view, selection } = this.store.state;
-    const button = view && buttonsFor(view, selection).find((other) => other.id === id);
+    const { view, selection, sceneDetails } = this.store.state;
+    const button = view && buttonsFor(view, selection, sceneDetails).find((other) => other.id === id);
     if (button) this.session.submitAndAnswer(button.command);
   }
 

@@ -6,7 +6,7 @@ import { count, hue, offset, span } from '../format.js';
 import { shardName } from '../selection.js';
 import { nothing, svg } from '../vendor/lit-html.js';
 
-/** @import { Node, PartitionSide, Selection, View } from '../types.d.ts' */
+/** @import { Node, SceneDetails, Selection, View } from '../types.d.ts' */
 /** @import { Box, Geometry } from './geometry.js' */
 
 /** The minimum room above the first replica for the line about sleeping replicas. */
@@ -94,9 +94,10 @@ export class Cards {
    * @param {Geometry} geometry
    * @param {Selection} selection
    * @param {boolean} isDetailed whether everything is shown
-   * @param {PartitionSide[]} sides a wall replaces the links between them
+   * @param {SceneDetails | null} details
    */
-  update(view, geometry, selection, isDetailed, sides) {
+  update(view, geometry, selection, isDetailed, details) {
+    const { sides = [], draining = [], drained = [] } = details ?? {};
     const holders = view.replicas.filter((r) => r.role !== 'tombstone').map((r) => r.node);
     const isEmpty = (/** @type {Node} */ { id, sleepingReplicas }) =>
       sleepingReplicas === 0 && !holders.includes(id);
@@ -116,20 +117,21 @@ export class Cards {
       const hasTombstone = view.replicas.some((replica) => replica.node === id);
       // Where keys are drawn, an empty card needs no words.
       const isUnused = !geometry.size.keyed && isEmpty(node) && !hasTombstone && !faultOf(node);
-      return { node, look: look.filter(Boolean).join(' '), isSelected, isUnused };
+      const service = drained.includes(id) ? 'drained' : draining.includes(id) ? 'draining' : '';
+      const trouble = faultsOf(node)[0] ?? service;
+      return { node, trouble, look: look.filter(Boolean).join(' '), isSelected, isUnused };
     });
     renderSvg(
       cards.map(({ node, look, isUnused }) => drawCard(node, geometry, look, isUnused)),
       this.root,
     );
     renderSvg(
-      cards.map(({ node, look, isSelected }) =>
-        drawHead(node, geometry, look, isSelected, isDetailed),
-      ),
+      cards.map((card) => drawHead(card, geometry, isDetailed)),
       this.headRoot,
     );
     const isIsolated = (/** @type {number} */ id) =>
       view.nodes.some((node) => node.id === id && node.isolated);
+    // A wall replaces the links between two sides.
     const sideOf = (/** @type {number} */ id) => sides.find(({ nodes }) => nodes.includes(id));
     const pairs = new Set(view.links.map(({ from, to }) => `${from}-${to}`));
     const links = [...pairs].map((pair) => pair.split('-').map(Number));
@@ -165,18 +167,15 @@ function drawCard({ id, sleepingReplicas }, geometry, look, isUnused) {
 }
 
 /**
- * @param {Node} node
+ * @param {{ node: Node, trouble: string, look: string, isSelected: boolean }} card
  * @param {Geometry} geometry
- * @param {string} look
- * @param {boolean} isSelected
  * @param {boolean} isDetailed whether everything is shown
  */
-function drawHead(node, geometry, look, isSelected, isDetailed) {
+function drawHead({ node, trouble, look, isSelected }, geometry, isDetailed) {
   const { id, name, status, clockOffsetNs } = node;
   const { turned, roomy, lane } = geometry;
   const { x, y, w, h } = geometry.head(id - 1);
   const power = geometry.power(id - 1);
-  const trouble = faultsOf(node)[0] ?? '';
   const clock = isDetailed && roomy && clockOffsetNs !== 0 ? offset(clockOffsetNs) : '';
   const room = power.x - SWITCH_WIDTH / 2 - x - BESIDE_NAME;
   const isBelow = turned || trouble.length * LETTER_WIDTH > room;

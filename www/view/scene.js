@@ -145,7 +145,7 @@ export class Scene {
       this.seen = seen;
       this.keys.update(view, geometry, state);
       const { sides = [], unabsorbed = [], farLatencyNs = 0 } = sceneDetails ?? {};
-      this.cards.update(view, geometry, selection, isDetailed, sides);
+      this.cards.update(view, geometry, selection, isDetailed, sceneDetails);
       renderSvg(
         [drawWalls(view, sides, geometry), drawDistance(farLatencyNs, geometry)],
         this.walls,

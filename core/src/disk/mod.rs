@@ -46,7 +46,16 @@ pub trait Medium<K, V> {
 
     /// Called when the node crashes. A flush in progress must not complete.
     fn crashed(&self);
+
+    /// Writes a large row in the background, where it has no effect yet. Its batch then does not hold up later ones. The
+    /// default does nothing.
+    #[doc(hidden)]
+    fn stage(&self, _key: &K, _row: &V, _done: oneshot::Sender<StagedRow>) {}
 }
+
+/// A row that is staged. A call tells the medium that the next change puts this row.
+#[doc(hidden)]
+pub type StagedRow = Box<dyn FnOnce()>;
 
 /// Called when a flush has completed.
 pub type FlushCallback = Box<dyn FnOnce()>;
@@ -217,6 +226,15 @@ impl<K: Ord + Copy + 'static, V: 'static> Disk<K, V> {
                 std::future::pending::<()>().await;
             }
         }
+    }
+
+    /// Lets the medium [stage](Medium::stage) a row. Returns `None` at once if it does not.
+    #[doc(hidden)]
+    pub async fn stage(&self, key: &K, row: &V) -> Option<StagedRow> {
+        let (done, staged) = oneshot::channel();
+        let medium = self.0.borrow().medium.clone()?;
+        medium.stage(key, row, done);
+        staged.await.ok()
     }
 
     /// Starts a flush, unless one is in progress. Later batches wait for the next one.

@@ -32,6 +32,27 @@ pub(crate) struct Target {
     pub(crate) learners: Vec<NodeId>,
 }
 
+/// The nodes that are out of service, in order.
+///
+/// They are stored as the target of [`SHARD`](Self::SHARD), so that they share the version and the recovery of all
+/// plans, and nodes of older versions keep them too.
+pub(crate) struct Drains {
+    pub(crate) requested: Vec<NodeId>,
+    /// The nodes that have been emptied, and count towards no majority.
+    pub(crate) released: Vec<NodeId>,
+}
+
+impl Drains {
+    /// No shard has this id.
+    pub(crate) const SHARD: ShardId = ShardId(0);
+}
+
+impl From<Drains> for Target {
+    fn from(Drains { requested, released }: Drains) -> Self {
+        Self { shard: Drains::SHARD, voters: requested, learners: released }
+    }
+}
+
 /// A merge whose right shard may be frozen: the left and the right shard, and their epochs at its start.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct OpenMerge {
@@ -69,10 +90,24 @@ impl Ledger {
             && other.next_keepers.iter().all(|node| self.next_keepers.contains(node))
     }
 
-    /// Whether the nodes that `agree` are a majority. Nodes after `last` have left the cluster.
+    /// Released nodes and those after `last` have left the cluster.
+    fn has_left(&self, node: NodeId, last: NodeId) -> bool {
+        node > last
+            || self
+                .targets
+                .iter()
+                .any(|it| it.shard == Drains::SHARD && it.learners.contains(&node))
+    }
+
+    /// The nodes that should have the ledger.
+    pub(crate) fn expected(&self, last: NodeId) -> impl Iterator<Item = &NodeId> {
+        self.next_keepers.iter().filter(move |node| !self.has_left(**node, last))
+    }
+
+    /// Whether the nodes that `agree` are a majority.
     pub(crate) fn has_majority(&self, last: NodeId, agree: &dyn Fn(NodeId) -> bool) -> bool {
         [&self.keepers, &self.next_keepers].iter().all(|nodes| {
-            let nodes = nodes.iter().filter(|node| **node <= last);
+            let nodes = nodes.iter().filter(|node| !self.has_left(**node, last));
             2 * nodes.clone().filter(|node| agree(**node)).count() > nodes.count()
         })
     }

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use crate::id::ReplicaId;
 use crate::key::Descriptor;
 pub use ledger::Ledger;
-pub(crate) use ledger::{OpenMerge, Target};
+pub(crate) use ledger::{Drains, OpenMerge, Target};
 pub(crate) use lineage::Verdict;
 pub use lineage::{Lineage, Stamp};
 

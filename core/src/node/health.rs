@@ -1,10 +1,8 @@
 //! Detects that the node's own disk or an apply loop is stuck.
 //!
 //! Such a node still sends heartbeats, so its followers would wait for it for ever. It therefore transfers the
-//! leadership of the shards that it cannot serve, and reports the stall to placement. Placement gives it no further
-//! load or replicas (`placement/heartbeats.rs`), and backs off from a node that has failed to take one
-//! (`placement/backoffs.rs`). The balancer also avoids a node that keeps crashing (`placement/outages.rs`) or may still
-//! be slow (`placement/suspects.rs`).
+//! leadership of the shards that it cannot serve, and reports the stall to placement. `placement/health.rs` says
+//! what follows from that.
 
 use std::time::Duration;
 

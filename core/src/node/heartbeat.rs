@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use super::Node;
+use crate::id::NodeId;
+use crate::key::Descriptor;
 use crate::message::{Heartbeat, LedShard, Message};
 use crate::network::Envelope;
 use crate::raft::rows;
@@ -28,10 +30,11 @@ impl Node {
                 replica.asleep().is_none()
                     || (shard.0 + round).is_multiple_of(SLEEPING_SHARD_INTERVAL)
             });
+            let mut slow = Vec::new();
             let led = |replica: &Replica| {
                 let (descriptor, term) = replica.leadership()?;
                 let load = loads.remove(&replica.address().shard).unwrap_or_default();
-                let silent = replica.silent_nodes(&descriptor);
+                let silent = self.check_followers(replica, &descriptor, &mut slow);
                 Some(LedShard { descriptor, term, load, silent })
             };
             let holds = |r: &Replica| (r.address().shard, r.address().replica);
@@ -47,7 +50,40 @@ impl Node {
                 damaged,
             };
             self.send_to_placement(Message::Heartbeat(heartbeat));
+            if !slow.is_empty() {
+                self.send_to_placement(Message::SlowNodes(slow));
+            }
         }
+    }
+
+    /// Returns the nodes that do not answer `leader`, and adds those that answer slowly to `slow`. A leader that is slow
+    /// itself blames nobody. For a sleeping leader, the node's own contact with its neighbours counts.
+    fn check_followers(
+        &self,
+        leader: &Replica,
+        shard: &Descriptor,
+        slow: &mut Vec<NodeId>,
+    ) -> Vec<NodeId> {
+        let (raft, mut neighbours, mut silent) =
+            (leader.raft(), self.0.neighbours.borrow_mut(), Vec::new());
+        for member in shard.members.iter().filter(|member| member.node != self.id()) {
+            let (answers, is_slow) = match &raft {
+                Some(raft) => (
+                    raft.hears_from(member.replica),
+                    raft.is_slow(member.replica) && !raft.is_slow_leader(),
+                ),
+                None => (!neighbours.is_missing(member.node), false),
+            };
+            if is_slow {
+                neighbours.set_slow(member.node, true);
+            }
+            if !answers {
+                silent.push(member.node);
+            } else if (is_slow || neighbours.is_slow(member.node)) && !slow.contains(&member.node) {
+                slow.push(member.node);
+            }
+        }
+        silent
     }
 
     pub(super) fn send_to_placement(&self, message: Message) {

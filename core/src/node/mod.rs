@@ -23,6 +23,7 @@ mod sleep;
 mod split;
 #[doc(hidden)]
 pub mod status;
+mod stop;
 #[cfg(test)]
 mod test_cluster;
 #[cfg(test)]
@@ -152,6 +153,7 @@ impl Node {
                 raft,
                 timeouts,
                 notify,
+                is_stopping: Cell::new(false),
             };
             NodeState {
                 context: Rc::new(context),
@@ -251,6 +253,7 @@ impl Node {
         let neighbours = self.0.neighbours.take();
         drop((replicas, inbox, neighbours));
         self.0.operations.clear();
+        context.is_stopping.set(false);
         if !self.0.disk_check.is_waiting.take() {
             context.trace.record(EventKind::NodeCrashed { node: context.node, unflushed });
         }

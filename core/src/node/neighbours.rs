@@ -15,20 +15,21 @@ use crate::runtime::Time;
 #[derive(Default)]
 pub(super) struct Neighbours(LiteMap<NodeId, Neighbour>);
 
+#[derive(Default)]
 struct Neighbour {
     /// When the node last sent `NodeUp`, or last agreed to put replicas to sleep.
     last_heard_at: Time,
     /// Whether the node has been silent for too long.
     is_missing: bool,
+    /// Whether a leader has found the node slow, and it has not answered promptly since.
+    is_slow: bool,
     /// The smallest replica id that the node's disk accepts. Older replicas are lost.
     min_replica_id: ReplicaId,
 }
 
 impl Neighbours {
     pub(super) fn record_contact(&mut self, node: NodeId, now: Time) {
-        let new =
-            || Neighbour { last_heard_at: now, is_missing: false, min_replica_id: ReplicaId(0) };
-        let neighbour = self.0.entry(node).or_insert_with(new);
+        let neighbour = self.0.entry(node).or_default();
         (neighbour.last_heard_at, neighbour.is_missing) = (now, false);
     }
 
@@ -53,6 +54,16 @@ impl Neighbours {
     /// Whether a node is missing or unknown.
     pub(super) fn is_missing(&self, node: NodeId) -> bool {
         self.0.get(&node).is_none_or(|neighbour| neighbour.is_missing)
+    }
+
+    pub(super) fn is_slow(&self, node: NodeId) -> bool {
+        self.0.get(&node).is_some_and(|neighbour| neighbour.is_slow)
+    }
+
+    pub(super) fn set_slow(&mut self, node: NodeId, is_slow: bool) {
+        if let Some(neighbour) = self.0.get_mut(&node) {
+            neighbour.is_slow = is_slow;
+        }
     }
 
     /// Marks nodes that have been silent for `timeout` as missing. Returns whether any of them is newly

@@ -190,7 +190,11 @@ impl Node {
         let needs_raft = !matches!(
             envelope.payload,
             Message::Raft(_)
-                | Message::Order(PlacementOrder::Destroy { .. } | PlacementOrder::CountKeys)
+                | Message::Order(
+                    PlacementOrder::Destroy { .. }
+                        | PlacementOrder::CountKeys
+                        | PlacementOrder::Measure
+                )
         );
         let replica = envelope.shard.filter(|_| needs_raft).and_then(|shard| self.replica(shard));
         let Some(replica) = replica else { return Some(envelope) };
@@ -287,9 +291,10 @@ impl Node {
         neighbours.update(&sharing, context.runtime.now());
         let min_replica_id = rows::min_replica_id(&context.disk).unwrap_or_default();
         for (node, is_missing) in neighbours.nodes() {
-            if is_missing {
+            if is_missing || neighbours.is_slow(node) {
                 context.spawn(self.clone().look_for(node));
-            } else {
+            }
+            if !is_missing {
                 let from = Endpoint::Node(context.node);
                 let to = Endpoint::Node(node);
                 let message = Message::NodeUp { min_replica_id };
@@ -298,17 +303,20 @@ impl Node {
         }
     }
 
-    /// Asks a missing node whether it is back. If it does not know that it shares a shard with this one, it
-    /// sends no `NodeUp` by itself.
+    /// Finds out whether a slow node is fast again, or a missing one is back. If that does not know that it shares a
+    /// shard with this one, it sends no `NodeUp` by itself.
     async fn look_for(self, node: NodeId) {
         let context = &self.0.context;
         let from = Endpoint::Node(context.node);
         let to = Endpoint::Node(node);
         let timeout = Duration::from_millis(context.raft.election_timeout_min);
         // Any node answers a request to put no replica to sleep.
-        let question = Message::Sleep(Vec::new());
+        let (question, asked) = (Message::Sleep(Vec::new()), context.runtime.now());
         if context.network.call(from, to, None, question, timeout).await.is_ok() {
             self.record_contact(node);
+            let is_slow = context.runtime.now().since(asked)
+                > context.timeouts.slow_round_trip(&context.raft);
+            self.0.neighbours.borrow_mut().set_slow(node, is_slow);
         }
     }
 

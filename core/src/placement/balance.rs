@@ -6,8 +6,7 @@
 //! one move at a time, and moves load only if the improvement exceeds a tolerance. Once the nodes are
 //! balanced, it takes a greater difference to start again, so noise causes no moves.
 
-use std::collections::BTreeSet;
-
+use super::health::{Allowed, Rights};
 use crate::id::{NodeId, ShardId};
 
 /// Two nodes are balanced if their loads differ by at most `TOLERANCE` plus a fifth (`1 / TOLERANCE_PART`) of
@@ -103,17 +102,16 @@ fn counts(nodes: &[NodeId], shards: &[ShardPlacement]) -> Vec<(u32, NodeId)> {
     nodes.iter().map(|node| (u32::try_from(of(*node)).unwrap_or(u32::MAX), *node)).collect()
 }
 
-/// The next move; `None` if the nodes are balanced. All `nodes` are live. The `impaired` ones get no further
-/// load or replicas.
+/// The next move; `None` if the nodes are balanced. All `nodes` are live.
 pub(crate) fn next_move(
     nodes: &[NodeId],
-    impaired: &BTreeSet<NodeId>,
+    rights: &dyn Fn(NodeId) -> Rights,
     shards: &[ShardPlacement],
     activity: Activity,
 ) -> Option<Move> {
-    shift_leader((Measure::Load, activity), nodes, impaired, shards)
-        .or_else(|| shift_leader((Measure::Leaders, activity), nodes, impaired, shards))
-        .or_else(|| shift_replica(nodes, impaired, shards))
+    shift_leader((Measure::Load, activity), nodes, rights, shards)
+        .or_else(|| shift_leader((Measure::Leaders, activity), nodes, rights, shards))
+        .or_else(|| shift_replica(nodes, rights, shards))
 }
 
 /// Moves a leader away from the node with the most of `measure` that has a useful move: by a leadership
@@ -121,7 +119,7 @@ pub(crate) fn next_move(
 fn shift_leader(
     (measure, activity): (Measure, Activity),
     nodes: &[NodeId],
-    impaired: &BTreeSet<NodeId>,
+    rights: &dyn Fn(NodeId) -> Rights,
     shards: &[ShardPlacement],
 ) -> Option<Move> {
     let (mut sums, counts) = (measure.sums(nodes, shards), counts(nodes, shards));
@@ -138,7 +136,7 @@ fn shift_leader(
         let mut moves = Vec::new();
         for s in shards.iter().filter(|s| s.leader == from && s.movable) {
             let share = measure.of(s);
-            for &(less, to) in sums.iter().filter(|(_, to)| !impaired.contains(to)) {
+            for &(less, to) in sums.iter().filter(|(_, to)| rights(*to).leads == Allowed::Yes) {
                 if !measure.is_uneven(most, less, share) || !keeps_load_even(s, to) {
                     continue;
                 }
@@ -161,12 +159,13 @@ fn shift_leader(
 /// Moves a follower from the node with the most replicas to the one with the fewest.
 fn shift_replica(
     nodes: &[NodeId],
-    impaired: &BTreeSet<NodeId>,
+    rights: &dyn Fn(NodeId) -> Rights,
     shards: &[ShardPlacement],
 ) -> Option<Move> {
     let counts = counts(nodes, shards);
     let &(most, from) = counts.iter().max()?;
-    let &(fewest, to) = counts.iter().filter(|(_, node)| !impaired.contains(node)).min()?;
+    let &(fewest, to) =
+        counts.iter().filter(|(_, node)| rights(*node).gets_replicas == Allowed::Yes).min()?;
     if most < fewest + 2 {
         return None;
     }
@@ -181,6 +180,11 @@ fn shift_replica(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::placement::NodeState;
+
+    fn healthy(_: NodeId) -> Rights {
+        NodeState::Healthy.rights()
+    }
 
     fn nodes(n: u16) -> Vec<NodeId> {
         (1..=n).map(NodeId).collect()
@@ -225,7 +229,7 @@ mod tests {
     /// Makes moves until the nodes are balanced. Returns their number.
     fn balance(nodes: &[NodeId], shards: &mut [ShardPlacement]) -> usize {
         for moves in 0..500 {
-            let Some(chosen) = next_move(nodes, &BTreeSet::new(), shards, Activity::Moving) else {
+            let Some(chosen) = next_move(nodes, &healthy, shards, Activity::Moving) else {
                 return moves;
             };
             execute_move(shards, chosen);
@@ -254,7 +258,7 @@ mod tests {
         ];
         for (rows, n) in cases.into_iter().zip([5, 3, 5, 3]) {
             assert_eq!(
-                next_move(&nodes(n), &BTreeSet::new(), &table(rows), Activity::Moving),
+                next_move(&nodes(n), &healthy, &table(rows), Activity::Moving),
                 None,
                 "{rows:?}"
             );
@@ -264,7 +268,7 @@ mod tests {
     #[test]
     fn a_leadership_transfer_is_preferred_to_moving_data() {
         let shards = table(&[(&[1, 2, 3], 90), (&[1, 2, 3], 60)]);
-        let chosen = next_move(&nodes(3), &BTreeSet::new(), &shards, Activity::Moving);
+        let chosen = next_move(&nodes(3), &healthy, &shards, Activity::Moving);
         let to = NodeId(2);
         assert_eq!(chosen, Some(Move::Leader { shard: ShardId(2), from: NodeId(1), to }));
     }
@@ -274,7 +278,7 @@ mod tests {
         let mut shards = table(&[(&[1, 2, 3], 90), (&[1, 2, 3], 60), (&[1, 2, 3], 50)]);
         shards[1].movable = false;
         let (from, to) = (NodeId(1), NodeId(2));
-        let chosen = next_move(&nodes(3), &BTreeSet::new(), &shards, Activity::Moving);
+        let chosen = next_move(&nodes(3), &healthy, &shards, Activity::Moving);
         assert_eq!(chosen, Some(Move::Leader { shard: ShardId(1), from, to }));
     }
 
@@ -282,7 +286,7 @@ mod tests {
     fn a_small_difference_does_not_end_the_rest() {
         let next = |other, activity| {
             let shards = table(&[(&[1, 2], 12), (&[1, 2], 40), (&[1, 2], 50), (&[2, 1], other)]);
-            next_move(&nodes(2), &BTreeSet::new(), &shards, activity)
+            next_move(&nodes(2), &healthy, &shards, activity)
         };
         assert!(next(85, Activity::Moving).is_some());
         assert_eq!(next(85, Activity::AtRest), None);

@@ -4,20 +4,20 @@
 //!
 //! * Both have been cold for the configured time (`load.rs` defines cold). That time restarts with each new version,
 //!   after a cancelled merge, and when placement restarts. So placement never undoes a fresh split.
-//! * They have at most [`SMALL_KEYS_MAX`] keys together.
+//! * During that time, every shard had a leader, and clients were not held up (`demand.rs`).
+//! * They have at most [`SMALL_KEYS_MAX`] keys together, and at most half of the keys at which a shard is split.
 //! * They have equal numbers of voters and of learners. Their nodes may differ, so a merge can undo a move of the right
 //!   shard.
-//! * Their nodes are live, and neither impaired nor unstable (`outages.rs`). In an idle shard, placement may notice a
-//!   stuck or isolated replica only after the merge has started.
+//! * Their nodes may get replicas (`health.rs`).
 
+use std::sync::Arc;
 use std::time::Duration;
 
+use super::leaders::UNREPORTED_MAX;
 use super::{Layout, OWNER, Placement};
 use crate::id::ShardId;
 use crate::key::Descriptor;
 
-/// Interval of the checks. Each check looks at all shards.
-const INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum number of merges at a time, because each may first have to move a shard.
 const MERGES_MAX: usize = 16;
 /// Two shards are small if they have at most this many keys together. Such a shard still moves quickly.
@@ -30,22 +30,20 @@ impl Placement {
     }
 
     /// Starts the merges that are due.
-    pub(super) fn merge_cold_shards(&self) {
-        let now = self.0.runtime.now();
-        let Some(after) = self.0.merge_after.get().filter(|_| now >= self.0.next_merge_at.get())
-        else {
-            return;
-        };
-        self.0.next_merge_at.set(now + INTERVAL);
-        let mut shards = self.0.store.shards();
+    pub(super) fn merge_cold_shards(&self, mut shards: Vec<Arc<Descriptor>>) {
+        let Some(after) = self.0.merge_after.get() else { return };
+        let is_held_up = self.0.load.borrow_mut().check_demand(self.0.runtime.now());
+        if is_held_up
+            || shards.iter().any(|shard| self.unreported_for(shard.shard) >= UNREPORTED_MAX)
+        {
+            let mut load = self.0.load.borrow_mut();
+            return shards.iter().for_each(|shard| load.restart_cold_time(shard.shard));
+        }
         shards.sort_by_key(|shard| shard.range.start);
-        let impaired = self.impaired_nodes();
-        let is_healthy =
-            |node| self.is_live(node) && !impaired.contains(&node) && !self.is_unstable(node);
         let is_due = |shard: &Descriptor| {
-            self.0.load.borrow().cold_for(shard) >= Some(after)
+            self.0.load.borrow().is_cold(shard, after)
                 && self.is_reconciled(shard.shard)
-                && shard.members.iter().all(|member| is_healthy(member.node))
+                && shard.members.iter().all(|member| self.node_state(member.node).is_sound())
         };
         let room = MERGES_MAX.saturating_sub(self.0.active.borrow().merges.len());
         let pairs = shards.iter().zip(shards.iter().skip(1));
@@ -70,7 +68,8 @@ impl Placement {
         let keys = self.count_merged_keys(left, right).await;
         // The right shard may have been split meanwhile. A split of the left one would have put a shard between them.
         let is_same = self.0.store.shard(right).is_some_and(|now| now.epoch.version == version);
-        if let (Ok(keys @ ..=SMALL_KEYS_MAX), true) = (keys, is_same) {
+        let keys_max = SMALL_KEYS_MAX.min(self.0.shard_keys_max.get().unwrap_or(u64::MAX) / 2);
+        if let Some(keys) = keys.ok().filter(|keys| is_same && *keys <= keys_max) {
             _ = self.request_merge(left, right, keys);
         }
         // If no merge has started, the delay lets the right shard try its other neighbour.

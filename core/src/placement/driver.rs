@@ -13,6 +13,7 @@ use futures::channel::mpsc::{Receiver, Sender, channel};
 use futures::future::{Either, select};
 use litemap::LiteMap;
 
+use super::health::Evidence;
 use super::log_history::LogHistory;
 use super::plan::{self, Layout, NextAction, Obstacles, next_step};
 use super::store::ReplicaLocation;
@@ -42,8 +43,18 @@ const STEP_RETRY_DELAY_MAX: Duration = Duration::from_secs(8);
 /// Maximum number of nodes to ask for a shard's leader. Each may name another one.
 const LEADER_QUERIES_MAX: usize = 12;
 
+/// Who has asked for a change. Placement may redirect its own moves, and carries out an operator's as they are.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Author {
+    Operator,
+    Placement,
+    /// The target comes from a split or a merge, or from before a restart.
+    Other,
+}
+
 /// Placement's handle on a driver.
 pub(super) struct DriverHandle {
+    pub(super) author: Author,
     /// Wakes the driver. Holds at most one wake-up.
     wake: Sender<()>,
     /// What the driver is doing or waiting for. Never empty: without a note, placement counts as idle.
@@ -75,6 +86,8 @@ struct Driver {
     /// The learners that lag.
     learners: LiteMap<ReplicaId, LearnerProgress>,
     log_history: LogHistory,
+    /// The shard's epoch, and where its leader's log ended when the driver first saw that epoch.
+    epoch_began: (Epoch, u64),
     /// The last recorded refusal. The same one is recorded only once.
     refused: Option<(PlacementStep, Refusal)>,
 }
@@ -112,15 +125,19 @@ impl Placement {
         let (wake, woken) = channel(0);
         let advanced_at = self.0.runtime.now();
         let note = format!("{shard}: waits for a report of its leader");
-        let is_leaderless = Default::default();
-        active.drivers.insert(shard, DriverHandle { wake, note, advanced_at, is_leaderless });
-        let last_attempt = Default::default();
-        let learners = Default::default();
-        let log_history = Default::default();
-        let refused = Default::default();
+        let handle =
+            DriverHandle { author: Author::Other, wake, note, advanced_at, is_leaderless: false };
+        active.drivers.insert(shard, handle);
+        let (last_attempt, learners, log_history, epoch_began, refused) = Default::default();
         let placement = self.clone();
-        let driver = Driver { placement, shard, last_attempt, learners, log_history, refused };
+        let driver =
+            Driver { placement, shard, last_attempt, learners, log_history, epoch_began, refused };
         self.0.runtime.spawn(OWNER, driver.run(woken));
+    }
+
+    /// The author of the shard's target; `None` once the shard has reached it.
+    pub(super) fn author(&self, shard: ShardId) -> Option<Author> {
+        self.0.active.borrow().drivers.get(&shard).map(|driver| driver.author)
     }
 
     /// Wakes the shard's driver if it waits for a leader.
@@ -176,6 +193,7 @@ impl Placement {
                 Some(OrderReply::Done(report)) => {
                     let is_current = self.update_shard(&report.descriptor, node, report.term);
                     if is_current {
+                        self.record_answers(node, &report);
                         return Some((node, report));
                     }
                 }
@@ -189,25 +207,30 @@ impl Placement {
         None
     }
 
-    /// The nodes that are down, or whose replica does not answer its leader.
-    fn unavailable_nodes(&self, report: &ShardReport, layout: &Layout) -> BTreeSet<NodeId> {
-        let members = &report.descriptor.members;
-        let lost_with_disk = self.lost_with_disk(&report.descriptor);
-        let is_unavailable =
-            |m: &&Member| report.silent.contains(&m.replica) || lost_with_disk.contains(&m.replica);
-        let mut unavailable = self.down_nodes(layout.nodes().chain(members.iter().map(|m| m.node)));
-        unavailable.extend(members.iter().filter(is_unavailable).map(|m| m.node));
-        unavailable
+    fn record_answers(&self, leader: NodeId, report: &ShardReport) {
+        // A new leader lists nobody as silent, so only confirmed entries can vouch for a node without heartbeats.
+        let is_silent = |m: &&Member| {
+            report.silent.contains(&m.replica)
+                || !self.is_live(m.node) && plan::matched(report, m.replica) == 0
+        };
+        let followers = report.descriptor.members.iter().filter(|m| m.node != leader);
+        let silent: Vec<NodeId> = followers.filter(is_silent).map(|m| m.node).collect();
+        self.0.health.borrow_mut().record_report(&report.descriptor, &silent, self.0.runtime.now());
     }
 
-    /// Records that `node` failed to take a replica or a leadership, so that placement pauses before it tries
-    /// the node again.
-    pub(super) fn record_node_failure(&self, node: NodeId) {
-        self.0.backoffs.borrow_mut().record_failure(node, self.0.runtime.now());
+    /// The nodes of the members that do not count towards a quorum.
+    fn unavailable_nodes(&self, report: &ShardReport) -> BTreeSet<NodeId> {
+        let lost_with_disk = self.lost_with_disk(&report.descriptor);
+        let is_unavailable = |m: &&Member| {
+            !self.node_state(m.node).rights().counts_for_quorum
+                || report.silent.contains(&m.replica)
+                || lost_with_disk.contains(&m.replica)
+        };
+        report.descriptor.members.iter().filter(is_unavailable).map(|m| m.node).collect()
     }
 
     /// Orders a leadership transfer, unless `member` already leads.
-    pub(super) async fn transfer_once(self, shard: ShardId, member: Member) {
+    pub(super) async fn transfer_once(self, shard: ShardId, member: Member, author: Author) {
         let dropped = EventKind::TransferDropped { shard, to: member.node };
         let Some((leader, _)) = self.ask_leader(shard).await else {
             return self.0.trace.record(dropped);
@@ -215,12 +238,15 @@ impl Placement {
         if leader == member.node {
             return;
         }
+        if author == Author::Operator {
+            self.record(leader, Evidence::Relieved);
+        }
         let step = PlacementStep::Transfer { to: member.node };
         self.record_step(shard, step.clone());
         let order = PlacementOrder::Transfer { to: member.replica };
         match self.order(shard, leader, order).await {
             Some(OrderReply::Refused(why)) => {
-                self.record_node_failure(member.node);
+                self.record(member.node, Evidence::Failed);
                 self.0.trace.record(EventKind::StepRefused { shard, step, why });
             }
             Some(OrderReply::NotLeader(_)) => self.0.trace.record(dropped),
@@ -334,26 +360,29 @@ impl Driver {
             }
             // A learner that stores entries more slowly than they arrive stays, unless another node can take its place.
             if now.since(progress.least_lag.1) >= learner_timeout {
-                self.placement.record_node_failure(m.node);
+                self.placement.record(m.node, Evidence::Failed);
             }
         }
         let ordered = self.placement.0.store.ordered_learners(self.shard);
-        let wanted = |node: &NodeId| layout.nodes().any(|wanted| wanted == *node);
-        let unneeded_learner =
-            ordered.iter().map(|(_, order)| order.location.node).find(|node| !wanted(node));
-        let unavailable = self.placement.unavailable_nodes(report, layout);
+        let unneeded_learner = ordered
+            .iter()
+            .map(|(_, order)| order.location.node)
+            .find(|node| !layout.contains(*node));
+        let unavailable = self.placement.unavailable_nodes(report);
         let lost_with_disk = self.placement.lost_with_disk(&report.descriptor);
-        let backoffs = self.placement.0.backoffs.borrow();
-        let backing_off =
-            layout.nodes().filter(|node| backoffs.is_backing_off(*node, now)).collect();
-        let unstable = layout.nodes().filter(|node| self.placement.is_unstable(*node)).collect();
+        let states = layout.nodes().map(|node| (node, self.placement.node_state(node))).collect();
+        if self.epoch_began.0 != report.descriptor.epoch || self.epoch_began.1 > report.last_log {
+            self.epoch_began = (report.descriptor.epoch, report.last_log);
+        }
+        let is_ordered = self.placement.author(self.shard) == Some(Author::Operator);
+        let proof_of_life = (!is_ordered).then_some(self.epoch_began.1);
         Obstacles {
             unavailable,
             overdue,
-            unneeded_learner,
             lost_with_disk,
-            backing_off,
-            unstable,
+            unneeded_learner,
+            states,
+            proof_of_life,
             old_log,
         }
     }
@@ -407,7 +436,7 @@ impl Driver {
             return ReconcileResult::Advanced;
         }
         let step = PlacementStep::Split { key, child };
-        let unavailable = placement.down_nodes(members.iter().map(|m| m.node));
+        let unavailable = placement.unavailable_nodes(report);
         if self.must_wait(&step, (epoch, leader, unavailable)) {
             return ReconcileResult::Waiting;
         }
@@ -478,7 +507,7 @@ impl Driver {
             }
             Some(OrderReply::Refused(why)) => {
                 for node in failed_nodes(&step, why, &report.descriptor) {
-                    placement.record_node_failure(*node);
+                    placement.record(*node, Evidence::Failed);
                 }
                 return self.refuse(step, why);
             }

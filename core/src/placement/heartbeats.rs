@@ -1,4 +1,4 @@
-//! What placement learns from heartbeats and replies, and which nodes are live.
+//! What placement learns from heartbeats and replies, and its regular check of all shards.
 //!
 //! A crash loses all of it except the descriptors, which `store` keeps. Placement needs the old
 //! descriptor to notice which members have left a shard.
@@ -11,7 +11,7 @@ use std::time::Duration;
 use futures::future::select;
 use litemap::LiteMap;
 
-use super::outages::Outages;
+use super::health::{Evidence, NodeState, REPORT_TTL};
 use super::store::ReplicaLocation;
 use super::{Layout, ORDER_TTL, OWNER, Placement};
 use crate::id::{NodeId, ReplicaId, ShardId};
@@ -21,28 +21,21 @@ use crate::network::{Envelope, ReplyTo};
 use crate::runtime::Time;
 use crate::traffic::Endpoint;
 
-/// A node without a heartbeat for this long counts as down: four heartbeat intervals. (PD marks a
-/// store as disconnected after two.)
-const DOWN_AFTER: Duration = Duration::from_secs(2);
+/// Interval at which placement looks at all shards.
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// What placement has learned since it started.
 #[derive(Default)]
 pub(super) struct HeartbeatState {
-    /// When placement started. Until nodes have had time to report, all count as live.
     started_at: Time,
-    /// Time of each node's last heartbeat.
-    last_heartbeats: LiteMap<NodeId, Time>,
-    /// The last known leader of each shard, and its term.
-    leaders: LiteMap<ShardId, (NodeId, u64)>,
+    /// When each node last reported that it holds a replica.
+    held_at: LiteMap<NodeId, Time>,
+    /// The last known leader of each shard, its term, and when it last reported.
+    leaders: LiteMap<ShardId, (NodeId, u64, Time)>,
     /// For each node, the first replica id that can be on its current disk.
     min_replica_ids: LiteMap<NodeId, ReplicaId>,
     /// For each node, the replicas whose rows it cannot read.
     damaged: LiteMap<NodeId, Vec<ReplicaId>>,
-    /// Nodes that report a stuck disk or apply loop.
-    stalled: BTreeSet<NodeId>,
-    /// For each node, the nodes that do not answer the leaders on it.
-    silent: LiteMap<NodeId, BTreeSet<NodeId>>,
-    outages: Outages,
 }
 
 impl HeartbeatState {
@@ -58,75 +51,44 @@ impl HeartbeatState {
 impl Placement {
     /// Whether the node has sent a heartbeat recently.
     pub fn is_live(&self, node: NodeId) -> bool {
-        self.silence(node) <= DOWN_AFTER
+        self.0.health.borrow().is_live(node, self.0.runtime.now())
     }
 
-    /// The nodes that have sent a heartbeat recently.
-    pub(super) fn live_nodes(&self) -> Vec<NodeId> {
-        let heartbeats = self.0.heartbeats.borrow();
-        let now = self.0.runtime.now();
-        let live =
-            heartbeats.last_heartbeats.iter().filter(|(_, at)| now.since(**at) <= DOWN_AFTER);
-        live.map(|(node, _)| *node).collect()
+    /// What placement thinks of the node.
+    pub fn node_state(&self, node: NodeId) -> NodeState {
+        self.0.health.borrow().state(node, self.is_draining(node), self.0.runtime.now())
     }
 
-    /// How long ago the node last sent a heartbeat, or placement started.
-    pub(super) fn silence(&self, node: NodeId) -> Duration {
-        let heartbeats = self.0.heartbeats.borrow();
-        let last = heartbeats.last_heartbeats.get(&node).copied().unwrap_or(heartbeats.started_at);
-        self.0.runtime.now().since(last)
+    pub(super) fn record(&self, node: NodeId, evidence: Evidence) {
+        self.0.health.borrow_mut().record(node, evidence, self.0.runtime.now());
     }
 
-    /// The live nodes that should get no further load or replicas: their disk or an apply loop is stuck,
-    /// leaders on other nodes do not reach them, or they recently failed to take a replica or a leadership.
-    pub(super) fn impaired_nodes(&self) -> BTreeSet<NodeId> {
-        let now = self.0.runtime.now();
-        let (heartbeats, backoffs) = (self.0.heartbeats.borrow(), self.0.backoffs.borrow());
-        let is_silent = |node: &NodeId| {
-            let mut reports = heartbeats.silent.iter().filter(|(by, _)| self.is_live(**by));
-            reports.any(|(_, silent)| silent.contains(node))
-        };
-        let mut nodes = self.live_nodes();
-        nodes.retain(|node| {
-            heartbeats.stalled.contains(node)
-                || backoffs.is_backing_off(*node, now)
-                || is_silent(node)
-        });
-        nodes.into_iter().collect()
+    /// Whether the node has recently reported a replica, or has had no time to.
+    pub(super) fn holds_replicas(&self, node: NodeId) -> bool {
+        let HeartbeatState { held_at, started_at, .. } = &*self.0.heartbeats.borrow();
+        self.0.runtime.now().since(*held_at.get(&node).unwrap_or(started_at)) <= REPORT_TTL
     }
 
-    /// Whether the node has had several recent outages.
-    pub(super) fn is_unstable(&self, node: NodeId) -> bool {
-        self.0.heartbeats.borrow().outages.is_unstable(node, self.0.runtime.now())
-    }
-
-    /// Records that a node is back after an outage. A node that placement has not heard from before may be new.
-    fn record_return(&self, node: NodeId) {
-        let mut heartbeats = self.0.heartbeats.borrow_mut();
-        if heartbeats.last_heartbeats.contains_key(&node) {
-            heartbeats.outages.record_return(node, self.0.runtime.now());
-        }
-    }
-
-    /// Those of `nodes` that are down.
-    pub(super) fn down_nodes(&self, nodes: impl Iterator<Item = NodeId>) -> BTreeSet<NodeId> {
-        nodes.filter(|node| !self.is_live(*node)).collect()
+    /// How long ago a leader of the shard last reported, or placement started.
+    pub(super) fn unreported_for(&self, shard: ShardId) -> Duration {
+        let HeartbeatState { leaders, started_at, .. } = &*self.0.heartbeats.borrow();
+        self.0.runtime.now().since(leaders.get(&shard).map_or(*started_at, |(.., at)| *at))
     }
 
     /// The last known leader of the shard.
     pub(super) fn leader(&self, shard: ShardId) -> Option<NodeId> {
-        self.0.heartbeats.borrow().leaders.get(&shard).map(|(node, _)| *node)
+        self.0.heartbeats.borrow().leaders.get(&shard).map(|(node, ..)| *node)
     }
 
     /// Records the leader of a shard. Returns false if another node has led it in a newer term (PD
     /// also ignores region heartbeats with an older term).
     pub(super) fn record_leader(&self, shard: ShardId, leader: NodeId, term: u64) -> bool {
         let mut heartbeats = self.0.heartbeats.borrow_mut();
-        let known = heartbeats.leaders.get(&shard).map_or(0, |(_, term)| *term);
+        let known = heartbeats.leaders.get(&shard).map_or(0, |(_, term, _)| *term);
         let leads = term >= known;
         plant!(DeposedLeaderBelieved => let leads = true);
         if leads {
-            heartbeats.leaders.insert(shard, (leader, term));
+            heartbeats.leaders.insert(shard, (leader, term, self.0.runtime.now()));
         }
         leads
     }
@@ -141,12 +103,14 @@ impl Placement {
         descriptor.members.iter().filter(lost).map(|m| m.replica).collect()
     }
 
-    /// Whether a majority of the voters are on live nodes, and have not lost their data.
+    /// Whether a majority of the voters count towards a quorum, and have not lost their data.
     #[doc(hidden)]
     pub fn has_quorum(&self, descriptor: &Descriptor) -> bool {
         let (lost, voters) =
             (self.lost_with_disk(descriptor), descriptor.members.iter().filter(|m| m.voter));
-        let usable = voters.clone().filter(|m| self.is_live(m.node) && !lost.contains(&m.replica));
+        let usable = voters.clone().filter(|m| {
+            self.node_state(m.node).rights().counts_for_quorum && !lost.contains(&m.replica)
+        });
         2 * usable.count() > voters.count()
     }
 
@@ -173,12 +137,15 @@ impl Placement {
                 self.handle_heartbeat(node, heartbeat);
             }
             (Message::Restarted, Endpoint::Node(node)) => {
-                self.0.suspects.borrow_mut().record_restart(node, self.0.runtime.now());
-                self.record_return(node);
+                self.record(node, Evidence::Restarted);
                 self.resync(node);
             }
             (Message::Guard(message), Endpoint::Node(node)) => self.testify(node, message),
-            (Message::Locate(key), _) => {
+            (Message::SlowNodes(nodes), _) => {
+                nodes.iter().for_each(|node| self.record(*node, Evidence::Slow));
+            }
+            (Message::Locate(key), client) => {
+                self.0.load.borrow_mut().demand.record_lookup(client, *key, self.0.runtime.now());
                 let answer = Message::LocateReply(self.locate(*key));
                 self.0.network.reply(&ReplyTo::from(envelope), answer);
             }
@@ -208,18 +175,16 @@ impl Placement {
 
     /// Updates placement's state, and replies with the replicas that the node must destroy.
     fn handle_heartbeat(&self, node: NodeId, heartbeat: &Heartbeat) {
-        if !self.is_live(node) {
-            self.record_return(node);
-        }
-        self.record_health(node, heartbeat);
+        self.record(node, Evidence::Heartbeat { is_stuck: heartbeat.stalled });
+        self.record_replicas(node, heartbeat);
         self.record_min_replica_id(node, heartbeat.min_replica_id);
         self.record_follower_loads(node, &heartbeat.follows);
-        for led @ LedShard { descriptor, term, load, .. } in &heartbeat.leads {
+        for led @ LedShard { descriptor, term, load, silent } in &heartbeat.leads {
             if self.update_shard(descriptor, node, *term) {
-                self.0.reports.borrow_mut().record(descriptor.shard, self.0.runtime.now());
-                self.0.suspects.borrow_mut().record_report(led, self.0.runtime.now());
+                self.0.health.borrow_mut().record_report(descriptor, silent, self.0.runtime.now());
                 self.report_leader(descriptor.shard);
                 self.record_load(descriptor, load);
+                self.check_size(node, led);
             }
         }
         self.sync(node);
@@ -231,10 +196,8 @@ impl Placement {
         }
         self.find_strays(node, &heartbeat.holds);
         self.destroy_removed_replicas(node);
-        self.replace_unreachable_leaders();
-        self.replace_lost_nodes();
+        self.check_shards();
         self.rebalance();
-        self.merge_cold_shards();
         let held = heartbeat.holds.iter().copied();
         let gone: Vec<(ShardId, ReplicaId)> =
             held.filter(|(_, replica)| self.destroyable(*replica).is_some()).collect();
@@ -244,16 +207,23 @@ impl Placement {
         }
     }
 
-    fn record_health(&self, node: NodeId, heartbeat: &Heartbeat) {
+    fn check_shards(&self) {
+        let now = self.0.runtime.now();
+        if now >= self.0.next_check_at.get() {
+            self.0.next_check_at.set(now + CHECK_INTERVAL);
+            let shards = self.0.store.shards();
+            self.repair(&shards);
+            self.replace_leaders(&shards);
+            self.release_drained(&shards);
+            self.merge_cold_shards(shards);
+        }
+    }
+
+    fn record_replicas(&self, node: NodeId, heartbeat: &Heartbeat) {
         let mut heartbeats = self.0.heartbeats.borrow_mut();
-        heartbeats.last_heartbeats.insert(node, self.0.runtime.now());
-        let silent = heartbeat.leads.iter().flat_map(|led| led.silent.iter().copied()).collect();
-        heartbeats.silent.insert(node, silent);
         heartbeats.damaged.insert(node, heartbeat.damaged.clone());
-        if heartbeat.stalled {
-            heartbeats.stalled.insert(node);
-        } else {
-            heartbeats.stalled.remove(&node);
+        if !heartbeat.holds.is_empty() {
+            heartbeats.held_at.insert(node, self.0.runtime.now());
         }
     }
 

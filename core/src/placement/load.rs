@@ -9,7 +9,11 @@ use litemap::LiteMap;
 
 use super::Placement;
 use super::balance::{Activity, Move, ShardPlacement, next_move};
+use super::demand::Demand;
+use super::driver::Author;
+use super::health::Evidence;
 use super::hot::{AutoSplit, HotStreak, best_split_key};
+use super::large::SizeCheck;
 use super::plan::Layout;
 use super::policy::Policy;
 use crate::event::EventKind;
@@ -38,14 +42,16 @@ const FOLLOWER_LOAD_TTL: Duration = Duration::from_millis(750);
 
 /// A shard is cold while its average load is at most a tenth of the threshold for a hot shard, and no report exceeds
 /// half of that threshold. So two cold shards together are far from hot.
-///
-/// The average takes several seconds to fall. Load counts only served operations, so a shard on a very slow node can be
-/// cold although clients are waiting.
 const COLD_PART: u32 = 10;
+
+/// After each futile freeze, a shard must stay cold this many times longer, up to the maximum (cockroach#171648).
+const PATIENCE_FACTOR: u32 = 4;
+const PATIENCE_MAX: u32 = 64;
 
 /// The reported load.
 #[derive(Default)]
 pub(super) struct LoadTracker {
+    pub(super) demand: Demand,
     shards: LiteMap<ShardId, ShardLoadTracker>,
     /// No balancing move is made before this time.
     next_move_at: Option<Time>,
@@ -54,11 +60,30 @@ pub(super) struct LoadTracker {
 }
 
 impl LoadTracker {
-    /// How long the shard has been cold at its current version.
-    pub(super) fn cold_for(&self, shard: &Descriptor) -> Option<Duration> {
-        let entry =
-            self.shards.get(&shard.shard).filter(|entry| entry.version == shard.epoch.version)?;
-        entry.cold.map(|(first, last)| last.since(first))
+    /// Whether the shard has been cold for `after` at its current version.
+    pub(super) fn is_cold(&self, shard: &Descriptor, after: Duration) -> bool {
+        self.shards.get(&shard.shard).is_some_and(|entry| {
+            let patience = PATIENCE_FACTOR.saturating_pow(entry.futile_freezes).min(PATIENCE_MAX);
+            entry.version == shard.epoch.version
+                && entry.cold.is_some_and(|(first, last)| {
+                    last.since(first) >= after.saturating_mul(patience)
+                })
+        })
+    }
+
+    /// Records how a merge of the shard has ended after its freeze.
+    pub(super) fn record_freeze(&mut self, shard: ShardId, is_merged: bool) {
+        let count = &mut self.shards.entry(shard).or_default().futile_freezes;
+        *count = if is_merged { 0 } else { count.saturating_add(1) };
+    }
+
+    /// Whether clients may have been held up since the last call.
+    pub(super) fn check_demand(&mut self, now: Time) -> bool {
+        self.demand.check(self.shards.values().map(|entry| u64::from(entry.latest)).sum(), now)
+    }
+
+    pub(super) fn size_check(&mut self, shard: ShardId) -> Option<&mut SizeCheck> {
+        self.shards.get_mut(&shard).map(|entry| &mut entry.size_check)
     }
 
     /// Resets the time for which the shard has been cold.
@@ -79,6 +104,10 @@ struct ShardLoadTracker {
     version: u64,
     streak: HotStreak,
     average: AverageLoad,
+    /// The operations per second in the last report.
+    latest: u32,
+    size_check: SizeCheck,
+    futile_freezes: u32,
     proposed: Option<Key>,
     /// The times of the first and the last of the consecutive reports in which the shard was cold.
     cold: Option<(Time, Time)>,
@@ -137,11 +166,16 @@ impl Placement {
             return;
         }
         if version > entry.version {
-            *entry = ShardLoadTracker { version, ..ShardLoadTracker::default() };
+            *entry = ShardLoadTracker {
+                version,
+                futile_freezes: entry.futile_freezes,
+                ..ShardLoadTracker::default()
+            };
         }
         entry.followers.retain(|_, (at, _)| now.since(*at) <= FOLLOWER_LOAD_TTL);
         let load = &sum_loads(load, entry.followers.values().map(|(_, load)| load));
         entry.average.add(load.operations_per_second);
+        entry.latest = load.operations_per_second;
         let is_cold = entry.average.get() <= hot_operations_per_second / COLD_PART
             && load.operations_per_second <= hot_operations_per_second / 2;
         entry.cold = is_cold.then(|| (entry.cold.map_or(now, |(first, _)| first), now));
@@ -150,9 +184,7 @@ impl Placement {
             entry.proposed = None;
         }
         let key = samples.and_then(|samples| best_split_key(&descriptor.range, &samples));
-        let is_busy =
-            self.is_merging(shard) || (!self.is_reconciled(shard) && !self.is_stuck(shard));
-        if auto_split == AutoSplit::Off || entry.proposed.is_some() || is_busy {
+        if auto_split == AutoSplit::Off || entry.proposed.is_some() || !self.may_split(shard) {
             return;
         }
         let Some(key) = key else { return };
@@ -175,11 +207,12 @@ impl Placement {
         }
         let mut tracker = self.0.load.borrow_mut();
         let now = self.0.runtime.now();
-        let nodes = self.live_nodes();
+        let mut nodes = self.0.health.borrow().nodes();
+        nodes.retain(|node| self.is_live(*node));
         let placements = self.placements(&tracker, &nodes);
         let next_move_at = tracker.next_move_at.get_or_insert(now + FIRST_MOVE_DELAY);
         // A shard may be stuck for ever, so it must not block the others.
-        if placements.iter().any(|p| !self.is_reconciled(p.shard) && !self.is_stuck(p.shard)) {
+        if placements.iter().any(|p| self.is_busy(p.shard)) {
             *next_move_at = (*next_move_at).max(now + MOVE_COOLDOWN);
         }
         if now < *next_move_at {
@@ -191,22 +224,11 @@ impl Placement {
             Activity::AtRest
         };
         if let Some((shard, from, to)) = tracker.last_transfer.take() {
-            if self.leader(shard) == Some(from) {
-                self.record_node_failure(to);
-            } else {
-                self.0.backoffs.borrow_mut().record_success(to);
-            }
+            let has_failed = self.leader(shard) == Some(from);
+            self.record(to, if has_failed { Evidence::Failed } else { Evidence::Succeeded });
         }
-        let mut avoided = self.impaired_nodes();
-        avoided.extend(nodes.iter().filter(|node| self.is_unstable(**node)));
-        avoided.extend(nodes.iter().filter(|node| self.0.suspects.borrow().is_probed(**node, now)));
-        let Some(chosen) = next_move(&nodes, &avoided, &placements, activity) else {
-            return;
-        };
-        let (Move::Leader { to, .. } | Move::Replica { to, .. }) = chosen;
-        if self.probe_if_suspect(to) {
-            return;
-        }
+        let rights = |node| self.node_state(node).rights();
+        let Some(chosen) = next_move(&nodes, &rights, &placements, activity) else { return };
         if let Move::Leader { shard, from, to } = chosen {
             tracker.last_transfer = Some((shard, from, to));
         }
@@ -248,14 +270,15 @@ impl Placement {
             Move::Leader { .. } => {
                 let known = self.0.store.shard(shard);
                 if let Some(member) = known.and_then(|d| d.member_on(to)) {
-                    self.transfer(shard, member);
+                    self.spawn_transfer(shard, member, Author::Placement);
                 }
             }
             Move::Replica { .. } => {
                 let kept = now.voters.iter().copied().filter(|node| *node != from);
                 // The first voter of a layout gets the leadership if the leader has to move.
                 let voters = [to].into_iter().chain(kept).collect();
-                self.set_layout(shard, Layout { voters, learners: now.learners.clone() });
+                let target = Layout { voters, learners: now.learners.clone() };
+                self.set_target(shard, target, Author::Placement);
             }
         }
     }

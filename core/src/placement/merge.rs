@@ -13,8 +13,8 @@
 //! `raft/state_machine/merge.rs` applies them.
 //!
 //! A replica is *ready* if it has answered its leader within the shortest election timeout, has caught up as a learner
-//! must before its promotion, and confirms that it can flush and apply entries. A replica that was cut off only a
-//! moment ago can still pass, and the merge then fails after the freeze.
+//! must before its promotion, and confirms that it promptly reaches its leader, flushes and applies entries. A slow
+//! replica would prolong the freeze (cockroach#63199).
 //!
 //! TiKV's `CommitMerge` carries the entries that lagging replicas lack, so it needs only a quorum. This protocol waits
 //! for all replicas, as CockroachDB does. That is simpler, but one unhealthy replica prevents the merge.
@@ -24,10 +24,9 @@
 //! Placement makes one attempt, and cancels it in these cases:
 //!
 //! * The move takes longer than the policy's `learner_timeout` (10 s by default, two minutes with real processes), or a
-//!   node of the left shard is silent for [`STUCK_AFTER`] meanwhile. A restart of placement resets both timers. The
+//!   node of the left shard is down or stuck for [`STUCK_AFTER`] meanwhile. A restart of placement resets both timers. The
 //!   right shard then keeps its voters, and loses its learners on the left shard's nodes. If its new replicas have
-//!   already been promoted, the move continues instead, and dead ones among them count as voters until spare nodes
-//!   replace them or an operator moves the shard back.
+//!   already been promoted, the move continues instead, as soon as they all work.
 //! * A shard has no leader, or a replica is not ready. Placement starts new checks for [`STUCK_AFTER`], and waits for
 //!   the last one. Nothing is frozen meanwhile.
 //! * After the freeze was ordered, a leader or a replica does not confirm its step, or placement restarts.
@@ -45,6 +44,8 @@ use std::time::Duration;
 use futures::StreamExt;
 use futures::channel::mpsc::channel;
 
+use super::driver::Author;
+use super::health::Evidence;
 use super::log_history::LogHistory;
 use super::plan::has_caught_up;
 use super::store::MergeIntent;
@@ -88,11 +89,14 @@ impl Placement {
         if keys > MERGED_KEYS_MAX {
             return Err(MergeError::TooLarge(keys));
         }
+        if let Some(keys_max) = self.0.shard_keys_max.get().filter(|keys_max| keys > *keys_max) {
+            return Err(MergeError::WouldSplit(keys, keys_max));
+        }
         let intent = MergeIntent { left: left.shard, right: right.shard, attempt: None };
         self.0.trace.record(EventKind::MergeStarted { left: left.shard, right: right.shard });
         let layout = Layout::of(&left);
         if !layout.is_reached(&right.members) {
-            self.set_layout(right.shard, layout);
+            self.set_target(right.shard, layout, Author::Other);
         }
         self.0.store.set_merge(intent);
         self.spawn_merge(intent);
@@ -138,14 +142,20 @@ impl Placement {
         self.0.store.finish_merge(left);
         self.0.store.wait_until_durable().await;
         self.0.active.borrow_mut().merges.retain(|merge| merge.shards != [left, right]);
+        for shard in [left, right].into_iter().filter(|_| intent.attempt.is_some()) {
+            self.0.load.borrow_mut().record_freeze(shard, self.is_absorbed(right));
+        }
         // An absorb without a reply may have come before the fence.
         if let Some(why) = result.err().filter(|_| !self.is_absorbed(right)) {
             self.0.load.borrow_mut().restart_cold_time(left);
+            if let MergeFailure::NotReady(nodes) = &why {
+                nodes.iter().for_each(|node| self.record(*node, Evidence::Failed));
+            }
             return self.0.trace.record(EventKind::MergeCancelled { left, right, why });
         }
         self.0.heartbeats.borrow_mut().forget(right);
         self.0.load.borrow_mut().forget(right);
-        self.0.reports.borrow_mut().forget(right);
+        self.0.take_overs.borrow_mut().remove(&right);
         self.0.trace.record(EventKind::MergeCompleted { left, right });
     }
 
@@ -183,7 +193,9 @@ impl Placement {
             // Until the merge ends, the left shard cannot be moved off a dead node.
             let left = self.0.store.shard(shards[0]);
             let mut nodes = left.iter().flat_map(|left| &left.members).map(|member| member.node);
-            let dead = nodes.find(|node| self.silence(*node) > STUCK_AFTER);
+            let dead = nodes.find(|node| {
+                self.0.health.borrow().failing_for(*node, runtime.now()) > STUCK_AFTER
+            });
             if dead.is_some() || runtime.now() >= deadline {
                 self.cancel_move(shards);
                 return Err(dead.map_or(MergeFailure::NotColocated, |node| {
@@ -214,7 +226,7 @@ impl Placement {
         if !left.members.iter().all(has_arrived) {
             let mut layout = Layout::of(&right);
             layout.learners.retain(|node| left.member_on(*node).is_none());
-            self.set_layout(right.shard, layout);
+            self.set_target(right.shard, layout, Author::Other);
         }
     }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::Placement;
+use super::{Layout, Placement};
 use crate::id::{NodeId, ShardId};
 use crate::key::Descriptor;
 use crate::message::{OrderReply, PlacementOrder};
@@ -37,6 +37,14 @@ pub enum MergeError {
     /// The shards have this many keys together.
     #[error("the shards have {0} keys together, and a merge allows at most {MERGED_KEYS_MAX}")]
     TooLarge(u64),
+    /// The shards have this many keys together, which exceeds the size at which placement splits a shard.
+    #[error("the shards have {0} keys together, and placement would split them again above {1}")]
+    WouldSplit(u64, u64),
+    /// The left shard has fewer voters than the right one.
+    #[error(
+        "{0} has fewer voters than {1}, whose keys would lose replicas: first move both to the same nodes"
+    )]
+    FewerVoters(ShardId, ShardId),
 }
 
 impl Placement {
@@ -54,6 +62,9 @@ impl Placement {
         };
         if let Some(busy) = [one, other].into_iter().find(|shard| !self.is_reconciled(*shard)) {
             return Err(MergeError::Busy(busy));
+        }
+        if Layout::of(&left).voters.len() < Layout::of(&right).voters.len() {
+            return Err(MergeError::FewerVoters(left.shard, right.shard));
         }
         match left.members.iter().find(|member| !self.is_live(member.node)) {
             Some(member) => Err(MergeError::NodeDown(left.shard, member.node)),

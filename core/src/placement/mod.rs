@@ -7,7 +7,8 @@
 //! continues from its disk and from new heartbeats.
 
 // store       the durable state: ids, targets, descriptors, replicas to destroy
-// heartbeats  which nodes are live, and who leads each shard
+// heartbeats  who leads each shard, and the regular check of all shards
+// health      the state of each node, and what it allows
 // driver      a task for each shard that has not reached its target
 // plan        chooses the next step
 // log_history where a leader's log ended a moment ago
@@ -17,36 +18,37 @@
 // merge       a task for each merge
 // mergeable   checks whether two shards can be merged
 // cold        merges small, cold neighbours
-// replace     replaces the replicas on nodes that stay down
-// unreachable moves leaderships away from nodes that placement cannot reach
-// outages     detects nodes that fail repeatedly
-// suspects    keeps the balancer away from slow nodes while shards sleep
-// backoffs    when to retry nodes that failed to take a replica or a leadership
+// demand      whether shards only look cold
+// large       splits large shards
+// repair      replaces the replicas that their nodes may not keep
+// leaders     moves leaderships away from unreachable and draining nodes
+// drain       takes nodes out of service
 // recovery    keeps a ledger on the nodes, and starts from it
 // strays      finds replicas whose removal is not on record
 // policy      the settings for automatic changes
 
-mod backoffs;
 mod balance;
 mod cold;
+mod demand;
 mod destroy;
+mod drain;
 mod driver;
+mod health;
 mod heartbeats;
 pub mod hot;
+mod large;
+mod leaders;
 mod load;
 mod log_history;
 mod merge;
 mod mergeable;
-mod outages;
 mod plan;
 mod policy;
 mod quorum;
 mod recovery;
-mod replace;
+mod repair;
 mod store;
 mod strays;
-mod suspects;
-mod unreachable;
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
@@ -54,6 +56,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+pub use drain::DrainProgress;
+pub use health::NodeState;
 pub use mergeable::{MERGED_KEYS_MAX, MergeError};
 #[doc(hidden)]
 pub use plan::LEARNER_LAG_MAX;
@@ -73,8 +77,8 @@ use crate::runtime::{Owner, Runtime, Time};
 use crate::trace::Trace;
 use crate::traffic::Endpoint;
 
-use backoffs::Backoffs;
-use driver::DriverHandle;
+use driver::{Author, DriverHandle};
+use health::Health;
 use heartbeats::HeartbeatState;
 pub use store::PlacementDisk;
 use store::Store;
@@ -115,15 +119,14 @@ struct Inner {
     active: RefCell<ActiveTasks>,
     load: RefCell<load::LoadTracker>,
     policy: Cell<Policy>,
-    backoffs: RefCell<Backoffs>,
-    reports: RefCell<unreachable::Reports>,
-    suspects: RefCell<suspects::Suspects>,
-    /// When placement next looks for nodes that stay down.
-    next_replacement_at: Cell<Time>,
+    health: RefCell<Health>,
+    take_overs: RefCell<LiteMap<ShardId, leaders::TakeOvers>>,
+    /// When placement next looks at all shards.
+    next_check_at: Cell<Time>,
     /// How long neighbours must be cold before placement merges them. `None` means never.
     merge_after: Cell<Option<Duration>>,
-    /// When placement next looks for cold neighbours.
-    next_merge_at: Cell<Time>,
+    /// Placement splits a shard with more keys. `None` means never.
+    shard_keys_max: Cell<Option<u64>>,
 }
 
 /// The running tasks.
@@ -166,7 +169,6 @@ impl Placement {
         let heartbeats = Default::default();
         let active = Default::default();
         let load = Default::default();
-        let backoffs = Default::default();
         let placement = Self(Rc::new(Inner {
             runtime,
             network,
@@ -179,13 +181,11 @@ impl Placement {
             active,
             load,
             policy,
-            backoffs,
-            reports: RefCell::default(),
-            suspects: RefCell::default(),
-
-            next_replacement_at: Cell::default(),
+            health: RefCell::default(),
+            take_overs: RefCell::default(),
+            next_check_at: Cell::default(),
             merge_after: Cell::default(),
-            next_merge_at: Cell::default(),
+            shard_keys_max: Cell::default(),
         }));
         placement.start();
         placement
@@ -216,6 +216,7 @@ impl Placement {
         self.0.up.set(true);
         self.0.store.recover();
         *self.0.heartbeats.borrow_mut() = HeartbeatState::new(self.0.runtime.now());
+        *self.0.health.borrow_mut() = Health::new(self.0.runtime.now());
         let placement = self.clone();
         self.0.network.attach(Endpoint::Placement, Rc::new(move |e| placement.receive(&e)));
         if self.is_guarded() { self.begin_recovery() } else { self.resume_work() }
@@ -262,10 +263,8 @@ impl Placement {
         let unflushed = self.0.store.crash();
         self.0.up.set(false);
         self.0.load.take();
-        self.0.backoffs.take();
         self.0.recovery.take();
-        self.0.reports.take();
-        self.0.suspects.take();
+        self.0.take_overs.take();
         let work = std::mem::take(&mut *self.0.active.borrow_mut());
         drop(work);
         self.0.trace.record(EventKind::PlacementCrashed { unflushed });
@@ -288,20 +287,31 @@ impl Placement {
 
     /// Sets the target layout of `shard`. The change starts once the layout is durable.
     pub fn set_layout(&self, shard: ShardId, layout: Layout) {
+        self.set_target(shard, layout, Author::Operator);
+    }
+
+    fn set_target(&self, shard: ShardId, layout: Layout, author: Author) {
         self.0.store.set_layout(shard, layout);
         self.ensure_driver(shard);
+        if let Some(driver) = self.0.active.borrow_mut().drivers.get_mut(&shard) {
+            driver.author = author;
+        }
         self.sync_all();
     }
 
     /// Orders a transfer of leadership to `member`, without retries. Has no effect while the same transfer is being
-    /// ordered.
+    /// ordered. The balancer gives the old leader's node no leadership for 30 s, or until it has restarted.
     pub fn transfer(&self, shard: ShardId, member: Member) {
+        self.spawn_transfer(shard, member, Author::Operator);
+    }
+
+    fn spawn_transfer(&self, shard: ShardId, member: Member, author: Author) {
         if !self.0.active.borrow_mut().transferring.insert(member.replica) {
             return;
         }
         let placement = self.clone();
         self.0.runtime.spawn(OWNER, async move {
-            placement.clone().transfer_once(shard, member).await;
+            placement.clone().transfer_once(shard, member, author).await;
             placement.0.active.borrow_mut().transferring.remove(&member.replica);
         });
     }
@@ -336,6 +346,17 @@ impl Placement {
         moved_at
             .or(merge.map(|merge| merge.started_at))
             .is_some_and(|at| now.since(at) >= STUCK_AFTER)
+    }
+
+    /// Whether a change of the shard is making progress.
+    fn is_busy(&self, shard: ShardId) -> bool {
+        !self.is_reconciled(shard) && !self.is_stuck(shard)
+    }
+
+    fn may_split(&self, shard: ShardId) -> bool {
+        !self.is_merging(shard)
+            && !self.is_busy(shard)
+            && self.0.store.requested_split(shard).is_none()
     }
 
     /// Whether there is nothing left to do for `shard`, including the destruction of removed
@@ -391,7 +412,9 @@ impl Placement {
             active.merges.iter().map(|merge| merge.note.as_str()).chain(notes).collect();
         let more = notes.len().saturating_sub(SHARDS_NOTED_MAX);
         notes.truncate(SHARDS_NOTED_MAX);
-        let text = notes.join("; ");
+        let drains = self.drains().into_iter().filter(|drain| !drain.is_complete);
+        let drains: Vec<String> = drains.map(|drain| drain.to_string()).collect();
+        let text = drains.iter().map(String::as_str).chain(notes).collect::<Vec<_>>().join("; ");
         if more > 0 {
             format!("{text}; {more} more shards have not reached their target")
         } else {

@@ -4,8 +4,10 @@
 //! recomputed from a new report after every step. (PD keeps a list of steps, an operator. Here only
 //! the target is stored.)
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use super::health::{Allowed, NodeState};
 use super::quorum;
 use crate::event::PlacementStep;
 use crate::id::{NodeId, ReplicaId};
@@ -46,6 +48,10 @@ impl Layout {
         members.len() == self.nodes().count() && members.iter().all(is_wanted)
     }
 
+    pub(super) fn contains(&self, node: NodeId) -> bool {
+        self.nodes().any(|wanted| wanted == node)
+    }
+
     /// All nodes, voters first.
     pub(super) fn nodes(&self) -> impl Iterator<Item = NodeId> {
         self.voters.iter().chain(&self.learners).copied()
@@ -66,7 +72,7 @@ pub(crate) enum NextAction {
 /// What the plan must take into account besides the report.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Obstacles {
-    /// Nodes that are down, or whose replica does not answer its leader.
+    /// The nodes of the members that do not count towards a quorum.
     pub(super) unavailable: BTreeSet<NodeId>,
     /// Learners that made no progress for too long.
     pub(super) overdue: BTreeSet<ReplicaId>,
@@ -74,13 +80,23 @@ pub(super) struct Obstacles {
     pub(super) lost_with_disk: BTreeSet<ReplicaId>,
     /// A node outside the target layout where a learner was ordered that may still be added.
     pub(super) unneeded_learner: Option<NodeId>,
-    /// Nodes that recently failed to take a replica or a leadership. Placement does not try them now.
-    pub(super) backing_off: BTreeSet<NodeId>,
-    /// Nodes that have had several recent outages. They get the leadership only if no other node is ready for it.
-    pub(super) unstable: BTreeSet<NodeId>,
+    /// The states of the nodes in the target layout.
+    pub(super) states: Vec<(NodeId, NodeState)>,
+    /// The entry that every voter of the target must have confirmed before a working voter is removed
+    /// (yugabyte-db#10014). `None` if an operator has chosen the voters.
+    pub(super) proof_of_life: Option<u64>,
     /// The last index of the leader's log some time ago (`Policy::learner_lag_max`). Every replica that keeps
     /// up has this entry.
     pub(super) old_log: Option<u64>,
+}
+
+impl Obstacles {
+    fn state(&self, node: NodeId) -> NodeState {
+        self.states
+            .iter()
+            .find(|(known, _)| *known == node)
+            .map_or(NodeState::Healthy, |(_, state)| *state)
+    }
 }
 
 /// The next step for a shard. `leader` is the node that sent `report`.
@@ -128,39 +144,53 @@ fn step_towards(
     if !layout.voters.contains(&leader) {
         return transfer(report, layout, obstacles);
     }
+    remove(report, leader, layout, obstacles)
+}
+
+/// Removes the members that the target does not have.
+fn remove(
+    report: &ShardReport,
+    leader: NodeId,
+    layout: &Layout,
+    obstacles: &Obstacles,
+) -> NextAction {
+    let Descriptor { shard, members, .. } = &report.descriptor;
     // A voter that is to become a learner is removed, then added again as a learner with a new id.
     let as_wanted = |m: &&Member| {
         layout.voters.contains(&m.node) || (!m.voter && layout.learners.contains(&m.node))
     };
-    let others = members.iter().filter(|m| !as_wanted(m));
-    let nodes: Vec<NodeId> = others.map(|m| m.node).collect();
-    if nodes.is_empty() {
-        NextAction::Done
-    } else {
-        NextAction::Do(PlacementStep::Remove { nodes })
+    let is_doubtful = |m: &&Member| {
+        obstacles.proof_of_life.is_some_and(|index| {
+            obstacles.unavailable.contains(&m.node)
+                || obstacles.state(m.node) == NodeState::Stuck
+                || m.node != leader && matched(report, m.replica) < index
+        })
+    };
+    let doubtful = members.iter().filter(|m| layout.voters.contains(&m.node)).find(is_doubtful);
+    let is_needed =
+        |m: &&Member| doubtful.is_some() && m.voter && !obstacles.unavailable.contains(&m.node);
+    let mut others = members.iter().filter(|m| !as_wanted(m));
+    let nodes: Vec<NodeId> = others.clone().filter(|m| !is_needed(m)).map(|m| m.node).collect();
+    match others.next().zip(doubtful) {
+        _ if !nodes.is_empty() => NextAction::Do(PlacementStep::Remove { nodes }),
+        Some((kept, doubtful)) => NextAction::Wait(format!(
+            "{shard} keeps its replica on {} until {} has caught up or is replaced",
+            kept.node, doubtful.node
+        )),
+        None => NextAction::Done,
     }
 }
 
-/// Adds a missing replica as a learner, on a live node if possible. Otherwise waits for the node.
+/// Adds a missing replica as a learner, if its node may get one. Otherwise waits for the node.
 fn add(report: &ShardReport, layout: &Layout, obstacles: &Obstacles) -> Option<NextAction> {
     let missing = layout.nodes().filter(|node| report.descriptor.member_on(*node).is_none());
-    let (live, unavailable): (Vec<_>, Vec<_>) =
-        missing.partition(|node| !obstacles.unavailable.contains(node));
-    let (backing_off, live): (Vec<_>, Vec<_>) =
-        live.into_iter().partition(|node| obstacles.backing_off.contains(node));
-    if let Some(node) = live.first() {
-        return Some(NextAction::Do(PlacementStep::AddLearner {
-            node: *node,
-            replica: ReplicaId(0),
-        }));
-    }
-    let shard = report.descriptor.shard;
-    if let Some(node) = backing_off.first() {
-        let reason = format!("{shard} waits for {node}, which recently failed to take a replica");
-        return Some(NextAction::Wait(reason));
-    }
-    let node = unavailable.first()?;
-    Some(NextAction::Wait(format!("{shard} waits for {node}, which placement cannot reach")))
+    let must_wait = |node: &NodeId| obstacles.state(*node).rights().gets_replicas == Allowed::No;
+    let (shard, node) = (report.descriptor.shard, missing.min_by_key(must_wait)?);
+    Some(if must_wait(&node) {
+        NextAction::Wait(format!("{shard} waits for {node}, which {}", obstacles.state(node)))
+    } else {
+        NextAction::Do(PlacementStep::AddLearner { node, replica: ReplicaId(0) })
+    })
 }
 
 /// Waits until the learners have caught up, then promotes all future voters at once.
@@ -219,12 +249,14 @@ pub(super) fn has_caught_up(
 
 fn transfer(report: &ShardReport, layout: &Layout, obstacles: &Obstacles) -> NextAction {
     let voters = layout.voters.iter().filter_map(|node| report.descriptor.member_on(*node));
-    let live = voters.filter(|m| !obstacles.unavailable.contains(&m.node));
+    let live = voters.filter(|m| {
+        !obstacles.unavailable.contains(&m.node)
+            && obstacles.state(m.node).rights().leads > Allowed::No
+    });
     let best = live.max_by_key(|m| {
-        let is_ready = !obstacles.backing_off.contains(&m.node)
-            && has_caught_up(report, m.replica, obstacles.old_log);
+        let is_ready = has_caught_up(report, m.replica, obstacles.old_log);
         let first = layout.voters.first() == Some(&m.node);
-        (is_ready, !obstacles.unstable.contains(&m.node), first, matched(report, m.replica))
+        (is_ready, Reverse(obstacles.state(m.node)), first, matched(report, m.replica))
     });
     match best {
         Some(m) => NextAction::Do(PlacementStep::Transfer { to: m.node }),
@@ -282,7 +314,8 @@ mod tests {
     }
 
     fn unavailable(ids: &[u16]) -> Obstacles {
-        Obstacles { unavailable: nodes(ids).into_iter().collect(), ..Obstacles::default() }
+        let states = ids.iter().map(|id| (NodeId(*id), NodeState::Down)).collect();
+        Obstacles { unavailable: nodes(ids).into_iter().collect(), states, ..Obstacles::default() }
     }
 
     #[test]

@@ -13,7 +13,7 @@ pub struct Policy {
     pub hot_operations_per_second: u32,
     /// Whether placement balances leaders and replicas over the nodes.
     pub balance: bool,
-    /// Placement replaces the replicas on a node that has been down for this long. `None` means never (PD:
+    /// Placement replaces a replica that has been down, stuck or cut off for this long. `None` means never (PD:
     /// `max-store-down-time`; CockroachDB: `server.time_until_store_dead`).
     pub replace_after: Option<Duration>,
     /// A learner has caught up if it lacks no entry that is older than this. Must exceed two round

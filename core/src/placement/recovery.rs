@@ -82,10 +82,7 @@ impl Placement {
         {
             return None;
         }
-        let missing = ledger
-            .next_keepers
-            .iter()
-            .filter(|node| **node <= self.last_node() && !answers(**node));
+        let missing = ledger.expected(self.last_node()).filter(|node| !answers(**node));
         let missing: Vec<_> = missing.map(ToString::to_string).collect();
         Some(if missing.is_empty() {
             "waiting for a node that has data and runs this version".into()
@@ -125,6 +122,10 @@ impl Placement {
             self.sync_all();
             self.poll_until(&|| self.is_recorded(&wanted)).await;
         }
+    }
+
+    pub(super) fn is_all_recorded(&self) -> bool {
+        !self.is_guarded() || self.is_recorded(&self.0.store.ledger())
     }
 
     fn is_recorded(&self, wanted: &Ledger) -> bool {
@@ -225,8 +226,8 @@ impl Placement {
             ledger.next_keepers.clone_from(&ledger.keepers);
         }
         let remembers = |node| keepers.get(&node).is_some_and(|keeper| !keeper.has_forgotten);
-        let mut all = ledger.next_keepers.iter().filter(|node| **node <= self.last_node());
-        let have_all_answered = all.all(|node| keepers.contains_key(node));
+        let have_all_answered =
+            ledger.expected(self.last_node()).all(|node| keepers.contains_key(node));
         let is_sure = if is_first && store.is_empty() {
             // Without a ledger, each disk may be the only one with some id.
             have_all_answered && ledger.shard_ids > 1 && !ledger.keepers.is_empty()

@@ -4,6 +4,7 @@
 //! during the pre-vote, which is not binding: it refuses a candidate while it knows of a better one. The better
 //! candidate has the longer log. If the logs are equal, it is the newer replica. A candidate has this priority only for
 //! a short time. So a candidate that cannot win, for example because no reply reaches it, does not block the others.
+//! The priority holds in one term, so that a split vote does not repeat in the next one.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -22,11 +23,16 @@ use crate::runtime::LocalInstant;
 pub(super) struct Candidate {
     last_entry: Option<LogId>,
     replica: ReplicaId,
+    term: u64,
 }
 
 impl From<&VoteRequest> for Candidate {
     fn from(request: &VoteRequest) -> Self {
-        Self { last_entry: request.last_log_id, replica: request.vote.leader_id.voted_for }
+        Self {
+            last_entry: request.last_log_id,
+            replica: request.vote.leader_id.voted_for,
+            term: request.vote.leader_id.term,
+        }
     }
 }
 
@@ -56,9 +62,11 @@ impl RecentCandidates {
         let now = C::now();
         let mut known = self.known.borrow_mut();
         known.retain(|(_, since)| now - *since < self.memory);
-        if !known.iter().any(|(other, _)| other.replica == new.replica) {
+        if !known.iter().any(|(other, _)| (other.replica, other.term) == (new.replica, new.term)) {
             known.push((new, now));
         }
-        !known.iter().any(|(other, since)| *other > new && now - *since < self.priority)
+        !known.iter().any(|(other, since)| {
+            *other > new && other.term >= new.term && now - *since < self.priority
+        })
     }
 }

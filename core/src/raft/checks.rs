@@ -245,6 +245,15 @@ impl RaftHandle {
         silent.map(|(replica, _)| *replica).collect()
     }
 
+    /// Whether another member has answered this leader, and did so within the shortest election timeout.
+    pub(crate) fn hears_from(&self, member: ReplicaId) -> bool {
+        let timeout = Duration::from_millis(self.raft.config().election_timeout_min);
+        let metrics = self.raft.metrics();
+        let answered =
+            metrics.borrow_watched().heartbeat.as_ref().and_then(|times| *times.get(&member)?);
+        answered.is_some_and(|at| C::now() - *at <= timeout)
+    }
+
     /// Whether another member has given this leader no prompt reply within the shortest election timeout.
     pub(crate) fn is_slow(&self, member: ReplicaId) -> bool {
         member != self.address.replica && self.prompt_replies.is_slow(member, self.role_since.get())

@@ -166,6 +166,11 @@ impl<K: Ord + Copy + Hash, V: Copy + Hash> ChunkedMap<K, V> {
         self.chunks.last()?.pairs.last().copied()
     }
 
+    /// The first key of the upper half.
+    pub(crate) fn middle(&self) -> Option<K> {
+        self.iter().nth(self.len / 2).map(|(key, _)| key)
+    }
+
     /// All pairs, in order.
     pub fn iter(&self) -> impl Iterator<Item = (K, V)> {
         self.chunks.iter().flat_map(|chunk| chunk.pairs.iter().copied())

@@ -1,4 +1,4 @@
-//! Delays a leader's next snapshot, and with it the next purge of its log, in two cases.
+//! Delays the next snapshot, and with it the next purge of the log: in a large shard, and in two cases on a leader.
 //!
 //! Each snapshot sets a purge goal. A leader purges only when no follower still needs entries before the
 //! goal. If the slowest follower lags by more than the snapshot interval plus the entries kept, OpenRaft
@@ -20,6 +20,12 @@ use crate::runtime::LocalInstant;
 
 /// Maximum number of entries that a leader keeps for the receivers of its snapshot: a few megabytes.
 const KEPT_FOR_RECEIVERS_MAX: u64 = 1 << 16;
+
+/// A snapshot writes all keys, so a large shard takes at most one for each `keys / KEYS_PER_ENTRY` entries. That bounds
+/// the bytes that snapshots add to a write.
+const KEYS_PER_ENTRY: u64 = 8;
+/// A smaller shard keeps the configured interval.
+const LARGE_KEYS_MIN: u64 = 1 << 16;
 
 /// Decides when a replica may take its next snapshot.
 pub struct Compaction {
@@ -58,6 +64,11 @@ impl Compaction {
     /// Whether the next snapshot has to wait while the log is purged up to `purged`.
     pub fn must_wait(&self, purged: u64) -> bool {
         self.leads.get() && purged < self.purge_goal.get()
+    }
+
+    /// Whether a shard with so many `keys` has too few `entries` since its last snapshot for another one.
+    pub(super) fn is_too_early(keys: u64, entries: u64) -> bool {
+        keys >= LARGE_KEYS_MIN && entries < keys / KEYS_PER_ENTRY
     }
 
     /// Whether the entry after `index` is purged, or is about to be.

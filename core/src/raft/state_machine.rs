@@ -377,7 +377,11 @@ impl<R: AsyncRuntime> RaftStateMachine<Types<R>> for StateMachine {
 
     async fn try_create_snapshot_builder(&mut self, force: bool) -> Option<Self> {
         let compaction = &self.0.compaction;
+        let keys = self.state(|state| state.data.len() as u64).unwrap_or(0);
+        let stored = self.stored_snapshot().and_then(|stored| stored.meta.last_log_id);
+        let entries = self.applied_index().saturating_sub(stored.map_or(0, |id| id.index));
         let must_wait = self.frozen().is_some()
+            || Compaction::is_too_early(keys, entries)
             || compaction.must_wait(self.log().purged())
             || compaction.keeps_log(self.applied_index());
         (force || !must_wait).then(|| self.clone())

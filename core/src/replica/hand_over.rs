@@ -1,9 +1,9 @@
 //! Leadership transfers that placement does not order from the leader.
 //!
-//! * A leader whose disk or apply loop is stuck hands over to a healthy follower.
+//! * A leader whose disk or apply loop is stuck, or whose node is about to stop, hands over to a healthy follower.
 //! * A leader with slow links hands over if a follower measures that it reaches a quorum faster. The leader then has an
 //!   election timeout for the transfer before it must step down.
-//! * If placement cannot reach a leader, it tells a follower to ask for the leadership (`placement/unreachable.rs`).
+//! * Placement can tell a follower to ask for the leadership (`placement/leaders.rs`).
 
 use std::cmp::Reverse;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use futures::future::join;
 
 use super::Replica;
 use super::serve::member_node;
-use crate::event::EventKind;
+use crate::event::{EventKind, Role};
 use crate::id::ReplicaId;
 use crate::key::Member;
 use crate::message::Message;
@@ -20,6 +20,8 @@ use crate::network::Envelope;
 use crate::raft::message::{RaftMessage, Rpc};
 use crate::raft::{RaftHandle, WriteError};
 use crate::traffic::Endpoint;
+
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 impl Replica {
     /// Starts the transfer to `to`, which the caller has checked.
@@ -53,6 +55,44 @@ impl Replica {
                 // Fails only if the replica has stopped meanwhile.
                 return drop(self.start_transfer(&raft, to.replica).await);
             }
+        }
+    }
+
+    /// Transfers the leadership to the first follower that proves healthy, and waits until that one leads.
+    pub(crate) async fn hand_over_before_stop(&self) {
+        // A leader that has slept must be elected first.
+        self.wait_until(&|| self.is_leader() || !self.leads_or_campaigns()).await;
+        let Some(raft) = self.raft().filter(Self::may_transfer) else {
+            return self.wait_until(&|| !self.leads_or_campaigns()).await;
+        };
+        self.set_used();
+        let (successors, check) =
+            (self.successors(&raft), (Rpc::HealthCheck, self.vote_time_max()));
+        let healthy =
+            self.check_members(&raft, &successors, check, &|passed| !passed.is_empty()).await;
+        if let Some(&to) = healthy.first()
+            && raft.check_transfer_target(to).await.is_ok()
+            && self.start_transfer(&raft, to).await.is_ok()
+        {
+            self.wait_until(&|| raft.status().leader == Some(to)).await;
+        }
+    }
+
+    pub(crate) fn leads_or_campaigns(&self) -> bool {
+        let is_waking = self.0.held.borrow().is_some();
+        is_waking
+            || self
+                .raft_status()
+                .is_some_and(|raft| matches!(raft.role, Role::Leader | Role::Candidate))
+    }
+
+    /// Waits for at most the shortest election timeout.
+    async fn wait_until(&self, is_met: &dyn Fn() -> bool) {
+        let context = &self.0.context;
+        let deadline =
+            context.runtime.now() + Duration::from_millis(context.raft.election_timeout_min);
+        while !is_met() && context.runtime.now() < deadline {
+            context.runtime.sleep(POLL_INTERVAL).await;
         }
     }
 

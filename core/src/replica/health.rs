@@ -10,6 +10,7 @@ use std::time::Duration;
 use futures::StreamExt;
 use futures::future::{Either, select};
 use futures::stream::FuturesUnordered;
+use openraft::network::RPCOption;
 use openraft::type_config::TypeConfigExt;
 
 use super::Replica;
@@ -122,6 +123,16 @@ impl Replica {
     /// Whether a quorum of the shard answers this replica within `round_trip`.
     pub(super) async fn reaches_quorum(&self, raft: &RaftHandle, round_trip: Duration) -> bool {
         self.check_quorum(raft, Rpc::Ping, round_trip).await.is_ok()
+    }
+
+    /// Whether the leader answers this replica within the timeout of a heartbeat.
+    pub(super) async fn reaches_leader(&self, raft: &RaftHandle) -> bool {
+        let heartbeat = Duration::from_millis(self.0.context.raft.heartbeat_interval);
+        let mut members = self.descriptor().into_iter().flat_map(|shard| shard.members);
+        let Some(leader) = members.find(|m| Some(m.replica) == self.leader(raft)) else {
+            return false;
+        };
+        self.passes(raft, leader, Rpc::Ping, RPCOption::new(heartbeat).soft_ttl()).await
     }
 
     /// Checks that a quorum of the shard stores and applies entries now. A split needs such a quorum, because

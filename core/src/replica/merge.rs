@@ -63,8 +63,12 @@ impl Replica {
             }
         }
         plant!(FreezeConfirmedBeforeFlush => return true);
+        if !is_frozen && !self.reaches_leader(raft).await {
+            return false;
+        }
+        let flush_time_max = if is_frozen { time_left() } else { self.vote_time_max() };
         // This flushes the disk. No membership change may be waiting in the log: it could remove this replica.
-        self.is_healthy_here(raft, time_left()).await
+        self.is_healthy_here(raft, flush_time_max).await
             && machine.conf_ver_in_log() == Some(epoch.conf_ver)
     }
 }

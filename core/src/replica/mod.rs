@@ -37,7 +37,7 @@ use wake::GrantedLease;
 
 use crate::event::{EventKind, Origin, Role};
 use crate::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
-use crate::key::{Descriptor, Epoch, Key, KeyRange, Member};
+use crate::key::{Descriptor, Epoch, Key, KeyRange};
 use crate::message::{Message, ShardLocation};
 use crate::network::{Envelope, Network};
 use crate::probe::Probe;
@@ -66,6 +66,8 @@ pub(crate) struct NodeContext {
     pub(crate) raft: RaftConfig,
     pub(crate) timeouts: Timeouts,
     pub(crate) notify: NotifyNode,
+    /// Whether the node is about to stop, and must not get a leadership.
+    pub(crate) is_stopping: Cell<bool>,
 }
 
 impl NodeContext {
@@ -362,16 +364,6 @@ impl Replica {
         }
         let raft = self.raft().filter(RaftHandle::can_execute_orders)?;
         Some((raft.machine().descriptor()?, raft.status().term))
-    }
-
-    /// For a leader: the nodes of the members that have not answered it for an election timeout, or only slowly. A
-    /// leader that is slow itself reports no member as slow.
-    pub(crate) fn silent_nodes(&self, descriptor: &Descriptor) -> Vec<NodeId> {
-        let Some(raft) = self.raft() else { return Vec::new() };
-        let (silent, is_fast) = (raft.silent(), !raft.is_slow_leader());
-        let fails =
-            |m: &&Member| silent.contains(&m.replica) || (is_fast && raft.is_slow(m.replica));
-        descriptor.members.iter().filter(fails).map(|member| member.node).collect()
     }
 
     /// Whether the replica is running and believes that it leads.

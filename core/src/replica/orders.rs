@@ -21,12 +21,23 @@ impl Replica {
             (PlacementOrder::CountKeys, _) if self.descriptor().is_some() => {
                 OrderReply::Keys(self.status().keys)
             }
+            (PlacementOrder::Measure, _) => self.measure().unwrap_or(OrderReply::NotLeader(None)),
             (PlacementOrder::Confirm { epoch, is_frozen }, Some(raft)) => {
                 OrderReply::Confirmed(self.confirm(&raft, epoch, is_frozen).await)
             }
             (order, Some(raft)) => self.execute_as_leader(raft, order).await,
             (_, None) => OrderReply::NotLeader(None),
         }
+    }
+
+    fn measure(&self) -> Option<OrderReply> {
+        let (version, keys, middle) = match self.raft() {
+            Some(raft) => raft
+                .machine()
+                .state(|it| (it.epoch.version, it.data.len() as u64, it.data.middle()))?,
+            None => self.slept().map(|it| (it.descriptor.epoch.version, it.keys, it.middle))?,
+        };
+        Some(OrderReply::Measured { version, keys, middle: middle.unwrap_or_default() })
     }
 
     async fn execute_as_leader(&self, raft: RaftHandle, order: PlacementOrder) -> OrderReply {
@@ -45,6 +56,7 @@ impl Replica {
             PlacementOrder::Status
             | PlacementOrder::Destroy { .. }
             | PlacementOrder::Confirm { .. }
+            | PlacementOrder::Measure
             | PlacementOrder::CountKeys => Ok(()),
             PlacementOrder::Merge(step, merge) => self.propose_merge_step(&raft, step, merge).await,
             PlacementOrder::Split(split) => self.split(&raft, split, &before).await,

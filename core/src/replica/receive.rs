@@ -10,7 +10,7 @@ use crate::traffic::MessageKind;
 
 impl Replica {
     /// Returns the message if the replica can answer it now. Until the replica has started, it queues the message. It
-    /// refuses a vote request that its lease forbids.
+    /// refuses a vote request that its lease forbids, and the checks before a transfer if its node is about to stop.
     pub(crate) fn accept(&self, envelope: Envelope<Message>) -> Option<Envelope<Message>> {
         let Message::Raft(RaftMessage { rpc, .. }) = &envelope.payload else { return None };
         if matches!(rpc, Rpc::Append(_) | Rpc::Snapshot { .. }) {
@@ -22,7 +22,8 @@ impl Replica {
             }
             return None;
         }
-        if self.lease_forbids(rpc) {
+        let is_check = matches!(rpc, Rpc::HealthCheck | Rpc::SpeedCheck);
+        if self.lease_forbids(rpc) || is_check && self.0.context.is_stopping.get() {
             let reply = RaftReply::NotNow { kind: MessageKind::from(rpc) };
             self.0.context.network.reply(&ReplyTo::from(&envelope), Message::RaftReply(reply));
             return None;

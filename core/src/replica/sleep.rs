@@ -8,7 +8,7 @@ use std::rc::Rc;
 use super::{Replica, Stage, node_of};
 use crate::event::{EventKind, Origin, Role};
 use crate::id::{NodeId, ReplicaAddress, ReplicaId};
-use crate::key::{Descriptor, Member};
+use crate::key::{Descriptor, Key, Member};
 use crate::raft::bootstrap::{INITIAL_INDEX, INITIAL_TERM};
 use crate::raft::log_store::LogStore;
 use crate::raft::types::{NodeDisk, StoredMembership};
@@ -25,6 +25,8 @@ pub(crate) struct SleepState {
     pub(crate) membership: StoredMembership,
     /// Number of keys.
     pub(crate) keys: u64,
+    /// The first key of their upper half.
+    pub(super) middle: Option<Key>,
 }
 
 impl SleepState {
@@ -55,7 +57,8 @@ impl SleepState {
             snapshot: last_log,
             matched: followers.map(|m| (m.replica, last_log)).collect(),
         };
-        Some(Self { descriptor, raft, membership, keys: snapshot.state.data.len() as u64 })
+        let data = &snapshot.state.data;
+        Some(Self { descriptor, raft, membership, keys: data.len() as u64, middle: data.middle() })
     }
 
     /// Whether the replica led when it fell asleep.
@@ -100,8 +103,8 @@ impl Replica {
             return None;
         }
         let membership = raft.machine().membership();
-        let keys = raft.machine().state(|s| s.data.len() as u64)?;
-        let state = SleepState { descriptor, raft: status, membership, keys };
+        let (keys, middle) = raft.machine().state(|s| (s.data.len() as u64, s.data.middle()))?;
+        let state = SleepState { descriptor, raft: status, membership, keys, middle };
         let is_complete =
             !state.leads() || state.lagging_members().all(|member| is_missing(member.node));
         is_complete.then_some(state)

@@ -179,7 +179,7 @@ pub struct ClusterState {
     /// The nodes that run, flush their disks and apply entries, and that reach each other, clients and
     /// placement without much delay.
     pub healthy: BTreeSet<NodeId>,
-    /// The healthy nodes that placement has no reason to avoid, because they were not sick recently.
+    /// The healthy nodes that placement has no reason to avoid, because they are in service and were not sick recently.
     pub trusted: BTreeSet<NodeId>,
     /// All nodes that are not healthy.
     pub sick: BTreeSet<NodeId>,

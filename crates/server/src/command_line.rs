@@ -1,6 +1,7 @@
 //! The commands that run and use a cluster, shared by the programs `shardscope-server` and `shardscope`.
 
 mod change;
+mod drain;
 mod parse;
 mod status;
 

@@ -96,6 +96,8 @@ impl Host {
         let handle = RuntimeHandle { runtime: runtime.clone(), wakeup: Rc::default() };
         let arrivals = Rc::new(Dispatcher::default());
         let wire = TcpWire::new(own, deliver_to(Rc::clone(&arrivals), handle.clone()));
+        let (calls, waker) = (Rc::clone(&arrivals), handle.clone());
+        wire.set_abandon(Rc::new(move |call| waker.run_as(Owner::WORLD, || calls.abandon(call))));
         let network = Network::new(Rc::new(wire.clone()), arrivals);
         // The first call id is random, so that answers to an earlier process are not mistaken for answers to this one.
         // The shift leaves half of all ids for later calls.

@@ -17,7 +17,7 @@ use shardscope_core::runtime::Owner;
 use shardscope_core::timeouts::Timeouts;
 use shardscope_core::traffic::Endpoint;
 use tokio::task::spawn_local;
-use tracing::{debug, error, info};
+use tracing::{debug, error, info, warn};
 
 use crate::addresses::Addresses;
 use crate::frame::inspection::Inspection;
@@ -54,6 +54,9 @@ const RAFT: RaftOptions = RaftOptions {
     writes_max: 1_024,
     leader_restore: false,
 };
+
+/// How long a node that is told to stop may take to hand over its shards. Docker kills a process after ten seconds.
+const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(8);
 
 const SLEEP_AFTER_DEFAULT: u32 = 10;
 
@@ -128,7 +131,7 @@ pub async fn run(
         node.guard_disk(addresses.node_count());
         node.start(Origin::Restart, |_| false);
     });
-    let inspected = node.clone();
+    let (inspected, stopping) = (node.clone(), node.clone());
     let inspect = Rc::new(move || inspect(&inspected));
     let status = move || ProcessStatus::Node(node.report(LOG_ENTRIES_SHOWN));
     let watch = WatchSource::new(host.trace.clone(), status)?;
@@ -137,7 +140,19 @@ pub async fn run(
     let services = Services { watch, inspect, admin: None, breakable };
     spawn_local(host.wire.clone().listen(listener, addresses.secret.clone(), services));
     info!("{id} listens on {}; its data is in {}", process.listen, process.folder.display());
-    run_until_stopped(&host, &failure, &store, |_| ()).await
+    run_until_stopped(&host, &failure, &store, hand_over(&host, stopping), |_| ()).await
+}
+
+async fn hand_over(host: &Host, node: Node) {
+    info!("hands over the shards that it leads; a second signal stops it at once");
+    let left = host
+        .handle
+        .complete(Owner { node: node.id().0, scope: 0 }, async move { node.prepare_stop().await });
+    match tokio::time::timeout(HAND_OVER_TIMEOUT, left).await {
+        Ok(0) => info!("leads no shard any more"),
+        Ok(left) => warn!("found no healthy successor for {left} of its shards"),
+        Err(_) => warn!("could not hand over all its shards within {HAND_OVER_TIMEOUT:?}"),
+    }
 }
 
 fn inspect(node: &Node) -> Inspection {
@@ -191,17 +206,26 @@ pub(crate) async fn accept_old_data(folder: &Path) -> Result<String, Box<dyn std
     })
 }
 
-/// Runs the layer until Ctrl-C, SIGTERM or a failure of the disk. Then closes the file.
+/// Runs the layer until Ctrl-C, SIGTERM or a failure of the disk. Then closes the file. After a signal, the layer keeps
+/// running during `prepare_stop`.
 pub(crate) async fn run_until_stopped(
     host: &Host,
     failure: &DiskFailure,
     store: &Store,
+    prepare_stop: impl Future<Output = ()>,
     mut on_event: impl FnMut(&Event),
 ) -> Result<(), ServeError> {
     let admission = host.wire.admission();
     let observe = |event: &Event| {
         on_event(event);
         log_event(event)
+    };
+    let stop = async {
+        stop_signal().await?;
+        tokio::select! {
+            () = prepare_stop => Ok(()),
+            again = stop_signal() => again,
+        }
     };
     tokio::select! {
         never = host.run(observe) => match never {},
@@ -211,7 +235,7 @@ pub(crate) async fn run_until_stopped(
         }
         () = parent_ended() => {}
         error = failure.wait() => return Err(error.into()),
-        stopped = stop_signal() => stopped.map_err(ServeError::Signal)?,
+        stopped = stop => stopped.map_err(ServeError::Signal)?,
     }
     info!("stops, and closes its data");
     Ok(store.close().await?)

@@ -20,6 +20,7 @@ use self::requests::{AdminHandler, NODES_WAIT};
 pub(crate) use self::sessions::SESSIONS;
 use self::sessions::Sessions;
 use crate::addresses::Addresses;
+use crate::frame::MOVABLE_KEYS_MAX;
 use crate::frame::inspection::Inspection;
 use crate::host::Host;
 use crate::metrics;
@@ -46,7 +47,7 @@ pub struct PlacementConfig {
     /// Placement makes one move at a time.
     #[arg(long)]
     pub balance: bool,
-    /// Replace the replicas on a node that is down for this many seconds; 0 means never
+    /// Replace a replica that is down, stuck or cut off for this many seconds; 0 means never
     ///
     /// Each replacement needs a healthy node that has no replica of the shard yet. A node also counts as down while it
     /// is starting.
@@ -58,7 +59,15 @@ pub struct PlacementConfig {
     /// With --auto-merge: how long both shards must have been cold since their last split or merge
     #[arg(long, value_name = "SECONDS", default_value_t = MERGE_AFTER_DEFAULT, requires = "auto_merge", value_parser = clap::value_parser!(u32).range(1..))]
     pub merge_after: u32,
+    /// Split a shard in the middle when it has more keys than this; 0 means never
+    ///
+    /// A split or a move writes a whole shard at once, so larger shards pause writes for longer.
+    #[arg(long, value_name = "KEYS", default_value_t = SHARD_KEYS_MAX_DEFAULT, value_parser = clap::value_parser!(u64).range(..=MOVABLE_KEYS_MAX))]
+    pub shard_keys_max: u64,
 }
+
+/// Such a shard has at most 2.5 MB on disk.
+const SHARD_KEYS_MAX_DEFAULT: u64 = 100_000;
 
 /// As in TiKV (`split.qps-threshold`).
 const HOT_OPERATIONS_DEFAULT: u32 = 3_000;
@@ -81,6 +90,7 @@ impl Default for PlacementConfig {
             replace_after: REPLACE_AFTER_DEFAULT,
             auto_merge: false,
             merge_after: MERGE_AFTER_DEFAULT,
+            shard_keys_max: SHARD_KEYS_MAX_DEFAULT,
         }
     }
 }
@@ -88,8 +98,15 @@ impl Default for PlacementConfig {
 impl PlacementConfig {
     /// The arguments that give a process this configuration.
     pub(crate) fn to_args(self) -> Vec<String> {
-        let Self { auto_split, hot_operations, balance, replace_after, auto_merge, merge_after } =
-            self;
+        let Self {
+            auto_split,
+            hot_operations,
+            balance,
+            replace_after,
+            auto_merge,
+            merge_after,
+            shard_keys_max,
+        } = self;
         let action = AUTO_SPLIT_NAMES.iter().find(|(_, action)| *action == auto_split);
         let action = action.map_or("off", |(name, _)| name);
         let mut args = vec![
@@ -98,6 +115,9 @@ impl PlacementConfig {
             format!("--replace-after={replace_after}"),
         ];
         args.extend(balance.then(|| "--balance".into()));
+        if shard_keys_max != SHARD_KEYS_MAX_DEFAULT {
+            args.push(format!("--shard-keys-max={shard_keys_max}"));
+        }
         if auto_merge {
             args.extend(["--auto-merge".into(), format!("--merge-after={merge_after}")]);
         }
@@ -152,6 +172,7 @@ pub async fn run(
         )
     });
     placement.set_policy(config.policy());
+    placement.set_shard_keys_max(Some(config.shard_keys_max).filter(|keys| *keys > 0));
     let merge_gate = MergeGate::load(&store, host.wire.clone(), addresses.node_count()).await?;
     let merge_after = config.auto_merge.then(|| Duration::from_secs(config.merge_after.into()));
     spawn_local(Rc::clone(&merge_gate).watch(store.clone(), placement.clone(), merge_after));
@@ -181,7 +202,7 @@ pub async fn run(
     info!("placement listens on {}; its data is in {}", process.listen, process.folder.display());
     spawn_local(log_waiting(placement.clone()));
     tokio::select! {
-        result = run_until_stopped(&host, &failure, &store, |event| handler.note_failure(&event.kind)) => result,
+        result = run_until_stopped(&host, &failure, &store, async {}, |event| handler.note_failure(&event.kind)) => result,
         Err(error) = handler.sessions.refill(&store, &placement, (&host.handle, &host.wire), !has_rows) => Err(error.into()),
     }
 }

@@ -155,19 +155,31 @@ impl Processes {
         Command::new("kill").args([signal, &pid.to_string()]).status().map(drop)
     }
 
+    /// Stops a process with SIGTERM, and kills it if it takes too long.
+    pub fn stop(&mut self, process: Endpoint) {
+        self.stop_together(&[process]);
+    }
+
     /// Stops all processes with SIGTERM, so that they close their data, and kills those that take too long.
     pub fn stop_all(&mut self) {
-        for process in self.running.keys() {
+        self.stop_together(&self.running.keys().copied().collect::<Vec<_>>());
+    }
+
+    fn stop_together(&mut self, processes: &[Endpoint]) {
+        for process in processes {
             // A frozen process must first resume. If the system has no command for signals, the process is killed.
             drop(self.signal(*process, "-TERM"));
             drop(self.resume(*process));
         }
         let started = Instant::now();
-        while !self.running.is_empty() && started.elapsed() < STOP_TIMEOUT {
-            self.take_exited();
-            sleep(STOP_POLL_INTERVAL);
+        for process in processes {
+            while let Some(Ok(None)) = self.running.get_mut(process).map(Child::try_wait)
+                && started.elapsed() < STOP_TIMEOUT
+            {
+                sleep(STOP_POLL_INTERVAL);
+            }
+            self.kill(*process);
         }
-        self.kill_all();
     }
 
     /// Kills all processes.

@@ -8,6 +8,7 @@ use futures::future::join_all;
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::{Descriptor, KeyRange, Member};
 use shardscope_core::node::status::shards as newest_shards;
+use shardscope_core::placement::{DrainProgress, NodeState};
 use shardscope_core::replica::ReplicaStatus;
 use shardscope_core::traffic::Endpoint;
 use tokio::time::timeout;
@@ -18,7 +19,7 @@ use crate::create::ALL_KEYS;
 use crate::frame::identity::Identity;
 use crate::frame::inspection::Inspection;
 use crate::frame::watch::{ProcessStatus, WatchCursor, WatchUpdate};
-use crate::frame::{Frame, FrameError};
+use crate::frame::{Frame, FrameError, MOVABLE_KEYS_MAX};
 use crate::node::ELECTION_TIMEOUT_MS;
 use crate::secret::Secret;
 use crate::wire::{CloseReason, Connection};
@@ -33,6 +34,9 @@ pub(crate) struct Health {
     pub(crate) shards: Vec<ShardHealth>,
     pub(crate) keys_without_shard: Vec<KeyRange>,
     pub(crate) not_responding: Vec<NodeId>,
+    /// Placement's view of the nodes; empty if it does not answer or is older.
+    pub(crate) states: Vec<(NodeId, NodeState)>,
+    pub(crate) drains: Vec<DrainProgress>,
     /// What placement is doing or waiting for; empty if it is idle.
     pub(crate) note: String,
     /// Everything that is wrong, as sentences. A spare node that does not respond is no problem.
@@ -42,6 +46,8 @@ pub(crate) struct Health {
 pub(crate) struct ShardHealth {
     pub(crate) descriptor: Descriptor,
     pub(crate) leader: Option<NodeId>,
+    /// The number of keys on its leader.
+    pub(crate) keys: Option<u64>,
     /// Why the shard cannot be written.
     pub(crate) obstacle: Option<String>,
     /// For each member, how many of its leader's entries it has not confirmed.
@@ -94,10 +100,14 @@ impl Health {
                 .into());
             }
         }
-        let health = match listing {
+        let has_placement = listing.is_ok();
+        let mut health = match listing {
             Err(error) if all.is_empty() => return Err(error.into()),
             listing => Self::of(listing.ok(), all, addresses.node_count()),
         };
+        if has_placement {
+            health.add_nodes(addresses).await;
+        }
         let members = health.shards.iter().flat_map(|shard| &shard.descriptor.members);
         match members.map(|member| member.node).max().filter(|node| addresses.node(*node).is_none())
         {
@@ -105,6 +115,15 @@ impl Health {
                 Err(format!("--peers has no address for {node}, which has replicas").into())
             }
             None => Ok(health),
+        }
+    }
+
+    async fn add_nodes(&mut self, addresses: &Addresses) {
+        let answer = timeout(ANSWER_WITHIN, admin::request(addresses, AdminRequest::Nodes)).await;
+        if let Ok(Ok(AdminResponse::Nodes { states, drains })) = answer {
+            self.not_responding
+                .retain(|node| !drains.iter().any(|it| it.node == *node && it.is_complete));
+            (self.states, self.drains) = (states, drains);
         }
     }
 
@@ -161,12 +180,7 @@ impl Health {
         for gap in &keys_without_shard {
             problems.push(format!("keys {} to {} belong to no known shard", gap.start, gap.last()));
         }
-        for shard in &shards {
-            let name = shard.descriptor.shard;
-            problems.extend(
-                shard.obstacle.iter().map(|why| format!("{name} cannot be written: {why}")),
-            );
-        }
+        problems.extend(shards.iter().flat_map(ShardHealth::problems));
         for fault in shards.iter().flat_map(|shard| shard.faults.iter().flatten()) {
             if !problems.contains(fault) {
                 problems.push(fault.clone());
@@ -176,7 +190,17 @@ impl Health {
             !answers.contains_key(node) || is_placement_ready && silent_nodes.contains(node)
         };
         let not_responding = (1..=nodes).map(NodeId).filter(is_silent).collect();
-        Self { identity, shards, keys_without_shard, not_responding, note, problems }
+        let (states, drains) = Default::default();
+        Self {
+            identity,
+            shards,
+            states,
+            drains,
+            keys_without_shard,
+            not_responding,
+            note,
+            problems,
+        }
     }
 }
 
@@ -221,8 +245,18 @@ impl ShardHealth {
             Some(raft.last_log.saturating_sub(matched.map_or(own.last_log, |(_, index)| *index)))
         };
         let lags = members.iter().map(lag).collect();
+        let keys = leader.map(|it| it.keys);
         let leader = leader.map(|it| it.address.node).or(unseen_leader);
-        Self { descriptor, leader, obstacle, lags, faults }
+        Self { descriptor, leader, keys, obstacle, lags, faults }
+    }
+
+    fn problems(&self) -> impl Iterator<Item = String> {
+        let name = self.descriptor.shard;
+        let too_many = self.keys.filter(|keys| *keys > MOVABLE_KEYS_MAX);
+        let size = too_many.map(|keys| {
+            format!("{name} has {keys} keys, and may be too large to get new replicas: split it")
+        });
+        self.obstacle.iter().map(move |why| format!("{name} cannot be written: {why}")).chain(size)
     }
 }
 

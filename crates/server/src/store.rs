@@ -7,6 +7,7 @@ mod checksum;
 #[cfg(test)]
 mod power_cuts;
 mod rows;
+mod staging;
 #[cfg(test)]
 mod tests;
 
@@ -19,12 +20,13 @@ use std::rc::Rc;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use futures::channel::oneshot;
 use redb::{
     Database, ReadableDatabase, ReadableTable, RepairSession, TableDefinition, WriteTransaction,
 };
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use shardscope_core::disk::{Batch, Disk, FlushCallback, Medium, RowChange};
+use shardscope_core::disk::{Batch, Disk, FlushCallback, Medium, RowChange, StagedRow};
 use shardscope_core::runtime::Owner;
 use thiserror::Error;
 use tokio::sync::Notify;
@@ -45,9 +47,9 @@ const METADATA: TableDefinition<'_, &str, &str> = TableDefinition::new("about");
 /// For each sequence, the first number that is not reserved.
 const SEQUENCES: TableDefinition<'_, &str, u64> = TableDefinition::new("numbers");
 /// The file format that this version writes.
-pub(crate) const FORMAT: &str = "6";
-/// Older formats, without checksums. In the first one, no client id exceeds 16 bits. The others differ in where large rows are.
-const OLDER_FORMATS: [&str; 5] = ["1", "2", "3", "4", "5"];
+pub(crate) const FORMAT: &str = "7";
+/// In the first format, no client id exceeds 16 bits. The others differ in checksums and in where large rows are.
+const OLDER_FORMATS: [&str; 6] = ["1", "2", "3", "4", "5", "6"];
 const FILE_NAME: &str = "shardscope.redb";
 /// The size of redb's cache. The layer reads rows only once, when it starts, so a larger one would be of no use.
 /// (redb's default is 1 GiB.)
@@ -263,8 +265,9 @@ impl Store {
             return Err(self.damaged());
         }
         let failure = DiskFailure::default();
-        let (store, unflushed) = (self.clone(), RefCell::default());
-        let medium = FileMedium { store, handle, owner, unflushed, failure: failure.clone() };
+        let (store, (unflushed, staging_turn)) = (self.clone(), Default::default());
+        let medium =
+            FileMedium { store, handle, owner, unflushed, staging_turn, failure: failure.clone() };
         let disk = Disk::with_medium(Rc::new(medium));
         disk.format(batch);
         Ok(OpenedDisk { disk, failure, damaged })
@@ -443,19 +446,46 @@ impl DiskFailure {
     }
 }
 
+/// Changes, and which of them are staged.
+type Unflushed<K, V> = (Vec<RowChange<K, V>>, Vec<rows::StagedChange>);
+
 /// Writes the changes of one disk to the store.
 struct FileMedium<K, V> {
     store: Store,
     handle: RuntimeHandle,
     owner: Owner,
     /// Changes since the last flush began.
-    unflushed: RefCell<Vec<RowChange<K, V>>>,
+    unflushed: Rc<RefCell<Unflushed<K, V>>>,
+    /// Only one row is staged at a time, so a flush waits for at most one such transaction.
+    staging_turn: Rc<tokio::sync::Mutex<u64>>,
     failure: DiskFailure,
 }
 
 impl<K: Stored, V: Stored> Medium<K, V> for FileMedium<K, V> {
     fn write(&self, changes: &[RowChange<K, V>]) {
-        self.unflushed.borrow_mut().extend_from_slice(changes);
+        self.unflushed.borrow_mut().0.extend_from_slice(changes);
+    }
+
+    fn stage(&self, key: &K, row: &V, done: oneshot::Sender<StagedRow>) {
+        let (store, key, row) = (self.store.clone(), rows::encode_key(key), row.clone());
+        let (handle, owner, failure) = (self.handle.clone(), self.owner, self.failure.clone());
+        let (turn, unflushed) = (Rc::clone(&self.staging_turn), Rc::clone(&self.unflushed));
+        spawn_local(async move {
+            let mut turn = turn.lock().await;
+            if done.is_canceled() {
+                return;
+            }
+            *turn += 1;
+            let (id, file) = (*turn, Arc::clone(&store.file));
+            let use_staged = Box::new(move || {
+                let (changes, staged) = &mut *unflushed.borrow_mut();
+                staged.push(rows::StagedChange { position: changes.len(), id });
+            });
+            match run_blocking(move || staging::stage(&file, id, &key, &row)).await {
+                Ok(()) => handle.run_as(owner, || drop(done.send(use_staged))),
+                Err(error) => failure.report(store.error(error)),
+            }
+        });
     }
 
     fn flush(&self, awaited: bool, done: FlushCallback) -> bool {
@@ -463,7 +493,7 @@ impl<K: Stored, V: Stored> Medium<K, V> for FileMedium<K, V> {
         if !awaited {
             return false;
         }
-        let (store, changes) = (self.store.clone(), self.unflushed.take());
+        let (store, (changes, staged)) = (self.store.clone(), self.unflushed.take());
         let (handle, owner, failure) = (self.handle.clone(), self.owner, self.failure.clone());
         spawn_local(async move {
             let delay = store.flush_delay.get();
@@ -471,7 +501,7 @@ impl<K: Stored, V: Stored> Medium<K, V> for FileMedium<K, V> {
                 sleep(delay).await;
             }
             let commit = move |file: &mut OpenFile| {
-                rows::write(file.begin_write()?, &mut file.large_keys, &changes)
+                rows::write(file.begin_write()?, &mut file.large_keys, &changes, &staged)
             };
             match store.write(commit).await {
                 Ok(()) => handle.run_as(owner, done),

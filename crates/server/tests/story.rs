@@ -5,6 +5,7 @@
 mod cluster;
 mod counters;
 mod flight;
+mod maintenance;
 mod merges;
 mod mistakes;
 mod status;
@@ -203,6 +204,9 @@ fn move_over_slow_link(keys: u64, bytes_per_second: u64) -> BTreeMap<u16, u64> {
         let folder = cluster.processes.data_folder(node(id));
         fill(&folder, ReplicaId(id.into()), 1_000..1_000 + keys);
     }
+    cluster
+        .processes
+        .set_placement_config(PlacementConfig { shard_keys_max: 0, ..PlacementConfig::default() });
     cluster.processes.start_all().expect("the processes start");
     cluster.processes.kill(node(4));
     let address = cluster.processes.addresses().node(NodeId(4)).expect("there are five").as_str();

@@ -63,6 +63,13 @@ impl ReplayStudy {
         })
     }
 
+    /// Uses the plan of the script that made the recording. The recording alone does not say how it chose nodes and times.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn with_plan(self, plan: Option<ReplayPlan>) -> Self {
+        Self { plan: plan.unwrap_or(self.plan), ..self }
+    }
+
     /// How many replays have started.
     pub(crate) fn replayed(&self) -> usize {
         self.replayed.load(Ordering::Relaxed)
@@ -308,6 +315,14 @@ impl ReplayStudy {
             length(waits[waits.len() / 2])
         });
         text += &format!("the longest wait of a client, as a median: {other} instead of {usual}\n");
+        for (side, replays) in [("without", &measured.0), ("with", &measured.1)] {
+            for (command, count) in MeasuredReplay::unfinished(replays) {
+                text += &format!(
+                    "{side} the change, \"{command}\" was not completed in {count} of {} seeds\n",
+                    replays.len()
+                );
+            }
+        }
         if let Some(reason) = refusal {
             let refused = unchanged.len() - before.len();
             text += &format!("{refused} seeds do not count: a command was refused ({reason})\n");

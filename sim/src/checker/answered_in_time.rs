@@ -21,9 +21,6 @@
 //!
 //! Only operations that had a quorum throughout count as compared. A full swarm batch fails unless at least half of its
 //! operations do.
-//!
-//! One violation is known: with reads from the nearest replica and a one-way partition, a scan can exceed the bound
-//! (swarm seed 3141592690).
 
 use std::time::Duration;
 

@@ -128,6 +128,8 @@ impl Cluster {
             }
             Command::Split { shard, key } => self.split(shard, key).map(|_| ()),
             Command::Merge { shard, with } => self.merge(shard, with),
+            Command::Drain { node } => self.set_draining(node, true),
+            Command::Undrain { node } => self.set_draining(node, false),
             Command::TransferLeader { shard, node } => self.transfer_leader(shard, node),
             Command::Move { shard, ref voters, ref learners } => {
                 self.check_layout(shard, voters, learners)?;
@@ -208,9 +210,36 @@ impl Cluster {
         requested.map_err(|why| CommandError::NotNow(why.to_string()))
     }
 
-    fn transfer_leader(&self, shard: ShardId, node: NodeId) -> Result<(), CommandError> {
+    fn set_draining(&self, node: NodeId, is_draining: bool) -> Result<(), CommandError> {
         self.check_placement_up()?;
         self.node(node)?;
+        let refusal = match (self.placement.is_draining(node), is_draining) {
+            _ if self.placement.is_recovering() => {
+                "placement is still starting: wait until it is done".into()
+            }
+            (true, true) => format!("{node} is already out of service"),
+            (false, false) => format!("{node} is in service: only a drained node can be undrained"),
+            _ => {
+                self.placement.set_draining(node, is_draining);
+                return Ok(());
+            }
+        };
+        Err(CommandError::NotNow(refusal))
+    }
+
+    pub(crate) fn check_in_service(&self, node: NodeId) -> Result<(), CommandError> {
+        self.node(node)?;
+        if self.placement.is_draining(node) {
+            return Err(CommandError::NotNow(format!(
+                "{node} is out of service: undrain it first"
+            )));
+        }
+        Ok(())
+    }
+
+    fn transfer_leader(&self, shard: ShardId, node: NodeId) -> Result<(), CommandError> {
+        self.check_placement_up()?;
+        self.check_in_service(node)?;
         let descriptor = self.shard(shard)?;
         let Some(member) = descriptor.member_on(node).filter(|m| m.voter) else {
             return Err(CommandError::NotAVoter(shard, node));
@@ -248,7 +277,7 @@ impl Cluster {
             )));
         }
         for node in voters.iter().chain(learners) {
-            self.node(*node)?;
+            self.check_in_service(*node)?;
         }
         if voters.is_empty() {
             return Err(CommandError::NotNow(format!(
@@ -420,6 +449,7 @@ fn start_placement(
     );
     placement.set_policy(options.placement_policy());
     placement.set_auto_merge(options.merge_after());
+    placement.set_shard_keys_max(Some(options.shard_keys_max).filter(|keys| *keys > 0));
     (placement, disk)
 }
 

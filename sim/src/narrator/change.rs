@@ -169,7 +169,7 @@ impl Changes {
                 let relocation = Relocation::new(shard, cluster)?;
                 let lost = relocation.replaced_node(cluster)?;
                 self.follow(shard, Change::Move(relocation));
-                Setback::Replacing { lost, spare: node }
+                Setback::Replacing { lost, state: cluster.placement.node_state(lost), spare: node }
             }
             EventKind::PlacementStep { step: PlacementStep::RollBack { node, .. }, .. } => {
                 Setback::LearnerGivenUp(node)

@@ -6,6 +6,7 @@
 mod benefit;
 mod change;
 mod commentary;
+mod drain;
 mod election;
 mod merge;
 mod relocation;
@@ -40,6 +41,7 @@ pub(crate) struct Narrator {
     told: VecDeque<ToldStep>,
     elections: Elections,
     changes: Changes,
+    drain: drain::Drain,
     requests: Requests,
     measurement: Option<Measurement>,
     /// The number of the last event at the last update.
@@ -87,6 +89,8 @@ impl Narrator {
         self.tell(step, cluster);
         let step = self.changes.note(&event.kind, cluster);
         self.tell(step, cluster);
+        let step = self.drain.note(&event.kind);
+        self.tell(step, cluster);
         let step = self.requests.note(event);
         self.tell(step, cluster);
     }
@@ -101,6 +105,8 @@ impl Narrator {
         self.tell(step, cluster);
         let last_told = self.told.back().map_or(Time::ZERO, |last| last.at);
         let step = self.changes.update(cluster, history, last_told.max(self.last_repair));
+        self.tell(step, cluster);
+        let step = self.drain.update(cluster, last_told);
         self.tell(step, cluster);
         let step = self.requests.update(cluster.runtime.now());
         self.tell(step, cluster);
@@ -117,7 +123,10 @@ impl Narrator {
 
     /// Whether a command still lacks the step that says how it ended, or why it is stuck.
     fn owes_answer(&self) -> bool {
-        self.changes.is_under_way() || self.requests.owe_answer() || self.elections.is_ordered()
+        self.changes.is_under_way()
+            || self.requests.owe_answer()
+            || self.drain.owes_answer()
+            || self.elections.is_ordered()
     }
 
     fn tell(&mut self, step: Option<Step>, cluster: &Cluster) {

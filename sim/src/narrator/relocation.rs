@@ -34,12 +34,14 @@ impl Relocation {
         })
     }
 
-    /// A member that placement does not hear from, and has left out of the shard's target.
+    /// A member that placement must replace, and has left out of the shard's target.
     pub(super) fn replaced_node(&self, cluster: &Cluster) -> Option<NodeId> {
         let target = cluster.placement.target(self.descriptor.shard)?;
         let is_wanted = |node| target.voters.contains(&node) || target.learners.contains(&node);
         let mut members = self.descriptor.members.iter().map(|member| member.node);
-        members.find(|node| !cluster.placement.is_live(*node) && !is_wanted(*node))
+        members.find(|node| {
+            cluster.placement.must_leave(self.descriptor.shard, *node) && !is_wanted(*node)
+        })
     }
 
     /// Notes an event of this shard.

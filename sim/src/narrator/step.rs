@@ -5,7 +5,7 @@ use shardscope_core::event::{MergeFailure, OperationOutcome, PlacementStep, Refu
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::{Key, KeyRange};
 use shardscope_core::operation::{Answer, Operation};
-use shardscope_core::placement::Layout;
+use shardscope_core::placement::{Layout, NodeState};
 
 pub(super) enum Step {
     Election(ShardId, ElectionStep),
@@ -16,6 +16,7 @@ pub(super) enum Step {
         step: SplitStep,
     },
     Move(ShardId, MoveStep),
+    Drain(NodeId, DrainStep),
     Merge {
         left: ShardId,
         right: ShardId,
@@ -65,6 +66,14 @@ pub(super) enum ElectionStep {
     NotWon(NodeId),
 }
 
+pub(super) enum DrainStep {
+    Started,
+    Complete,
+    Ended,
+    /// The text is placement's own note.
+    Stuck(String),
+}
+
 pub(super) enum SplitStep {
     Proposed,
     FirstApplied(NodeId),
@@ -112,6 +121,7 @@ pub(super) enum Setback {
     LearnerGivenUp(NodeId),
     Replacing {
         lost: NodeId,
+        state: NodeState,
         spare: NodeId,
     },
     Refused(PlacementStep, Refusal),

@@ -1,6 +1,8 @@
 //! Puts the narrator's steps into words. A step that the four phases or the merge scenario also have uses their caption.
 
-use super::step::{ElectionStep, MergeProgress, MoveStep, Reply, Setback, SplitStep, Step};
+use super::step::{
+    DrainStep, ElectionStep, MergeProgress, MoveStep, Reply, Setback, SplitStep, Step,
+};
 use crate::checker::display_value;
 use crate::phase::{Caption, phase_caption};
 use crate::scenario::{Figure, merge_caption};
@@ -10,7 +12,7 @@ use shardscope_core::event::{OperationOutcome, PlacementStep, Refusal};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::{Key, KeyRange};
 use shardscope_core::operation::{Answer, Change, Operation, WriteAnswer};
-use shardscope_core::placement::Layout;
+use shardscope_core::placement::{Layout, NodeState};
 use shardscope_engine::statements::list;
 use shardscope_runtime::time_text::span;
 
@@ -75,6 +77,7 @@ pub(super) fn of(step: &Step) -> Sentence {
         Step::Merge { left, right, step } => {
             merge(left, right, step).fill("{left}", &left).about(right)
         }
+        Step::Drain(node, ref step) => drain(node, step),
         Step::Setback(shard, ref what) => setback(shard, what).about(shard),
         Step::Requested(key, operation) => Sentence::new(
             "request",
@@ -269,9 +272,9 @@ fn setback(shard: ShardId, setback: &Setback) -> Sentence {
             format!("Placement **gives up** on {node} as a learner of {shard}: it is not catching up."),
             "Placement removes the learner. It may try the same node again later, with a new replica.",
         ),
-        Setback::Replacing { lost, spare } => Sentence::new(
+        Setback::Replacing { lost, state, spare } => Sentence::new(
             "replacing",
-            format!("{lost} does not answer. Placement **replaces** it with {spare} in {shard}."),
+            format!("{lost} {}. Placement **replaces** it with {spare} in {shard}.", trouble(*state)),
             "The new replica gets the data and a vote first. Then the old one is removed.",
         )
         .with_names("", "max-store-down-time"),
@@ -372,4 +375,35 @@ fn members(Layout { voters, learners }: &Layout) -> String {
             format!("{}, with {}", names(voters), subject(learners, "as a learner", "as learners"))
         }
     }
+}
+
+/// Why a replica on a node in this state is replaced.
+fn trouble(state: NodeState) -> String {
+    if state < NodeState::Draining {
+        "does not answer its leader".into()
+    } else {
+        state.to_string()
+    }
+}
+
+fn drain(node: NodeId, step: &DrainStep) -> Sentence {
+    let (text, details) = match step {
+        DrainStep::Started => (
+            format!("Placement will **drain** {node}."),
+            "It moves all leaderships and replicas to other nodes, while the shards keep serving."
+                .into(),
+        ),
+        DrainStep::Complete => (
+            format!("{node} is **drained**, and can be switched off."),
+            "It gets no replicas until it is undrained.".into(),
+        ),
+        DrainStep::Ended => (
+            format!("{node} is **in service** again."),
+            "It can get replicas from a move, a repair or the balancer.".into(),
+        ),
+        DrainStep::Stuck(note) => {
+            (format!("{node} is **not drained yet**."), format!("Placement's status: {note}."))
+        }
+    };
+    Sentence::new("drain", text, details)
 }

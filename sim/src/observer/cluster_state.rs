@@ -80,7 +80,8 @@ impl StateReporter {
             }
         }
         let is_trusted = |node: &&NodeId| {
-            self.sick_at.get(*node).is_none_or(|sick_at| at.since(*sick_at) > AVOIDED_FOR)
+            !cluster.placement.is_draining(**node)
+                && self.sick_at.get(*node).is_none_or(|sick_at| at.since(*sick_at) > AVOIDED_FOR)
         };
         ClusterState {
             at,

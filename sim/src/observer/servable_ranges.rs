@@ -107,6 +107,7 @@ impl ServableRanges {
                 | EventKind::PlacementStep { .. }
                 | EventKind::PlacementReached { .. }
                 | EventKind::ShardHot { .. }
+                | EventKind::ShardLarge { .. }
                 | EventKind::StepRefused { .. }
         );
     }

@@ -212,6 +212,9 @@ impl Phases {
         if phase > 1 && is_child_gone(cluster) {
             return refuse(UnmetCondition::Merged.to_string());
         }
+        PhasePlan::nodes(phase)
+            .filter(|node| cluster.placement.is_draining(*node))
+            .try_for_each(|node| cluster.check_in_service(node))?;
         Self::submit(phase, cluster)?;
         observer.history.forget_gaps();
         self.running =
@@ -331,6 +334,8 @@ fn plan(options: &Options) -> PhasePlan {
 enum UnmetCondition {
     /// This node holds data, or will, and is not up.
     Node(NodeId, NodeStatus),
+    /// This node is needed, and out of service.
+    Drained(NodeId),
     /// This many keys are not written.
     UnwrittenKeys(usize),
     /// This shard is not hot.
@@ -358,6 +363,7 @@ impl fmt::Display for UnmetCondition {
                 write!(f, "{node} is paused and must be resumed")
             }
             Self::Node(node, _) => write!(f, "{node} is down and must be restarted"),
+            Self::Drained(node) => write!(f, "{node} is out of service and must be undrained"),
             Self::UnwrittenKeys(left) => write!(f, "{left} keys are not written yet"),
             Self::NotHot(shard) => write!(f, "{shard} is not hot yet"),
             Self::Placement => f.write_str("placement is still working"),
@@ -400,6 +406,9 @@ fn unmet_condition(
     let mut nodes = cluster.nodes.iter().filter(|node| is_needed(node.id()));
     if let Some(node) = nodes.find(|node| node.status() != NodeStatus::Up) {
         return Some(UnmetCondition::Node(node.id(), node.status()));
+    }
+    if let Some(node) = PhasePlan::nodes(phase).find(|node| cluster.placement.is_draining(*node)) {
+        return Some(UnmetCondition::Drained(node));
     }
     if phase == 1 {
         let left = unwritten_keys(cluster);

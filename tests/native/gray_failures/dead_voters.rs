@@ -3,12 +3,6 @@
 //! Placement replaces the replicas of a node that is down, or that it cannot reach, after `replace_after_ms`. The
 //! default is 30 s in the simulator and five minutes on real processes. It needs a healthy node without a replica of
 //! the shard. If that node fails too, or is too slow to catch up, placement tries the next one.
-//!
-//! There are three known gaps:
-//!
-//! - A replica on a full or hung disk is not replaced.
-//! - A voter that placement cannot reach counts as dead, so repair stalls if a second voter of three is down.
-//! - A move that the balancer has already begun can remove a healthy replica and keep a dead one.
 
 use shardscope_sim::{Command, EventKind, Key, NodeId, Options};
 

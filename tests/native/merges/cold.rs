@@ -1,13 +1,13 @@
 //! Placement merges cold neighbours by itself.
 //!
 //! With `auto_merge`, 200 idle shards become one within three minutes, and nothing changes in the following minute.
-//! Placement does not merge a shard that is serving load, or one that was just split. It sees only the load that
-//! reaches a shard, so busy shards look cold while all clients wait for a shard that is down.
+//! Placement does not merge a shard that is serving load, or one that was just split. It merges nothing while
+//! clients are held up, because busy shards then look cold.
 
 use shardscope_sim::{AutoSplit, EventKind, Key, Options};
 
 use super::{APART, MERGED, ranges, two_shards};
-use crate::user_reports::{continue_with, count, observe, run};
+use crate::user_reports::{continue_with, count, observe, run, run_file};
 
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
@@ -74,4 +74,43 @@ fn a_cancelled_merge_is_not_tried_again_at_once() {
     let events = observe(&mut run, "", 10);
     assert_eq!(count(&events, |e| matches!(e, EventKind::MergeCancelled { .. })), 1);
     assert_eq!(count(&events, |e| matches!(e, EventKind::MergeStarted { .. })), 0);
+}
+
+/// cockroach#62700. All clients end up waiting for `shard_e`.
+#[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
+fn busy_shards_are_not_merged_while_clients_wait_for_another_one() {
+    for fault in [
+        "crash N",
+        "cut_off N from=clients",
+        "hold_apply N shard_e",
+        "slow_disk N flush_latency_ns=450ms",
+    ] {
+        let faults = ["n4", "n5", "n6"].map(|node| fault.replace('N', node)).join("\n");
+        let run = run_file(&format!(
+            "option initial_shards = 5\noption nodes = 6\noption auto_merge = on\noption clients = 12\n\
+             move shard_e n4 n5 n6\nload on\nwait 5 s\n{faults}\nwait 60 s"
+        ));
+        assert_eq!(ranges(&run).len(), 5, "{fault}");
+    }
+}
+
+/// cockroach#171648.
+#[test]
+fn a_slow_disk_causes_no_futile_freezes() {
+    let options = Options { auto_merge: true, clients: 1, think_ns: 150_000_000, ..two_shards(7) };
+    let events =
+        observe(&mut run(&options, "slow_disk n3 flush_latency_ns=450ms\nload on"), "", 120);
+    assert_eq!(count(&events, |e| matches!(e, EventKind::ShardFrozen { .. })), 0);
+}
+
+#[test]
+fn the_pause_grows_after_a_futile_freeze() {
+    let mut run = run(
+        &Options { auto_merge: true, ..two_shards(7) },
+        "when merge_proposed hold_disk n3\nwhen merge_cancelled release_disk n3\nwait 35 s",
+    );
+    assert_eq!(ranges(&run), APART);
+    continue_with(&mut run, "wait 15 s");
+    assert_eq!(ranges(&run), MERGED);
 }

@@ -5,8 +5,7 @@
 //! the same with properties `S1`, `S5`, `S16` and `S24` to `S26`.
 //!
 //! A frozen shard serves nothing, and thaws without placement. The time limit of `T1` holds for its keys only while the
-//! left shard can serve too, because that shard's log decides the merge. A merge that cannot succeed may freeze the
-//! shard repeatedly, and a slow learner prolongs the freeze.
+//! left shard can serve too, because that shard's log decides the merge.
 
 use shardscope_sim::view::Handover;
 use shardscope_sim::{
@@ -15,7 +14,7 @@ use shardscope_sim::{
 };
 
 use super::{APART, MERGE, MERGED, assert_serves, ranges, two_shards, under_load};
-use crate::user_reports::{continue_with, count, observe, run};
+use crate::user_reports::{continue_with, count, observe, refusal, run};
 
 fn position(events: &[Event], name: &str) -> Option<usize> {
     events.iter().position(|event| event.kind.name() == name)
@@ -49,6 +48,24 @@ fn nothing_is_frozen_while_a_replica_does_not_follow_its_leader() {
             assert_eq!(position(&events, "shard_frozen"), None, "{name}");
         }
     }
+}
+
+/// cockroach#63199.
+#[test]
+fn a_slow_learner_holds_no_freeze() {
+    let mut run =
+        run(&two_shards(7), "load on\nafter 1 s move shard_a n1 n2 n3 learners n5\nwait 2 s");
+    let events = observe(&mut run, &format!("slow_link n2 n5 by_ns=300ms\n{MERGE}"), 12);
+    assert_eq!(failure(&events), Some(MergeFailure::NotReady(vec![NodeId(5)])));
+    assert_eq!(position(&events, "shard_frozen"), None);
+}
+
+#[test]
+fn a_merge_takes_no_voters_from_a_key() {
+    let mut run = run(&two_shards(7), "after 500 ms move shard_a n4\nwait 3 s");
+    assert!(refusal(&mut run, MERGE).contains("shard_a has fewer voters than shard_b"));
+    continue_with(&mut run, &format!("move shard_b n4\nafter 1 s {MERGE}\nwait 1 s"));
+    assert_eq!(ranges(&run), MERGED);
 }
 
 /// Under load, the replica always lacks the entries that are in flight.
@@ -88,8 +105,9 @@ fn a_merge_does_not_wait_for_a_move_to_a_dead_node() {
 fn a_cancelled_merge_leaves_the_right_shard_where_it_was() {
     for (fault, why) in [
         ("crash n2", MergeFailure::NotReady(vec![NodeId(2)])),
-        ("hold_disk n2", MergeFailure::NotColocated),
-        ("hold_disk n2\nafter 1 s crash_placement\nrestart_placement", MergeFailure::NotColocated),
+        ("hold_disk n2", MergeFailure::NotReady(vec![NodeId(2)])),
+        ("cut n4 n2", MergeFailure::NotColocated),
+        ("cut n4 n2\nafter 1 s crash_placement\nrestart_placement", MergeFailure::NotColocated),
     ] {
         let options = Options { nodes: 6, ..two_shards(7) };
         let mut run = run(&options, "wait 1 s\nmove shard_b n4 n5 n6\nwait 1 s");

@@ -2,6 +2,7 @@
 
 mod random;
 mod reports;
+mod scripted;
 
 use std::time::Duration;
 

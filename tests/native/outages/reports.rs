@@ -8,8 +8,9 @@ use shardscope_sim::{Prevention, ReplayFindings, ReplayPlan, Report};
 use super::{MS, lengths_ms, run, script, with_seed_where};
 
 fn report(script: &str) -> Report {
-    let study = ReplayStudy::of(&run(script).recording(), 6).expect("it can be run");
-    study.report().expect("all replays run")
+    let run = run(script);
+    let study = ReplayStudy::of(&run.recording(), 6).expect("it can be run");
+    study.with_plan(Some(ReplayPlan::from_run(&run))).report().expect("all replays run")
 }
 
 fn text(script: &str) -> String {

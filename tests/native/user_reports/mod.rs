@@ -2,10 +2,13 @@
 //! serves its clients, but never converges to the intended layout.
 
 mod balancer;
+mod drains;
 mod frozen_leader;
+mod large_shards;
 mod many_shards;
 mod moved_replicas;
 mod near_reads;
+mod node_health;
 mod overload;
 mod slow_leader;
 mod snapshot_loop;
@@ -15,7 +18,7 @@ mod unreachable_leader;
 
 use std::time::Duration;
 
-use shardscope_sim::{Event, EventKind, Options, Script, Simulation};
+use shardscope_sim::{Event, EventKind, Options, Script, ScriptFile, Simulation};
 
 use crate::single_client::{events_since, last_seq};
 
@@ -27,6 +30,26 @@ pub(crate) fn run(options: &Options, script: &str) -> Simulation {
     let mut simulation = Simulation::new(options).expect("the options are valid");
     continue_with(&mut simulation, script);
     simulation
+}
+
+/// Like [`run`], for a script that sets its own options.
+pub(crate) fn run_file(text: &str) -> Simulation {
+    let file = ScriptFile::parse(text).expect("the script has no mistake");
+    let options = file.options_from(&Options::default()).expect("the options are valid");
+    let mut simulation = run(&options, "");
+    file.script.run(&mut simulation, LIMIT).unwrap_or_else(|e| panic!("{e}: {text}"));
+    assert_eq!(simulation.violations(), [], "{text}");
+    simulation
+}
+
+/// Why the cluster refuses a line of a script.
+pub(crate) fn refusal(simulation: &mut Simulation, line: &str) -> String {
+    let script = Script::parse(line).expect("the script has no mistake");
+    script.run(simulation, LIMIT).expect_err(line).to_string()
+}
+
+fn has_outage(simulation: &Simulation) -> bool {
+    simulation.interruptions().iter().any(shardscope_sim::view::Interruption::is_failure)
 }
 
 pub(crate) fn continue_with(simulation: &mut Simulation, script: &str) {

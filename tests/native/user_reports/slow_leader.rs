@@ -7,14 +7,8 @@
 //! If all links are slow, the leader stays, provided that a round trip fits into three quarters of the heartbeat
 //! interval. Beyond that, reads fail and every leader steps down.
 //!
-//! The balancer gives no leadership back to a node that leaders report as slow:
-//!
-//! - Reports also stop when leaders fall asleep, so the balancer first wakes one of them and waits for a new report.
-//! - It waits for 2 s at first, and for up to a minute while the node stays slow. A node that has recovered may
-//!   therefore wait two minutes for a leadership.
-//! - A report arrives in time if the minimum election timeout is at most a second, and `sleep_after_ms` exceeds it by
-//!   at least 600 ms.
-//! - A slow node can still get a leadership if no leader has reported it since it or placement last started.
+//! The balancer gives no leadership back to a node that leaders report as slow. While these leaders sleep, their
+//! nodes keep measuring it.
 
 use std::time::Duration;
 

@@ -3,9 +3,6 @@
 //! Placement asks the followers in turn, about every 4 s, until one takes over and keeps the leadership. The shard is
 //! then moved, split and repaired like any other, provided that placement reaches a quorum of healthy voters. If it
 //! does not, it asks again only once a minute.
-//!
-//! When placement checks the quorum for a step, it counts only the nodes that it can reach. If another voter of three
-//! is down, it therefore cannot repair the shard.
 
 use shardscope_sim::{AutoSplit, EventKind, Options, Simulation};
 
@@ -92,7 +89,8 @@ fn the_fast_one_of_two_followers_takes_over_for_good() {
 fn a_slow_follower_without_a_quorum_is_asked_once_a_minute() {
     let script = "wait 1 s\nslow_link n1 n2 by_ns=120ms\nslow_link n1 n3 by_ns=120ms\n\
                   cut_off n2 from=placement\ncut_off n3 from=placement";
-    let events = observe(&mut run(&Options::seeded(7), script), "", 90);
+    let options = Options { replace_after_ms: 0, ..Options::seeded(7) };
+    let events = observe(&mut run(&options, script), "", 90);
     assert_eq!(count(&events, |kind| matches!(kind, EventKind::PlacementStep { .. })), 2);
 }
 

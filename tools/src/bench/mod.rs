@@ -11,6 +11,7 @@ mod frames;
 mod futures;
 mod group;
 mod idle;
+mod large;
 mod links;
 mod load;
 mod memory;
@@ -74,6 +75,7 @@ fn measure(section: Section, runs: u32, page: &mut page::Page) -> Measured {
         }
         Section::Phases => Measured::all([phases::measure()]),
         Section::Split => Measured::all([split::measure(runs)]).and(real_split::measure(runs)),
+        Section::Large => Measured::default().and(large::measure(runs)),
         Section::Sizes => Measured::default().and(page.with(sizes::measure)),
         Section::Wasm => Measured::default().and(page.with(|page| wasm::measure(page, runs))),
         Section::Faults => Measured::default().and(page.with(|page| faults::measure(page, runs))),

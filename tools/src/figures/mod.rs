@@ -30,6 +30,8 @@ pub enum Section {
     Phases,
     /// Duration of a split, and its effect on writers
     Split,
+    /// Stalls, memory and rolling restarts of real processes with millions of keys
+    Large,
     /// Gzipped sizes of the page
     Sizes,
     /// Speed of wasm compared with native code
@@ -48,7 +50,7 @@ pub enum Section {
 
 impl Section {
     /// All sections, in the order in which they are measured.
-    pub const ALL: [Section; 16] = [
+    pub const ALL: [Section; 17] = [
         Section::Writes,
         Section::Idle,
         Section::Processes,
@@ -58,6 +60,7 @@ impl Section {
         Section::Memory,
         Section::Phases,
         Section::Split,
+        Section::Large,
         Section::Sizes,
         Section::Wasm,
         Section::Faults,

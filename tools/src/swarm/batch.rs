@@ -85,6 +85,10 @@ struct Cli {
     /// seed 20001 on
     #[arg(long)]
     wrong_disks: bool,
+    /// Drain nodes, and often split shards by size, in every run. By default this happens in one of four runs from seed
+    /// 20001 on
+    #[arg(long)]
+    drains: bool,
     /// Print how often each command, event and property check occurred
     #[arg(long)]
     table: bool,
@@ -92,8 +96,8 @@ struct Cli {
 
 impl Cli {
     fn mode(&self) -> RunMode {
-        let &Self { lease_reads, sleep, races, sick, rest, merges, wrong_disks, .. } = self;
-        RunMode { lease_reads, sleep, races, sick, rest, merges, wrong_disks }
+        let &Self { lease_reads, sleep, races, sick, rest, merges, wrong_disks, drains, .. } = self;
+        RunMode { lease_reads, sleep, races, sick, rest, merges, wrong_disks, drains }
     }
 
     fn batch_config(&self) -> BatchConfig {

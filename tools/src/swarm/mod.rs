@@ -11,6 +11,7 @@
 //! ending                the faults that stay forever
 //! sick                  runs in which some machines are alive and useless
 //! rest                  runs in which everything comes to rest after a few faults
+//! drain                 runs in which nodes are taken out of service
 //! wrong_disks           runs with old, empty and damaged disks
 //! liveness, operator    what must still work after that
 //! verdict, coverage     the result of a run, and what it has reached
@@ -27,6 +28,7 @@ mod action;
 mod batch;
 mod change;
 mod coverage;
+mod drain;
 mod ending;
 mod fault;
 mod guard;

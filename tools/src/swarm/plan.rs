@@ -94,6 +94,8 @@ pub struct RunPlan {
     pub rests: bool,
     /// Whether disks are replaced by old or empty ones, and bits flip.
     pub wrong_disks: bool,
+    /// Whether nodes are drained.
+    pub drains: bool,
 }
 
 impl RunPlan {
@@ -136,6 +138,7 @@ impl RunPlan {
             sick: false,
             rests: false,
             wrong_disks: false,
+            drains: false,
         };
         let breaks = plan.faults.iter().any(|fault| LEASE_BREAKING_FAULTS.contains(fault));
         if rng.chance(1, 2) && !breaks {
@@ -173,6 +176,7 @@ impl RunPlan {
         if seed >= WRONG_DISKS_FROM && is_drawn && !plan.sick && !plan.rests {
             plan.use_wrong_disks();
         }
+        plan.draw_drains(seed);
         plan
     }
 

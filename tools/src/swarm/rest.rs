@@ -101,8 +101,8 @@ impl Runner {
 
     /// Draws a merge, a split or a move.
     fn draw_rest_order(&mut self) -> Command {
-        if let Some(merge) = self.draw_merge() {
-            return merge;
+        if let Some(order) = self.draw_drain(3).or_else(|| self.draw_merge()) {
+            return order;
         }
         let view = self.simulation.view_with(false);
         let rng = &mut self.rng;

@@ -78,6 +78,9 @@ pub fn run(seed: u64, settings: &RunSettings) -> SwarmRun {
     if settings.mode.wrong_disks {
         plan.use_wrong_disks();
     }
+    if settings.mode.drains {
+        plan.drain_nodes(seed);
+    }
     let options = plan.options.clone();
     let (sender, report) = std::sync::mpsc::channel();
     let (verdict, recording) = catch_panics(move |recording| {
@@ -286,7 +289,7 @@ impl Runner {
             RunPlan { sick: true, .. } => self.sick_phase(),
             _ => self.safety_phase().or_else(|| self.abandon_merge()),
         };
-        let found = found.or_else(|| self.liveness_phase());
+        let found = found.or_else(|| self.finish_drains()).or_else(|| self.liveness_phase());
         found.unwrap_or(Verdict::Passed)
     }
 
@@ -349,6 +352,10 @@ impl Runner {
     /// Draws the next command and carries it out.
     fn draw(&mut self) -> Option<Verdict> {
         if self.clients_are_paused() {
+            return None;
+        }
+        if let Some(drain) = self.draw_drain(12) {
+            self.submit(drain);
             return None;
         }
         if self.plan.wrong_disks && self.rng.chance(1, 12) {

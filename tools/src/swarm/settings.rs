@@ -36,12 +36,14 @@ pub struct RunMode {
     pub merges: bool,
     /// Whether disks are replaced by old or empty ones, and bits flip.
     pub wrong_disks: bool,
+    /// Whether nodes are drained.
+    pub drains: bool,
 }
 
 impl RunMode {
     /// The modes that tests and `cargo xtask verify` use, the usual one first. Some bugs and properties need races,
     /// sleeping shards or sick machines.
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::NONE,
         Self { races: true, ..Self::NONE },
         Self { sleep: true, ..Self::NONE },
@@ -50,6 +52,7 @@ impl RunMode {
         Self { rest: true, ..Self::NONE },
         Self { merges: true, ..Self::NONE },
         Self { wrong_disks: true, ..Self::NONE },
+        Self { drains: true, ..Self::NONE },
     ];
 
     const NONE: Self = Self {
@@ -60,6 +63,7 @@ impl RunMode {
         rest: false,
         merges: false,
         wrong_disks: false,
+        drains: false,
     };
 }
 
@@ -73,6 +77,7 @@ impl fmt::Display for RunMode {
             (self.rest, "--rest"),
             (self.merges, "--merges"),
             (self.wrong_disks, "--wrong-disks"),
+            (self.drains, "--drains"),
         ];
         let set: Vec<_> = options.iter().filter(|(is_set, _)| *is_set).map(|(_, o)| *o).collect();
         f.write_str(&set.join(" "))

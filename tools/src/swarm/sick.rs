@@ -150,8 +150,8 @@ impl Runner {
 
     /// Draws an operator's order. Most orders concern only healthy machines.
     fn draw_order(&mut self, sick: &Ending) -> Command {
-        if let Some(merge) = self.draw_merge() {
-            return merge;
+        if let Some(order) = self.draw_drain(3).or_else(|| self.draw_merge()) {
+            return order;
         }
         let view = self.simulation.view_with(false);
         let rng = &mut self.rng;

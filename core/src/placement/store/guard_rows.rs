@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{MergeIntent, PlacementRow as Row, PlacementRowKey as RowKey, Store};
 use crate::disk::Batch;
-use crate::guard::{Ledger, Lineage, OpenMerge, Stamp, Target};
+use crate::guard::{Drains, Ledger, Lineage, OpenMerge, Stamp, Target};
 use crate::id::{NodeId, ReplicaId, ShardId};
 use crate::placement::plan::Layout;
 use crate::raft::entry::Merge;
@@ -15,7 +15,17 @@ impl Store {
         self.disk.get(&RowKey::ShardIds).is_none()
     }
 
-    /// The ledger, without targets and merges.
+    pub(crate) fn drains(&self) -> Drains {
+        let Layout { voters, learners } =
+            self.layout(Drains::SHARD).map(Arc::unwrap_or_clone).unwrap_or_default();
+        Drains { requested: voters, released: learners }
+    }
+
+    pub(crate) fn set_drains(&self, Drains { requested, released }: Drains) {
+        self.set_layout(Drains::SHARD, Layout { voters: requested, learners: released });
+    }
+
+    /// The ledger with its drains, but without other plans.
     pub(crate) fn ledger(&self) -> Ledger {
         let stored = match self.disk.get(&RowKey::Ledger) {
             Some(Row::Ledger(ledger)) => *ledger,
@@ -23,7 +33,7 @@ impl Store {
         };
         let [shard_ids, replica_ids] =
             [&self.shard_ids, &self.replica_ids].map(|ids| ids.reserved(&self.disk));
-        Ledger { shard_ids, replica_ids, ..stored }
+        Ledger { shard_ids, replica_ids, targets: vec![self.drains().into()], ..stored }
     }
 
     /// The whole ledger. It leaves out the targets that are reached, because there can be thousands.

@@ -1,6 +1,9 @@
 //! What every run keeps, whatever it simulates: its commands, events, steps and checkpoints.
 
+use std::cell::Cell;
+
 use super::causes::{StepStart, StepStarts, Trigger};
+use super::cue::Cue;
 use super::recording::{COMMANDS_MAX, Checkpoints};
 use super::{Checkpoint, Recording, RunOptions, TimedCommand};
 use crate::command::Command;
@@ -19,6 +22,9 @@ pub struct RunLog {
     pub(super) runtime: Runtime,
     pub(super) trace: Trace,
     pub(super) commands: Vec<TimedCommand>,
+    /// For each command, how a script gave it.
+    pub(crate) cues: Vec<Option<Cue>>,
+    pub(crate) next_cue: Cell<Option<Cue>>,
     checkpoints: Checkpoints,
     /// Timers fired.
     fired: u64,
@@ -47,6 +53,8 @@ impl RunLog {
         Self {
             runtime,
             trace,
+            cues: Vec::new(),
+            next_cue: Cell::default(),
             commands: Vec::new(),
             checkpoints,
             fired: 0,
@@ -71,6 +79,7 @@ impl RunLog {
         command: Command,
         apply: impl FnOnce(&Command) -> Result<(), CommandError>,
     ) -> Result<(), CommandError> {
+        let cue = self.next_cue.take();
         if self.commands.len() >= COMMANDS_MAX {
             return Err(CommandError::TooManyCommands(COMMANDS_MAX));
         }
@@ -79,6 +88,7 @@ impl RunLog {
         let first = self.trace.seq() + 1;
         let created_before = self.runtime.registered_timers();
         self.runtime.enter(Owner::WORLD, || apply(&command))?;
+        self.cues.push(cue);
         self.commands.push(TimedCommand { fired: self.fired, time_ns: now.as_nanos(), command });
         self.runtime.run_ready();
         self.starts.push(StepStart {

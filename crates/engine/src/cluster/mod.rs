@@ -5,6 +5,7 @@
 //! `tests/other_application.rs` is a small example.
 
 mod causes;
+pub(crate) mod cue;
 mod film;
 mod log;
 mod message_history;

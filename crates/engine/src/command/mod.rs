@@ -314,6 +314,16 @@ pub enum Command {
         /// The shard of the replica.
         shard: ShardId,
     },
+    /// Take a node out of service: placement moves its leaderships and replicas to other nodes.
+    Drain {
+        /// Which node.
+        node: NodeId,
+    },
+    /// Return a node to service.
+    Undrain {
+        /// Which node.
+        node: NodeId,
+    },
 }
 
 const NODES: &str = "Nodes";
@@ -333,6 +343,8 @@ commands! {
         "restart": Restart { node } => "restart n1", "starts n1 again from its disk";
         "pause": Pause { node } => "pause n1", "pauses n1, which keeps its memory";
         "resume": Resume { node } => "resume n1", "lets n1 continue where it stopped";
+        "drain": Drain { node } => "drain n1", "takes n1 out of service: its leaderships and replicas move to other nodes";
+        "undrain": Undrain { node } => "undrain n1", "lets n1 get leaderships and replicas again";
         "crash_placement": CrashPlacement {} => "crash_placement", "stops placement, which splits, merges and moves shards";
         "restart_placement": RestartPlacement {} => "restart_placement", "starts placement again from its disk";
     }
@@ -436,6 +448,8 @@ impl Command {
             | Self::RestoreDisk { node }
             | Self::FlipBit { node, .. }
             | Self::SetClock { node, .. }
+            | Self::Drain { node }
+            | Self::Undrain { node }
             | Self::TransferLeader { node, .. } => Some(node),
             _ => None,
         }
@@ -472,6 +486,7 @@ impl Command {
             Self::HoldDisk { node } => Self::ReleaseDisk { node },
             Self::FillDisk { node } => Self::FreeDisk { node },
             Self::CrashPlacement => Self::RestartPlacement,
+            Self::Drain { node } => Self::Undrain { node },
             _ => return None,
         })
     }
@@ -494,6 +509,7 @@ impl Command {
             | Self::LoseDisk { node }
             | Self::RestoreDisk { node }
             | Self::FlipBit { node, .. } => Some(*node),
+            Self::Drain { .. } => None,
             _ => self.inverse()?.node_mut().copied(),
         }
     }
@@ -501,7 +517,7 @@ impl Command {
     /// Whether the command breaks a node, a link or a clock.
     pub(crate) fn is_fault(&self) -> bool {
         self.harmed_node().is_some()
-            || self.inverse().is_some()
+            || self.inverse().is_some() && !matches!(self, Self::Drain { .. })
             || matches!(
                 self,
                 Self::Separate { .. }
@@ -518,6 +534,7 @@ impl Command {
             Self::Restart { .. }
             | Self::Resume { .. }
             | Self::RestartPlacement
+            | Self::Undrain { .. }
             | Self::HealNode { .. }
             | Self::Release(_)
             | Self::HealLink(_)

@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use super::change::{SAME_KEYS, SINCE};
 use super::{ConfidenceInterval, MeasuredReplay, Removal, ReplayPlan, Subject, Symptom};
 use crate::cluster::RunOptions;
+use crate::script::command_text;
 use crate::view::OUTAGE_MIN_NS;
 
 /// Replays of the run itself, if most of them have the outcome.
@@ -52,6 +53,15 @@ pub struct CauseSearch {
     /// longest outage of a replay may be another one.
     #[serde(default)]
     is_unmeasured: bool,
+    /// The commands whose node each replay finds by its role.
+    #[serde(default)]
+    pub(crate) by_role: Vec<String>,
+    /// Whether the script waits for events.
+    #[serde(default)]
+    pub(crate) awaits_events: bool,
+    /// A change, a split, move or merge that was not completed with it, and in how many replays.
+    #[serde(default)]
+    pub(crate) unfinished: Vec<(String, String, u32)>,
 }
 
 /// What happens to the outcome if some commands are left out.
@@ -137,6 +147,9 @@ impl CauseSearch {
             later,
             since_ns: 0,
             is_unmeasured: false,
+            by_role: Vec::new(),
+            awaits_events: false,
+            unfinished: Vec::new(),
         };
         Some(search).filter(|search| !search.removals.is_empty())
     }
@@ -160,7 +173,20 @@ impl CauseSearch {
         let times = earlier.iter().map(|removal| removal.time_ns);
         let since_ns = times.filter(|ns| *ns <= latest_ns).max().unwrap_or(0);
         let is_unmeasured = subject.is_some() && outcome.outcome.violations == 0;
-        Some(Self { subject, later, since_ns, is_unmeasured, ..Self::new(outcome, earlier)? })
+        let by_role = plan.commands.iter().filter(|planned| planned.binding.is_some());
+        let by_role = by_role
+            .filter_map(|planned| Some(command_text(planned.command.as_ref()?, None)))
+            .collect();
+        let awaits_events = plan.event_patience().is_some();
+        Some(Self {
+            subject,
+            later,
+            by_role,
+            awaits_events,
+            since_ns,
+            is_unmeasured,
+            ..Self::new(outcome, earlier)?
+        })
     }
 
     /// The prefix of every replay's change.
@@ -250,6 +276,12 @@ impl CauseSearch {
         }
         let change = change.strip_prefix(&self.common_change()).unwrap_or(change);
         let is_match = (!replay.outcome.is_refused).then(|| self.symptom.is_true_of(replay));
+        for (command, _) in MeasuredReplay::unfinished(&[replay]) {
+            match self.unfinished.iter_mut().find(|known| known.0 == change && known.1 == command) {
+                Some((.., count)) => *count += 1,
+                None => self.unfinished.push((change.into(), command, 1)),
+            }
+        }
         let mut count = self.replays(change);
         count.add(is_match);
         match self.removals.iter_mut().find(|removed| removed.removal.change == change) {

@@ -92,15 +92,17 @@ impl<O: RunOptions> ReplayPlan<O> {
         let Some(first) = self.commands.iter().position(|planned| !planned.led.is_empty()) else {
             return;
         };
-        // Counted from the end, because an insertion can shift earlier commands too.
-        let mut later = 0;
-        while first + later < self.commands.len() {
-            later += 1;
-            let at = self.commands.len() - later;
-            let PlannedCommand { command, led, .. } = &self.commands[at];
-            let stops = matches!(command, Some(Command::Crash { .. } | Command::Pause { .. }));
-            let hands_over = command.as_ref().and_then(Command::harmed_node);
-            if hands_over.is_some() && (stops || !led.is_empty()) {
+        let is_due = |planned: &PlannedCommand| {
+            let stops =
+                matches!(planned.command, Some(Command::Crash { .. } | Command::Pause { .. }));
+            planned.command.as_ref()?.harmed_node().filter(|_| stops || !planned.led.is_empty())
+        };
+        // From the last one on. An insertion can shift earlier commands too, so each is looked up again.
+        for later in 0..self.commands[first..].iter().filter_map(is_due).count() {
+            let mut due =
+                (0..self.commands.len()).rev().filter(|at| is_due(&self.commands[*at]).is_some());
+            if let Some(at) = due.nth(later) {
+                let hands_over = is_due(&self.commands[at]);
                 self.insert_before(at, vec![PlannedCommand { hands_over, ..Default::default() }]);
             }
         }
@@ -109,7 +111,7 @@ impl<O: RunOptions> ReplayPlan<O> {
     fn wait_before_crashes(&mut self) {
         let all = std::mem::take(&mut self.commands);
         let (mut can_lag, mut down) = (false, Vec::new());
-        for (at, planned) in all.iter().enumerate() {
+        for (at, mut planned) in all.iter().cloned().enumerate() {
             // A wait would also delay the restart that it waits for.
             let returns = |node: &NodeId| {
                 all[at..]
@@ -118,8 +120,13 @@ impl<O: RunOptions> ReplayPlan<O> {
             };
             let is_crash = matches!(planned.command, Some(Command::Crash { .. }));
             if is_crash && can_lag && !down.iter().any(returns) {
-                let time_ns = planned.time_ns;
-                self.commands.push(PlannedCommand { time_ns, waits: true, ..Default::default() });
+                let (time_ns, events) = (planned.time_ns, std::mem::take(&mut planned.events));
+                self.commands.push(PlannedCommand {
+                    time_ns,
+                    waits: true,
+                    events,
+                    ..Default::default()
+                });
                 self.skips_repairs = true;
             }
             match planned.command {
@@ -128,7 +135,7 @@ impl<O: RunOptions> ReplayPlan<O> {
                 _ => {}
             }
             can_lag |= is_crash || matches!(planned.command, Some(Command::Move { .. }));
-            self.commands.push(planned.clone());
+            self.commands.push(planned);
         }
     }
 
@@ -147,6 +154,12 @@ impl<O: RunOptions> ReplayPlan<O> {
             planned.time_ns > since_ns && matches!(planned.command, Some(Command::Merge { .. }))
         };
         let at = self.commands[..at].iter().rposition(is_recent_merge).unwrap_or(at);
+        // The same holds for a fault that waits for an event.
+        let first = (0..=at).rev().take_while(|it| self.commands[*it].time_ns > since_ns);
+        let awaits = first.filter(|it| !self.commands[*it].events.is_empty()).last();
+        let cause = awaits
+            .map(|it| self.commands[..it].iter().rposition(|planned| planned.events.is_empty()));
+        let at = cause.flatten().unwrap_or(at);
         let due_ns = self.commands[at].time_ns;
         let done_ns = |planned: &PlannedCommand| match planned.command {
             Some(Command::Split { .. }) => planned.time_ns + SPLIT_NS,
@@ -157,7 +170,11 @@ impl<O: RunOptions> ReplayPlan<O> {
         let time_ns = busy.fold(due_ns.saturating_sub(LEAD_TIME_NS), u64::max);
         let delay_ns = time_ns + LEAD_TIME_NS - due_ns;
         let binding = PlannedCommand { time_ns, binding, ..Default::default() };
-        let later = self.commands[at..].iter_mut().map(|planned| &mut planned.time_ns);
+        let later = self.commands[at..].iter_mut().flat_map(|planned| {
+            let waits =
+                planned.events.iter_mut().flat_map(|wait| [&mut wait.from_ns, &mut wait.to_ns]);
+            waits.chain([&mut planned.time_ns])
+        });
         let ends = self.phase_ends.iter_mut().filter(|end| **end > due_ns);
         later.chain(ends).for_each(|time_ns| *time_ns += delay_ns);
         let added = added.into_iter().map(|planned| PlannedCommand { time_ns, ..planned });

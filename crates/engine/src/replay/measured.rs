@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::unfinished::unfinished_changes;
 use super::{Question, ReplayEvent, ReplayOutcome};
 use crate::checker::Violation;
 use crate::cluster::SimulatedCluster;
@@ -17,7 +18,7 @@ pub(crate) const SLOW_OPERATION_NS: u64 = 200_000_000;
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
 #[serde(rename_all = "camelCase")]
 pub struct MeasuredReplay {
-    /// Its outcome. It has no events, except for the refusal of a command.
+    /// Its outcome. Its only events are the refusal of a command, or else the changes that were not completed.
     pub outcome: ReplayOutcome,
     /// Whether a client read a stale value.
     pub has_stale_read: bool,
@@ -35,7 +36,8 @@ impl MeasuredReplay {
         mut outcome: ReplayOutcome,
         refusal: Option<ReplayEvent>,
     ) -> Self {
-        outcome.happened = refusal.into_iter().collect();
+        outcome.happened =
+            refusal.map_or_else(|| unfinished_changes(run.log()), |refusal| vec![refusal]);
         Self {
             outcome,
             has_stale_read: run.violations().iter().any(is_stale_read),
@@ -43,6 +45,25 @@ impl MeasuredReplay {
             latency_ns: run.history().clients.median_latency_ns(),
             longest_wait_ns: run.longest_wait_ns(),
         }
+    }
+
+    /// For each split, move or merge that some of these replays have requested but not completed: its command, and in
+    /// how many replays.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn unfinished(replays: &[&Self]) -> Vec<(String, u32)> {
+        let mut counts: Vec<(String, u32)> = Vec::new();
+        let counted = || {
+            replays.iter().filter(|one| !one.outcome.is_refused).map(|one| &one.outcome.happened)
+        };
+        for ReplayEvent { text, .. } in counted().flatten() {
+            if counts.iter().all(|(known, _)| known != text) {
+                let count =
+                    counted().map(|all| u32::from(all.iter().any(|it| it.text == *text))).sum();
+                counts.push((text.clone(), count));
+            }
+        }
+        counts
     }
 
     /// Why a command was refused; `None` if all were accepted.

@@ -22,6 +22,7 @@ mod settings;
 mod statistics;
 mod subject;
 mod summary;
+mod unfinished;
 
 pub use cause_search::{
     CauseSearch, CauseSearchView, ChangedReplay, ChangedReplays, RemovedCommand, ReplayCount,

@@ -1,9 +1,9 @@
 //! Replays a run's commands with other random choices.
 //!
 //! A [`ReplayPlan`] holds the commands of a run relative to what happened in it: a command that
-//! came 200 ms after a phase ended comes 200 ms after that phase ends in the replay, and a fault of
-//! a leader hits whichever node leads in the replay. A replay with another seed is a run like any
-//! other: it can be recorded, shared and replayed natively.
+//! came 200 ms after a phase ended comes 200 ms after that phase ends in the replay. A command from a script
+//! names its node and waits for its events as the script does. Any other fault of a leader hits whichever node leads in
+//! the replay. A replay with another seed is a run like any other: it can be recorded, shared and replayed natively.
 
 use std::time::Duration;
 
@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::subject::Subject;
 use super::{MeasuredReplay, ReplayEvent, ReplayOutcome};
+use crate::cluster::cue::{Cue, EventWait};
 use crate::cluster::{RunOptions, SimulatedCluster, TimedCommand};
 use crate::command::Command;
 use crate::difference::RunSummary;
@@ -21,8 +22,8 @@ use crate::id::{NodeId, ShardId};
 use crate::moment::Moment;
 use crate::runtime::Time;
 use crate::script::{
-    CAUGHT_UP, EventMatcher, HANDS_OVER, MessageMatcher, NodeBinding, RoleSelector, Script,
-    ScriptStep,
+    CAUGHT_UP, EventMatcher, HANDS_OVER, MessageMatcher, NodeBinding, PHASE_END, RoleSelector,
+    Script, ScriptStep,
 };
 use crate::view::{Fault, IncidentView, Interruption};
 
@@ -41,8 +42,8 @@ const SETTLED_NS: u64 = 500_000_000;
 const HARMLESS_NS: u64 = 3_000_000_000;
 /// How often a replay checks whether the cluster has recovered.
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
-/// The name of the event that ends a phase.
-const PHASE_END: &str = "phase_completed";
+/// A replay waits for an event twice as long as the run did, plus this time. It may lack the command that caused it.
+const EVENT_SLACK: Duration = Duration::from_secs(3);
 
 /// The commands of a run, to be replayed with other random choices.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -86,7 +87,7 @@ pub struct ReplayPlan<O> {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct PlannedCommand {
     pub(super) time_ns: u64,
-    /// The role of the node that the command is about, if it led.
+    /// The role of the node that the command is about, if a replay must find it by that.
     #[serde(rename = "cast")]
     pub(super) binding: Option<NodeBinding>,
     /// The message that the command is about.
@@ -102,6 +103,9 @@ pub(super) struct PlannedCommand {
     /// The node that then hands over the shards that it leads.
     #[serde(default)]
     pub(super) hands_over: Option<NodeId>,
+    /// The events for which the script has waited since the previous command.
+    #[serde(default)]
+    pub(super) events: Vec<EventWait>,
 }
 
 /// A leader that a fault hit.
@@ -121,11 +125,16 @@ impl<O: RunOptions> ReplayPlan<O> {
         let events = run.log().major_events_since(0);
         let phase_ends = phase_ends(&events);
         let mut failed_leader = None;
-        let plan = |timed: &TimedCommand| {
+        let plan = |(timed, cue): (&TimedCommand, &Option<Cue>)| {
             let failed = leader_hit_by(&timed.command, timed.time_ns, &events);
-            let binding = failed.as_ref().and_then(|FailedLeader { node, led, .. }| {
-                Some(NodeBinding { node: *node, is: RoleSelector::Leads(*led.first()?) })
-            });
+            let leads = || Some(RoleSelector::Leads(*failed.as_ref()?.led.first()?));
+            let role = cue.as_ref().map_or_else(leads, |cue| cue.role);
+            let binding = timed
+                .command
+                .clone()
+                .node_mut()
+                .zip(role)
+                .map(|(node, is)| NodeBinding { node: *node, is });
             let led = failed.as_ref().map_or_else(Vec::new, |failed| failed.led.clone());
             failed_leader = failed.or(failed_leader.take());
             let (time_ns, mut command) = (timed.time_ns, timed.command.clone());
@@ -136,10 +145,12 @@ impl<O: RunOptions> ReplayPlan<O> {
                 message,
                 command: Some(command),
                 led,
+                events: cue.iter().flat_map(|cue| cue.waits.clone()).collect(),
                 ..Default::default()
             }
         };
-        let commands: Vec<PlannedCommand> = run.log().commands().iter().map(plan).collect();
+        let commands: Vec<PlannedCommand> =
+            run.log().commands().iter().zip(&run.log().cues).map(plan).collect();
         let last = commands.last().map_or(0, |command| command.time_ns);
         let run_on_ns = run.log().time().as_nanos() - last;
         let eventful_ns = last_finding_ns(run).saturating_sub(last);
@@ -187,13 +198,20 @@ impl<O: RunOptions> ReplayPlan<O> {
         // The last end of a phase that the script need not wait for any more: it was before the moment, or the script
         // has waited for it already.
         let mut done = (moment.commands > 0).then_some(before);
-        let mut steps = Vec::new();
-        for (line, planned) in (1..).zip(&self.commands).skip(moment.commands) {
+        let (mut steps, blank) = (Vec::new(), &PlannedCommand::default());
+        let all = (1..).zip(&self.commands).skip(moment.commands).flat_map(|(line, planned)| {
+            let waits = planned.events.iter().filter(|wait| wait.to_ns > moment.time_ns);
+            waits
+                .map(Some)
+                .chain([None])
+                .map(move |wait| (line, if wait.is_some() { blank } else { planned }, wait))
+        });
+        for (line, planned, wait) in all {
             // Its author wrote a caption about this run. With another seed, it may be wrong.
             if planned.command.as_ref().is_some_and(Command::is_narration) {
                 continue;
             }
-            let now = planned.time_ns;
+            let now = wait.map_or(planned.time_ns, |wait| wait.from_ns).max(before);
             // The last phase that ended since the command before.
             let is_new = |end: &u64| *end >= before && done.is_none_or(|done| *end > done);
             let mut ends = self.phase_ends.iter().copied().filter(|end| *end <= now && *end > 0);
@@ -217,16 +235,29 @@ impl<O: RunOptions> ReplayPlan<O> {
                 None => {}
             }
             is_phase = matches!(planned.command, Some(Command::NextPhase | Command::Phase { .. }));
-            (before, done) = (now, end.or(done));
-            steps.push(step.clone());
-            let waits = planned.waits.then_some((CAUGHT_UP, None));
-            if let Some((name, node)) = waits.or(planned.hands_over.map(|n| (HANDS_OVER, Some(n))))
-            {
-                let when = Some(EventMatcher { name: name.into(), node });
+            done = end.or(done);
+            // An empty step would hide the events that the previous command has already caused.
+            if wait.is_none() || step.after_ns > 0 || end.is_some() {
+                steps.push(step.clone());
+            }
+            before = wait.map_or(now, |wait| wait.to_ns.max(now));
+            let own = planned
+                .waits
+                .then_some((CAUGHT_UP, None))
+                .or(planned.hands_over.map(|n| (HANDS_OVER, Some(n))));
+            let own = own.map(|(name, node)| EventMatcher { name: name.into(), node });
+            if let when @ Some(_) = own.or(wait.map(|wait| wait.event.clone())) {
                 steps.push(ScriptStep { after_ns: 0, at_ns: None, when, cast: None, ..step });
             }
         }
         Script { steps }
+    }
+
+    /// How long a replay waits for an event of the script before it continues without.
+    pub(super) fn event_patience(&self) -> Option<Duration> {
+        let waits = self.commands.iter().flat_map(|planned| &planned.events);
+        let longest_ns = waits.map(|wait| wait.to_ns.saturating_sub(wait.from_ns)).max()?;
+        Some(Duration::from_nanos(longest_ns) * 2 + EVENT_SLACK)
     }
 
     /// The options and the script of a replay with another seed.
@@ -307,11 +338,14 @@ impl<O: RunOptions> ReplayPlan<O> {
         let patience_ns = PATIENCE_NS.max(lease_ns.saturating_mul(4));
         let limit = WAIT_LIMIT.max(Duration::from_nanos(patience_ns));
         let now_ns = |run: &O::Cluster| run.log().time().as_nanos();
-        let refusal = script.run_skipping(run, limit, self.skips_repairs).err().map(|error| {
-            let text =
-                if let Error::Script(error) = error { error.reason } else { error.to_string() };
-            ReplayEvent { time_ns: now_ns(run), text }
-        });
+        let refusal = script
+            .run_skipping(run, limit, self.skips_repairs, self.event_patience())
+            .err()
+            .map(|error| {
+                let text =
+                    if let Error::Script(error) = error { error.reason } else { error.to_string() };
+                ReplayEvent { time_ns: now_ns(run), text }
+            });
         let advance = |run: &mut O::Cluster, until_ns| {
             run.advance_to(Time::from_nanos(until_ns).min(run.log().time() + CHECK_INTERVAL));
         };

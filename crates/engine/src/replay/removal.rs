@@ -10,7 +10,7 @@ use crate::script::{changed_options, command_text, option_text};
 
 /// The options that change the cluster's behaviour or speed. The others describe its size or its load: the search for
 /// causes does not test those, and the report names them.
-pub(crate) const BEHAVIOURS: [&str; 16] = [
+pub(crate) const BEHAVIOURS: [&str; 17] = [
     "link_latency_ns",
     "far_latency_ns",
     "flush_latency_ns",
@@ -27,6 +27,7 @@ pub(crate) const BEHAVIOURS: [&str; 16] = [
     "balance",
     "auto_split",
     "auto_merge",
+    "shard_keys_max",
 ];
 
 /// A command that a replay can leave out, or an option that it can reset.

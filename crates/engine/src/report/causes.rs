@@ -1,6 +1,7 @@
 //! The section of a report that names what caused a failure.
 
 use super::ReportSection;
+use super::text::{unfinished, with_remarks};
 use crate::replay::{CauseSearch, Question, Removal, ReplayCount, Subject, Symptom};
 use crate::statements::list;
 use crate::time_text::{clock, span};
@@ -60,20 +61,49 @@ impl ReportSection {
             }
             count => format!("{all}, {} seeds had {found}.", of(count)),
         };
-        let (heading, likely) = ("The cause".into(), subject(search) + &likely);
+        let (heading, likely) = ("The cause".into(), subject(search) + &likely + &method(search));
         if search.is_too_rare() {
             let text = vec![likely, "That is too few to show which commands matter.".into()];
             return Self { heading, text, ..Self::default() };
         }
         let mut table = vec![vec!["without".to_owned(), format!("seeds with {found}")]];
         let tried = search.removals().iter().filter(|tried| tried.replays.all > 0);
-        table.extend(tried.map(|tried| vec![name(&tried.removal), of(tried.replays)]));
+        table.extend(tried.map(|tried| {
+            vec![name(&tried.removal), cell(search, &tried.removal.change, tried.replays)]
+        }));
         let (others, replays) = search.without_others();
         if others.len() > 1 {
             table.push(vec![group(&others) + " together", of(replays)]);
         }
         Self { heading, text: vec![answer(search), likely], table, ..Self::default() }
     }
+}
+
+fn cell(search: &CauseSearch, change: &str, replays: ReplayCount) -> String {
+    let missing = search.unfinished.iter().filter(|(with, ..)| with == change);
+    with_remarks(
+        &of(replays),
+        &missing.map(|(_, command, runs)| unfinished(command, *runs)).collect::<Vec<_>>(),
+    )
+}
+
+/// Sentences that say where a replay can differ from the listed commands, each with a leading space.
+fn method(search: &CauseSearch) -> String {
+    let quoted: Vec<String> = search.by_role.iter().map(|text| format!("\"{text}\"")).collect();
+    let mut text = match quoted.len() {
+        0 => String::new(),
+        1..=4 => format!(
+            " A replay aims {} at the node that has the same role there.",
+            list(&quoted, "and")
+        ),
+        count => {
+            format!(" A replay aims {count} commands at the node that has the same role there.")
+        }
+    };
+    if search.awaits_events {
+        text += " If the event of a \"when\" line does not happen in a replay, the script continues some seconds later.";
+    }
+    text
 }
 
 /// A sentence that names the failure under investigation, with a trailing space.

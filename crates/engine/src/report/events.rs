@@ -144,6 +144,10 @@ fn is_work(event: &EventKind) -> bool {
             | EventKind::SteppedDown { .. }
             | EventKind::TransferStarted { .. }
             | EventKind::BalanceMoves { .. }
+            | EventKind::ShardLarge { .. }
+            | EventKind::DrainStarted { .. }
+            | EventKind::NodeDrained { .. }
+            | EventKind::DrainEnded { .. }
             | EventKind::PlacementStep {
                 step: Split { .. }
                     | Transfer { .. }

@@ -1,7 +1,7 @@
 //! The section of a report that compares what could have prevented a failure.
 
 use super::facts::Facts;
-use super::text::counted;
+use super::text::{counted, unfinished, with_remarks};
 use super::{Prevention, ReportSection};
 use crate::replay::{
     CauseSearch, ConfidenceInterval, Countermeasure, MeasuredReplay, Question, ReplaySummary,
@@ -36,8 +36,9 @@ struct Trial {
 }
 
 /// The aggregated results of many replays.
-#[derive(Clone, Copy)]
 struct Runs {
+    /// The requested changes of shards that were not completed, and in how many runs.
+    unfinished: Vec<(String, u32)>,
     summary: ReplaySummary,
     /// How many had a stale read.
     stale: u32,
@@ -80,6 +81,7 @@ impl Runs {
                 refused,
                 ..ReplaySummary::of(replays.iter().map(|one| &one.outcome))
             },
+            unfinished: MeasuredReplay::unfinished(replays),
             stale: replays.iter().map(|one| u32::from(one.has_stale_read)).sum(),
             with_false_election: replays.iter().map(|one| u32::from(one.has_false_election)).sum(),
             latency_ns: median(|one| one.latency_ns),
@@ -96,7 +98,7 @@ pub(super) fn section(
     facts: &Facts,
 ) -> Option<ReportSection> {
     let tried: Vec<Trial> = tried.iter().map(Trial::of).collect();
-    let before = tried.iter().map(|one| one.before).max_by_key(|before| before.summary.counted)?;
+    let before = tried.iter().map(|one| &one.before).max_by_key(|before| before.summary.counted)?;
     let mut sorted: Vec<&Trial> = tried.iter().collect();
     let mut text = Vec::new();
     if search.is_some_and(CauseSearch::is_too_rare) {
@@ -143,7 +145,7 @@ pub(super) fn section(
          is spurious if the leader was still accepting writes.",
         before.summary.counted + before.summary.refused
     ));
-    let mut table = vec![HEADS.map(Into::into).into(), row("unchanged", &before, "")];
+    let mut table = vec![HEADS.map(Into::into).into(), row("unchanged", before, "")];
     table.extend(sorted.iter().map(|Trial { measure, after, .. }| {
         let only = if measure.needs_planned_work() { " (only for planned work)" } else { "" };
         row(&(measure.name.clone() + only), after, &measure.cost)
@@ -177,11 +179,23 @@ fn failures(symptom: Symptom, runs: &Runs) -> Option<u32> {
     }
 }
 
-/// Whether a change removes more than a quarter of the harm, and causes nothing worse.
+/// Whether a change removes more than a quarter of the harm, causes nothing worse, and does not get there by
+/// dropping a requested split, move or merge.
 fn seems_to_help(symptom: Symptom, Trial { before, after, .. }: &Trial) -> bool {
     let is_safe = (after.summary.violated, after.summary.unrecovered)
         <= (before.summary.violated, before.summary.unrecovered);
-    after.summary.counted > 0 && is_safe && harm(symptom, after) < harm(symptom, before) / 4 * 3
+    let does_less = after.unfinished.iter().any(|(command, count)| {
+        let usual = before
+            .unfinished
+            .iter()
+            .find(|(other, _)| other == command)
+            .map_or(0, |(_, count)| *count);
+        4 * count.saturating_sub(usual) > after.summary.counted
+    });
+    after.summary.counted > 0
+        && is_safe
+        && !does_less
+        && harm(symptom, after) < harm(symptom, before) / 4 * 3
 }
 
 fn helps(symptom: Symptom, trial @ Trial { before, after, .. }: &Trial) -> bool {
@@ -280,12 +294,13 @@ fn outage(ns: Option<u64>, runs: &Runs) -> String {
 }
 
 fn row(name: &str, runs: &Runs, cost: &str) -> Vec<String> {
-    let mut cells = vec![match runs.summary.refused {
-        0 => name.to_owned(),
-        refused => {
-            format!("{name} ({} not counted)", counted(refused.into(), "seed"))
-        }
-    }];
+    let refused = Some(runs.summary.refused).filter(|count| *count > 0);
+    let refused = refused.map(|count| format!("{} not counted", counted(count.into(), "seed")));
+    let remarks: Vec<String> = refused
+        .into_iter()
+        .chain(runs.unfinished.iter().map(|(command, count)| unfinished(command, *count)))
+        .collect();
+    let mut cells = vec![with_remarks(name, &remarks)];
     if runs.summary.counted > 0 {
         let longest = match runs.summary.unrecovered {
             0 => outage(runs.summary.longest_ns, runs),
@@ -310,7 +325,7 @@ fn row(name: &str, runs: &Runs, cost: &str) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::replay::ReplayOutcome;
+    use crate::replay::{ReplayEvent, ReplayOutcome};
 
     #[test]
     fn a_change_helps_only_if_it_helps_much_and_breaks_nothing() {
@@ -327,5 +342,11 @@ mod tests {
         assert!(helps(runs(1_000, 0)));
         assert!(!helps(runs(1_950, 0)));
         assert!(!helps(runs(1_000, 1)));
+        let mut without_merge = runs(0, 0);
+        without_merge[0]
+            .outcome
+            .happened
+            .push(ReplayEvent { time_ns: 0, text: "merge shard_a shard_b".into() });
+        assert!(!helps(without_merge));
     }
 }

@@ -8,14 +8,7 @@ use crate::view::{Fault, IncidentView, Interruption, OUTAGE_MIN_NS, Outage};
 /// Sentences about the course of one interruption.
 pub(super) fn describe(outage: &Interruption, facts: &Facts) -> Vec<String> {
     let (from_ns, to_ns) = (outage.from_ns, outage.to_ns.unwrap_or(facts.now_ns));
-    let name = if outage.is_measured() { "outage" } else { "time without a working leader" };
-    let alike = facts.failures.iter().filter(|one| one.kind == outage.kind).count();
-    let name = if alike > 1 { format!("longest {name}") } else { name.into() };
-    let is_elsewhere = |one: &Interruption| (one.first, one.last) != (outage.first, outage.last);
-    let name = match facts.failures.iter().any(is_elsewhere) {
-        true => format!("{name} (keys {}–{})", outage.first, outage.last),
-        false => name,
-    };
+    let name = name_of(outage, facts);
     let lasts =
         |fault: &&IncidentView| fault.at_ns < to_ns && fault.ended_ns.is_none_or(|ns| ns > from_ns);
     let lasting: Vec<&IncidentView> = facts.faults.iter().filter(lasts).collect();
@@ -73,10 +66,24 @@ pub(super) fn describe(outage: &Interruption, facts: &Facts) -> Vec<String> {
     let steps: Vec<String> = steps.iter().map(after).collect();
     let steps = if steps.is_empty() { String::new() } else { format!(": {}", steps.join("; ")) };
     let mut sentences = vec![format!("The {name} began at {}{steps}.", clock(from_ns))];
-    sentences.extend(outage.began_in_merge().then(|| BEGAN_IN_MERGE.into()));
+    // If a new leader was needed, the merge does not explain the outage.
+    sentences.extend(
+        (outage.began_in_merge() && state.campaign_ns.is_none()).then(|| BEGAN_IN_MERGE.into()),
+    );
     sentences.extend(deposed.map(|text| text + "."));
     sentences.extend(facts.lease_ns.and_then(|lease_ns| lease_of(&state, &lasting, lease_ns)));
     sentences
+}
+
+fn name_of(outage: &Interruption, facts: &Facts) -> String {
+    let name = if outage.is_measured() { "outage" } else { "time without a working leader" };
+    let alike = facts.failures.iter().filter(|one| one.kind == outage.kind).count();
+    let name = if alike > 1 { format!("longest {name}") } else { name.into() };
+    let is_elsewhere = |one: &Interruption| (one.first, one.last) != (outage.first, outage.last);
+    match facts.failures.iter().any(is_elsewhere) {
+        true => format!("{name} (keys {}–{})", outage.first, outage.last),
+        false => name,
+    }
 }
 
 /// Explains the wait for an election, if nothing but the loss of the leader can have caused it.

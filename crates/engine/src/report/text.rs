@@ -21,3 +21,12 @@ pub(super) fn counted(count: u64, noun: &str) -> String {
 pub(super) fn left_out(count: usize, noun: &str) -> Option<String> {
     (count > 0).then(|| format!("Not shown: {}.", counted(count as u64, &format!("more {noun}"))))
 }
+
+/// The remark on a requested split, move or merge that some replays did not complete.
+pub(super) fn unfinished(command: &str, runs: u32) -> String {
+    format!("\"{command}\" was not completed in {}", counted(runs.into(), "run"))
+}
+
+pub(super) fn with_remarks(text: &str, remarks: &[String]) -> String {
+    if remarks.is_empty() { text.into() } else { format!("{text} ({})", remarks.join("; ")) }
+}

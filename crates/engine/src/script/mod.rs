@@ -41,9 +41,10 @@ pub(crate) use file::{
     changed_options, check_option_name, option_number, option_text, parse_value,
 };
 pub(crate) use format::ScriptWriter;
-pub(crate) use runner::{CAUGHT_UP, HANDS_OVER, NextStep, ScriptRunner};
+pub(crate) use runner::{CAUGHT_UP, HANDS_OVER, NextStep, PHASE_END, ScriptRunner};
 use serde::{Deserialize, Serialize};
 
+pub use crate::cluster::cue::{EventMatcher, RoleSelector};
 use crate::cluster::{Recording, RunOptions, SimulatedCluster};
 use crate::command::Command;
 use crate::error::{Error, ScriptError};
@@ -109,25 +110,6 @@ pub struct NodeBinding {
     pub node: NodeId,
     /// The role of the node that it stands for.
     pub is: RoleSelector,
-}
-
-/// Selects a node by its current role.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum RoleSelector {
-    /// The leader of this shard.
-    Leads(ShardId),
-    /// The first follower of this shard.
-    Follows(ShardId),
-}
-
-/// Selects events by name and node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct EventMatcher {
-    /// The event's stable name, such as `split_applied`.
-    pub name: String,
-    /// The node on which it must happen; `None` means any.
-    pub node: Option<NodeId>,
 }
 
 impl ScriptStep {
@@ -232,15 +214,17 @@ impl Script {
         simulation: &mut C,
         limit: Duration,
     ) -> Result<(), Error> {
-        self.run_skipping(simulation, limit, false)
+        self.run_skipping(simulation, limit, false, None)
     }
 
-    /// Like [`run`](Self::run). With `skips_repairs`, a refused command that ends a fault is ignored.
+    /// Like [`run`](Self::run). With `skips_repairs`, a refused command that ends a fault is ignored. With
+    /// `patience`, the script continues without an event that takes longer.
     pub(crate) fn run_skipping<C: SimulatedCluster>(
         &self,
         simulation: &mut C,
         limit: Duration,
         skips_repairs: bool,
+        patience: Option<Duration>,
     ) -> Result<(), Error> {
         self.check_nodes(simulation.options().nodes())?;
         let mut runner = ScriptRunner::new(self.clone(), simulation);
@@ -250,6 +234,13 @@ impl Script {
                 NextStep::Finished => return Ok(()),
                 NextStep::WaitUntil(time) => {
                     simulation.advance_to(time);
+                }
+                NextStep::WaitForEvent
+                    if let Some(until) = patience.and_then(|it| runner.event_deadline(it)) =>
+                {
+                    if simulation.fire(until).is_none() {
+                        runner.skip_event(until);
+                    }
                 }
                 NextStep::WaitForEvent if simulation.log().time() >= since + limit => {
                     let limit_ms = u64::try_from(limit.as_millis()).unwrap_or(u64::MAX);

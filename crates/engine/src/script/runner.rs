@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::{MessageMatcher, NodeBinding, ONLY_SHARD, ROLE_ONLY, RoleSelector, Script, ScriptStep};
 use crate::cluster::SimulatedCluster;
+use crate::cluster::cue::{Cue, EventWait};
 use crate::command::Command;
 use crate::error::ScriptError;
 use crate::id::NodeId;
@@ -17,6 +18,8 @@ use crate::view::View;
 pub(crate) const CAUGHT_UP: &str = "caught_up";
 /// A pseudo-event: the node transfers the leadership of each shard that it leads, if the shard has a healthy follower.
 pub(crate) const HANDS_OVER: &str = "hands_over";
+/// The name of the event that ends a phase.
+pub(crate) const PHASE_END: &str = "phase_completed";
 const CATCH_UP_MAX: Duration = Duration::from_secs(10);
 const CATCH_UP_INTERVAL: Duration = Duration::from_millis(100);
 /// A replica has caught up if it lags by at most this many entries. Under load, some are always in flight.
@@ -38,6 +41,8 @@ pub(crate) struct ScriptRunner {
     is_in_phase: bool,
     /// Pairs of nodes that were exchanged by a [`NodeBinding`], in order.
     exchanged: Vec<(NodeId, NodeId)>,
+    /// The waits for events since the last command.
+    waits: Vec<EventWait>,
 }
 
 /// What a script does next.
@@ -65,6 +70,7 @@ impl ScriptRunner {
             waited: Duration::ZERO,
             is_in_phase: false,
             exchanged: Vec::new(),
+            waits: Vec::new(),
         }
     }
 
@@ -91,7 +97,29 @@ impl ScriptRunner {
         self.is_in_phase && !self.steps.front().is_some_and(is_independent)
     }
 
+    /// When the next step will have waited for its event for `patience`. `None` if it waits for something else.
+    pub(super) fn event_deadline(&self, patience: Duration) -> Option<Time> {
+        let event = self.steps.front()?.when.as_ref()?;
+        (!self.has_matched && !self.is_in_phase && event.name != PHASE_END)
+            .then(|| self.since + patience)
+    }
+
+    pub(super) fn skip_event(&mut self, now: Time) {
+        (self.has_matched, self.since) = (true, now);
+    }
+
+    /// The caller must submit the command of a step at once.
     pub(crate) fn next_step(&mut self, simulation: &impl SimulatedCluster) -> NextStep {
+        let next = self.find_next_step(simulation);
+        if let NextStep::Run(ScriptStep { command: Some(_), cast, .. }) = &next {
+            let cue =
+                Cue { role: cast.map(|cast| cast.is), waits: std::mem::take(&mut self.waits) };
+            simulation.log().next_cue.set(Some(cue));
+        }
+        next
+    }
+
+    fn find_next_step(&mut self, simulation: &impl SimulatedCluster) -> NextStep {
         let at_ns = self.steps.front().and_then(|step| step.at_ns);
         if self.awaits_phase() {
             if simulation.is_in_phase() {
@@ -103,19 +131,10 @@ impl ScriptRunner {
             return waits;
         }
         self.hand_over(simulation);
-        let Some(step) = self.steps.front() else { return NextStep::Finished };
-        if let Some(matcher) = step.when.as_ref().filter(|_| !self.has_matched) {
-            let mut happened = false;
-            simulation
-                .log()
-                .trace()
-                .for_each_since(self.seen, |event| happened |= matcher.matches(&event.kind));
-            self.seen = simulation.log().moment().event;
-            if !happened {
-                return NextStep::WaitForEvent;
-            }
-            (self.has_matched, self.since) = (true, simulation.log().time());
+        if self.awaits_event(simulation) {
+            return NextStep::WaitForEvent;
         }
+        let Some(step) = self.steps.front() else { return NextStep::Finished };
         let since = at_ns.map_or(self.since, Time::from_nanos);
         let at = since + Duration::from_nanos(step.after_ns);
         // After a delay, everything else that is due at the same instant runs first.
@@ -164,6 +183,25 @@ impl ScriptRunner {
         self.seen = simulation.log().moment().event;
         self.is_in_phase = matches!(step.command, Some(Command::NextPhase | Command::Phase { .. }));
         NextStep::Run(step)
+    }
+
+    /// Looks at the new events. Returns whether the next step still waits for its own.
+    fn awaits_event(&mut self, simulation: &impl SimulatedCluster) -> bool {
+        let matcher = self.steps.front().and_then(|step| step.when.as_ref());
+        let Some(matcher) = matcher.filter(|_| !self.has_matched) else { return false };
+        let log = simulation.log();
+        log.trace()
+            .for_each_since(self.seen, |event| self.has_matched |= matcher.matches(&event.kind));
+        self.seen = log.moment().event;
+        if self.has_matched {
+            let (from_ns, to_ns) = (self.since.as_nanos(), log.time().as_nanos());
+            // Replays follow the phases by themselves.
+            if from_ns < to_ns && !self.is_in_phase && matcher.name != PHASE_END {
+                self.waits.push(EventWait { event: matcher.clone(), from_ns, to_ns });
+            }
+            self.since = log.time();
+        }
+        !self.has_matched
     }
 
     /// What to do while the next step waits for [`CAUGHT_UP`].
@@ -229,7 +267,9 @@ impl ScriptRunner {
         }
         if !shards.contains(&shard) && simulation.history().availability.is_frozen(shard) {
             let reason = format!("{shard} has no {role}, because its neighbour has absorbed it");
-            return Some(NextStep::Refuse(ScriptError { line, reason }));
+            // A replay also knows the node that had the role in its run.
+            return (binding.node == ROLE_ONLY)
+                .then_some(NextStep::Refuse(ScriptError { line, reason }));
         }
         let is_transfer = matches!(self.steps[0].command, Some(Command::TransferLeader { .. }));
         let healthy = is_transfer.then(|| healthy_follower(binding.is, simulation)).flatten();

@@ -59,16 +59,17 @@ fn unwritable_shard(view: &View, shard: &ShardView) -> Option<ExplanationView> {
         }
         Obstacle::NoQuorum { left, missing, needed } => {
             let voters = left.len() + missing.len();
-            let needed = if voters > 2 {
-                format!("{} of {}", number(*needed), number(voters))
-            } else {
-                number(*needed)
+            let needed = match voters {
+                1 => "the only voter".into(),
+                2 => format!("{} voters", number(*needed)),
+                _ => format!("{} of {} voters", number(*needed), number(voters)),
             };
             let left = match &left[..] {
+                [] if voters == 1 => "it cannot".into(),
                 [] => "none of them can".into(),
                 left => format!("only {} can", list(&node_names(left), "and")),
             };
-            format!("A write must be stored by {needed} voters, and {left}: {}.", troubles(missing))
+            format!("A write must be stored by {needed}, and {left}: {}.", troubles(missing))
         }
         Obstacle::StuckLeader { leader } => {
             format!("n{} leads, but {}.", leader.node, leader_trouble(leader.trouble))

@@ -36,7 +36,6 @@ impl<P: Payload> Network<P> {
         let deadline = Runtime::current().sleep(ttl);
         match select(rx, std::pin::pin!(deadline)).await {
             Either::Left((Ok(answer), _)) => Ok(answer),
-            // Only `PendingCall` drops the sender, and it lives as long as this future.
             Either::Left((Err(_), _)) | Either::Right(_) => Err(CallError::TimedOut),
         }
     }

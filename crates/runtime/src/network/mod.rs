@@ -104,6 +104,13 @@ impl<P> Dispatcher<P> {
         calls.remove(&call).map(Recipient::Caller).ok_or(DropReason::TooLate)
     }
 
+    /// Lets a call time out now, because its reply can no longer arrive.
+    #[doc(hidden)]
+    pub fn abandon(&self, call: CallId) {
+        let waiting = self.calls.borrow_mut().remove(&call);
+        drop(waiting);
+    }
+
     /// Plants a bug: some replies go to a call that waits for another one.
     #[cfg(feature = "plants")]
     #[doc(hidden)]

@@ -11,7 +11,7 @@ use shardscope_core::placement::Layout;
 use shardscope_io::{eprintln, println};
 use tokio::time::{Instant, sleep};
 
-use super::parse;
+use super::{drain, parse};
 use crate::addresses::Addresses;
 use crate::admin::{self, AdminRequest, AdminResponse, ClusterStatus, RequestError};
 
@@ -76,6 +76,23 @@ pub enum ChangeCommand {
         #[command(flatten)]
         wait: Wait,
     },
+    /// Take a node out of service: move its leaderships and replicas to other nodes
+    ///
+    /// Once it is drained, the node can be switched off for good. A restart needs no drain: SIGTERM is enough.
+    Drain {
+        /// The node, as `1` or `n1`
+        #[arg(value_parser = parse::node)]
+        node: NodeId,
+        /// Whether to wait.
+        #[command(flatten)]
+        wait: Wait,
+    },
+    /// Let a drained node get leaderships and replicas again
+    Undrain {
+        /// The node, as `1` or `n1`
+        #[arg(value_parser = parse::node)]
+        node: NodeId,
+    },
 }
 
 /// Whether a command waits for its result.
@@ -104,6 +121,8 @@ impl ChangeCommand {
             Self::Move { shard, nodes: voters, learners, wait } => {
                 (AdminRequest::Move { shard, voters, learners }, wait)
             }
+            Self::Drain { node, wait } => return drain::drain(addresses, node, wait.wait).await,
+            Self::Undrain { node } => return drain::undrain(addresses, node).await,
             Self::Transfer { shard, node, wait } => (AdminRequest::Transfer { shard, node }, wait),
         };
         run(addresses, request, wait).await
@@ -172,15 +191,8 @@ fn in_order(status: &ClusterStatus, one: ShardId, other: ShardId) -> Option<[&De
 
 /// The shard whose keys get other voters, and their number before and after.
 fn voter_counts(request: &AdminRequest, status: &ClusterStatus) -> Option<(ShardId, usize, usize)> {
-    let count = |shard: &Descriptor| Layout::of(shard).voters.len();
-    match *request {
-        AdminRequest::Move { shard, ref voters, .. } => {
-            Some((shard, count(&find(status, shard)?.descriptor), voters.len()))
-        }
-        AdminRequest::Merge { shard, with } => in_order(status, shard, with)
-            .map(|[left, right]| (right.shard, count(right), count(left))),
-        _ => None,
-    }
+    let AdminRequest::Move { shard, ref voters, .. } = *request else { return None };
+    Some((shard, Layout::of(&find(status, shard)?.descriptor).voters.len(), voters.len()))
 }
 
 /// Returns the sentence that says what was done, or why not.

@@ -1,7 +1,9 @@
 //! Prints the health of a cluster.
 
 use serde_json::{Value, json};
+use shardscope_core::id::NodeId;
 use shardscope_core::key::{Descriptor, KeyRange, Member};
+use shardscope_core::placement::NodeState;
 use shardscope_io::println;
 
 use crate::frame::identity::Identity;
@@ -20,6 +22,7 @@ pub(super) fn to_json(health: &Health) -> Value {
             "leader": health.leader.map(|node| node.0),
             "firstKey": range.start.0,
             "lastKey": range.last().0,
+            "keys": health.keys,
             "voters": nodes(true),
             "learners": nodes(false),
             "writable": health.obstacle.is_none(),
@@ -28,6 +31,10 @@ pub(super) fn to_json(health: &Health) -> Value {
         })
     };
     let keys = |range: &KeyRange| json!({ "firstKey": range.start.0, "lastKey": range.last().0 });
+    let node = |(node, state): &(NodeId, NodeState)| {
+        let drain = health.drains.iter().find(|it| it.node == *node);
+        json!({ "node": node.0, "state": state, "inService": drain.is_none(), "drained": drain.is_some_and(|it| it.is_complete) })
+    };
     let id = if let Identity::Cluster { id, .. } = health.identity {
         Some(format!("{id:016x}"))
     } else {
@@ -38,6 +45,7 @@ pub(super) fn to_json(health: &Health) -> Value {
         "shards": health.shards.iter().map(shard).collect::<Vec<_>>(),
         "keysWithoutShard": health.keys_without_shard.iter().map(keys).collect::<Vec<_>>(),
         "notResponding": health.not_responding.iter().map(|node| node.0).collect::<Vec<_>>(),
+        "nodes": health.states.iter().map(node).collect::<Vec<_>>(),
         "placement": health.note,
         "problems": health.problems,
     })
@@ -58,6 +66,15 @@ pub(super) fn print(health: &Health) {
             "not responding: {}",
             spaced(health.not_responding.iter().map(ToString::to_string))
         );
+    }
+    for (node, state) in &health.states {
+        match health.drains.iter().find(|it| it.node == *node && it.is_complete) {
+            Some(drained) => println!("{drained}"),
+            // Other lines say that.
+            None if matches!(state, NodeState::Healthy | NodeState::Draining | NodeState::Down) => {
+            }
+            None => println!("placement avoids {node}, which {state}"),
+        }
     }
     println!("placement: {}", if health.note.is_empty() { "idle" } else { &health.note });
     for problem in &health.problems {

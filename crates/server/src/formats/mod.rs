@@ -126,11 +126,11 @@ fn frames_of_version_2_are_understood() {
     }
 }
 
-/// Given frames that a program with format 4 to 7 has encoded: this version reads them, and sends that program the
+/// Given frames that a program with format 4 to 8 has encoded: this version reads them, and sends that program the
 /// same bytes and no other kind of frame.
 #[test]
-fn frames_of_versions_4_to_7_are_understood() {
-    [4, 5, 6, 7].into_iter().for_each(understand_frames);
+fn frames_of_versions_4_to_8_are_understood() {
+    [4, 5, 6, 7, 8].into_iter().for_each(understand_frames);
 }
 
 fn understand_frames(version: u8) {

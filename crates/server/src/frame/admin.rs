@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::{Key, KeyRange};
 use shardscope_core::message::ShardLocation;
-use shardscope_core::placement::MergeError;
+use shardscope_core::placement::{DrainProgress, MergeError, NodeState};
 use thiserror::Error;
 
 /// A request to placement.
@@ -47,6 +47,18 @@ pub enum AdminRequest {
         /// The shard; of a merge, the left one.
         shard: ShardId,
     },
+    /// Takes a node out of service.
+    Drain {
+        /// The node to empty.
+        node: NodeId,
+    },
+    /// Returns a node to service.
+    Undrain {
+        /// The drained node.
+        node: NodeId,
+    },
+    /// Asks what placement thinks of the nodes.
+    Nodes,
 }
 
 /// Placement's answer to an accepted request.
@@ -68,6 +80,13 @@ pub enum AdminResponse {
         is_changing: bool,
         /// The last refusal or cancellation since the request.
         failure: Option<String>,
+    },
+    /// Answers [`AdminRequest::Nodes`].
+    Nodes {
+        /// The state of each node.
+        states: Vec<(NodeId, NodeState)>,
+        /// The nodes that are out of service.
+        drains: Vec<DrainProgress>,
     },
 }
 
@@ -147,4 +166,7 @@ pub enum AdminError {
         "{0} cannot be changed without a majority of its voters: run `status` to see which are missing"
     )]
     Unavailable(ShardId),
+    /// The node is out of service.
+    #[error("{0} is out of service: run `undrain {0}` first")]
+    Draining(NodeId),
 }

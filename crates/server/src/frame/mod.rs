@@ -31,16 +31,19 @@ use crate::secret::Challenge;
 #[doc(hidden)]
 pub use crate::deprecated::frame::*;
 
-/// The protocol version. A process also understands version 2 (`wire/version_2.rs`) and versions 4 to 7
+/// The protocol version. A process also understands version 2 (`wire/version_2.rs`) and versions 4 to 8
 /// (`wire/version_4.rs`), but no others.
-pub const VERSION: u8 = 8;
+pub const VERSION: u8 = 9;
 
 /// The oldest version whose frames are decoded like the current ones. Later versions only add variants.
 pub(crate) const VERSION_4: u8 = 4;
 
 /// Maximum length of a frame. A snapshot is one frame, so this limits a shard to about four million keys, or to under
-/// three million if keys and values are near 2^64. A larger shard gets no new replicas.
+/// three million if keys and values are near 2^64. A larger shard gets no new replicas, and `status` says so.
 pub const FRAME_BYTES_MAX: usize = 64 << 20;
+
+/// A shard with this many keys fits into a frame, whatever its keys, values and sessions.
+pub(crate) const MOVABLE_KEYS_MAX: u64 = 2_500_000;
 
 /// What a process sends. The order of the variants is part of the format.
 #[derive(Debug, Serialize, Deserialize)]

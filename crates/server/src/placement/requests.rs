@@ -53,6 +53,8 @@ impl AdminHandler {
                 | AdminRequest::Move { .. }
                 | AdminRequest::Merge { .. }
                 | AdminRequest::Transfer { .. }
+                | AdminRequest::Drain { .. }
+                | AdminRequest::Undrain { .. }
         ) {
             self.wait_for(|| (!self.placement.is_recovering()).then_some(())).await?;
         }
@@ -65,6 +67,17 @@ impl AdminHandler {
                 return Ok(AdminResponse::Progress { is_changing, failure });
             }
             AdminRequest::Status => return Ok(AdminResponse::Status(self.status())),
+            AdminRequest::Nodes => {
+                let nodes = (1..=self.node_count).map(NodeId);
+                let states = nodes.map(|node| (node, self.placement.node_state(node))).collect();
+                return Ok(AdminResponse::Nodes { states, drains: self.placement.drains() });
+            }
+            AdminRequest::Drain { node } | AdminRequest::Undrain { node } => {
+                self.check_node(node)?;
+                let is_draining = matches!(request, AdminRequest::Drain { .. });
+                self.handle.run_as(OWNER, || self.placement.set_draining(node, is_draining));
+                None
+            }
             AdminRequest::AllocateSession => {
                 return self
                     .wait_for(|| self.sessions.allocate(&self.wire))
@@ -172,7 +185,7 @@ impl AdminHandler {
         let Layout { voters, learners } = &layout;
         let mut named = BTreeSet::new();
         for node in voters.iter().chain(learners) {
-            self.check_node(*node)?;
+            self.check_in_service(*node)?;
             if !named.insert(node) {
                 return Err(AdminError::DuplicateNode(*node));
             }
@@ -187,7 +200,7 @@ impl AdminHandler {
     }
 
     fn transfer(&self, shard: ShardId, node: NodeId) -> Result<(), AdminError> {
-        self.check_node(node)?;
+        self.check_in_service(node)?;
         let member = self.descriptor(shard)?.member_on(node).filter(|m| m.voter);
         let member = member.ok_or(AdminError::NotAVoter { node, shard })?;
         self.begin_change(shard)?;
@@ -205,6 +218,11 @@ impl AdminHandler {
     fn check_node(&self, node: NodeId) -> Result<(), AdminError> {
         let exists = (1..=self.node_count).contains(&node.0);
         exists.then_some(()).ok_or(AdminError::NoSuchNode(node, NodeId(self.node_count)))
+    }
+
+    fn check_in_service(&self, node: NodeId) -> Result<(), AdminError> {
+        self.check_node(node)?;
+        (!self.placement.is_draining(node)).then_some(()).ok_or(AdminError::Draining(node))
     }
 
     fn check_idle(&self, shard: ShardId) -> Result<(), AdminError> {

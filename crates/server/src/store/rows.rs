@@ -1,8 +1,8 @@
 //! The tables with the layer's rows. Keys are encoded so that their bytes sort like the keys; rows are in postcard's
 //! format.
 
-use std::collections::BTreeSet;
-use std::ops::Bound;
+use std::collections::BTreeMap;
+use std::ops::{Bound, RangeInclusive};
 
 use bytes::Bytes;
 use redb::{
@@ -39,10 +39,36 @@ pub(super) const WHOLE_LARGE_ROWS: TableDefinition<'_, &[u8], &[u8]> =
 const SMALL_ROW_BYTES: usize = 4 << 10;
 
 /// With its key, a piece just fits into a page of 64 KiB.
-const PIECE_BYTES: usize = (64 << 10) - 512;
+pub(super) const PIECE_BYTES: usize = (64 << 10) - 512;
 
 /// The keys of the rows in [`PIECES`]. To look one up in the table, redb would read the pieces next to it.
-pub(super) type LargeKeys = BTreeSet<Vec<u8>>;
+pub(super) type LargeKeys = BTreeMap<Vec<u8>, LargeRow>;
+
+/// A key has two slots of pieces, numbered from 0 and from here. Its row is in the one that has its first piece.
+pub(super) const SLOT: u32 = 1 << 31;
+
+pub(super) fn slot(key: &[u8], first: u32) -> RangeInclusive<(&[u8], u32)> {
+    (key, first)..=(key, first + (SLOT - 1))
+}
+
+#[derive(Default)]
+pub(super) struct LargeRow {
+    /// The number of its first piece.
+    pub(super) first: u32,
+    /// Its next version, whose other pieces are in the other slot.
+    pub(super) staged: Option<Staged>,
+}
+
+pub(super) struct Staged {
+    pub(super) id: u64,
+    pub(super) first_piece: Vec<u8>,
+}
+
+/// Says that the change at a position puts the row that was staged with this id.
+pub(super) struct StagedChange {
+    pub(super) position: usize,
+    pub(super) id: u64,
+}
 
 /// Creates the tables, unless they exist.
 pub(super) fn create(transaction: &WriteTransaction) -> Result<(), Error> {
@@ -56,12 +82,19 @@ pub(super) fn write<K: Serialize, V: Serialize>(
     transaction: WriteTransaction,
     large_keys: &mut LargeKeys,
     changes: &[RowChange<K, V>],
+    staged: &[StagedChange],
 ) -> Result<(), Error> {
     let (small, pieces) = (transaction.open_table(SMALL_ROWS)?, transaction.open_table(PIECES)?);
     let mut tables = Tables { small, pieces, large_keys };
-    for change in changes {
+    for (position, change) in changes.iter().enumerate() {
         match change {
-            RowChange::Put(key, row) => tables.put(&encode_key(key), row)?,
+            RowChange::Put(key, row) => {
+                let (key, staged) =
+                    (encode_key(key), staged.iter().find(|it| it.position == position));
+                if !staged.map_or(Ok(false), |staged| tables.put_staged(&key, staged.id))? {
+                    tables.put(&key, row)?;
+                }
+            }
             RowChange::DeleteRange(from, to) => {
                 tables.delete((from.as_ref().map(encode_key), to.as_ref().map(encode_key)))?;
             }
@@ -78,6 +111,17 @@ struct Tables<'a> {
 }
 
 impl Tables<'_> {
+    /// Returns false if the row is not staged.
+    fn put_staged(&mut self, key: &[u8], id: u64) -> Result<bool, Error> {
+        let Some(row) = self.large_keys.get_mut(key) else { return Ok(false) };
+        let Some(staged) = row.staged.take_if(|staged| staged.id == id) else { return Ok(false) };
+        self.pieces.retain_in(slot(key, row.first), |_, _| false)?;
+        self.small.remove(key)?;
+        row.first ^= SLOT;
+        self.pieces.insert((key, row.first), &seal(key, row.first, &staged.first_piece)[..])?;
+        Ok(true)
+    }
+
     fn put(&mut self, key: &[u8], row: &impl Serialize) -> Result<(), Error> {
         let (mut count, mut failure) = (0, None);
         let rest = pieces::encode(row, PIECE_BYTES, |piece| {
@@ -91,15 +135,14 @@ impl Tables<'_> {
         let rest = rest.expect("a row in memory can be encoded");
         if count == 0 && rest.len() <= SMALL_ROW_BYTES {
             self.small.insert(key, &seal(key, 0, &rest)[..])?;
-            if self.large_keys.remove(key) {
+            if self.large_keys.remove(key).is_some() {
                 self.delete_pieces(key, 0)?;
             }
             return Ok(());
         }
         self.pieces.insert((key, count), &seal(key, count, &rest)[..])?;
-        if self.large_keys.insert(key.to_vec()) {
-            self.small.remove(key)?;
-        } else {
+        self.small.remove(key)?;
+        if self.large_keys.insert(key.to_vec(), LargeRow::default()).is_some() {
             self.delete_pieces(key, count + 1)?;
         }
         Ok(())
@@ -113,12 +156,12 @@ impl Tables<'_> {
     fn delete(&mut self, range: (Bound<Vec<u8>>, Bound<Vec<u8>>)) -> Result<(), Error> {
         let borrowed = (range.0.as_ref().map(|k| &k[..]), range.1.as_ref().map(|k| &k[..]));
         self.small.retain_in(borrowed, |_, _| false)?;
-        let deleted: Vec<_> = self.large_keys.extract_if(range, |_| true).collect();
-        deleted.iter().try_for_each(|key| self.delete_pieces(key, 0))
+        let deleted: Vec<_> = self.large_keys.extract_if(range, |_, _| true).collect();
+        deleted.iter().try_for_each(|(key, _)| self.delete_pieces(key, 0))
     }
 }
 
-fn encode_key(key: &impl Serialize) -> Vec<u8> {
+pub(super) fn encode_key(key: &impl Serialize) -> Vec<u8> {
     memcomparable::to_vec(key).expect("keys consist of integers and variants")
 }
 
@@ -140,17 +183,20 @@ pub(super) fn read<V: DeserializeOwned>(
     let mut from = Vec::new();
     while let Some(first) = large.range((&from[..], 0)..)?.next() {
         let key = first?.0.value().0.to_vec();
-        let (mut failure, mut is_whole) = (None, true);
+        let (mut failure, mut is_whole, mut first) = (None, true, None);
         let mut pieces = large
             .range((&key[..], 0)..=(&key[..], u32::MAX))?
             .map_while(|piece| {
                 let piece = piece.map_err(Error::from).and_then(|(at, piece)| {
                     let (key, number) = at.value();
-                    Ok(checked(key, number, piece.value())?.map(Bytes::copy_from_slice))
+                    Ok((number, checked(key, number, piece.value())?.map(Bytes::copy_from_slice)))
                 });
-                let piece = piece.map_err(|error| failure = Some(error)).ok()?;
-                (count, is_whole) = (count + 1, is_whole && piece.is_some());
-                Some(piece.filter(|_| is_whole))
+                let (number, piece) = piece.map_err(|error| failure = Some(error)).ok()?;
+                first = first.or(Some(number).filter(|number| number % SLOT == 0));
+                // The other slot has what an interrupted staging has left.
+                let is_used = first == Some(number & SLOT);
+                (count, is_whole) = (count + 1, is_whole && (piece.is_some() || !is_used));
+                Some(piece.filter(|_| is_whole && is_used))
             })
             .flatten()
             .fuse();
@@ -161,10 +207,12 @@ pub(super) fn read<V: DeserializeOwned>(
         {
             return Err(error);
         }
-        on_row(&key, row.filter(|_| is_whole).map(|(row, _)| row));
+        if first.is_some() {
+            on_row(&key, row.filter(|_| is_whole).map(|(row, _)| row));
+        }
         // The smallest key after this one.
         from = [&key[..], &[0]].concat();
-        large_keys.insert(key);
+        large_keys.insert(key, LargeRow { first: first.unwrap_or(0), staged: None });
     }
     if count == small.len()? + large.len()? {
         Ok(large_keys)

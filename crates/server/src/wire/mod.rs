@@ -6,6 +6,7 @@
 //! layer expects this, and its requests time out.
 
 mod admission;
+mod client_calls;
 mod connection;
 mod outbox;
 mod parts;
@@ -22,7 +23,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use shardscope_core::message::Message;
-use shardscope_core::network::{Envelope, Payload, RequestHandler, Wire};
+use shardscope_core::network::{CallId, Envelope, Payload, RequestHandler, Wire};
 use shardscope_core::traffic::Endpoint;
 use tokio::net::TcpListener;
 use tokio::sync::{Semaphore, mpsc, oneshot};
@@ -76,7 +77,11 @@ struct WireState {
     cut_off: RefCell<BTreeSet<Endpoint>>,
     observer: RefCell<MessageObserver>,
     admission: RefCell<Rc<Admission>>,
+    abandon: RefCell<Option<AbandonCall>>,
 }
+
+/// Ends a call whose reply cannot arrive.
+type AbandonCall = Rc<dyn Fn(CallId)>;
 
 /// Sees each message that the process sends or receives. It must not send any.
 type MessageObserver = Box<dyn Fn(&Envelope<Message>)>;
@@ -106,6 +111,7 @@ pub(crate) struct Services {
 #[derive(Clone, Default)]
 struct Link {
     outbox: Rc<Outbox>,
+    calls: Rc<client_calls::ClientCalls>,
     /// The task that owns the connection. If the other process reconnects, a new task replaces it.
     task: Rc<RefCell<Option<AbortHandle>>>,
     /// The protocol version of the current connection; `None` without one.
@@ -123,12 +129,23 @@ impl TcpWire {
             sent: RefCell::default(),
             cut_off: RefCell::default(),
             admission: RefCell::default(),
+            abandon: RefCell::default(),
             observer: RefCell::new(Box::new(|_| ())),
         }))
     }
 
     pub(crate) fn set_observer(&self, observer: MessageObserver) {
         *self.0.observer.borrow_mut() = observer;
+    }
+
+    pub(crate) fn set_abandon(&self, abandon: AbandonCall) {
+        self.0.abandon.replace(Some(abandon));
+    }
+
+    fn abandon_calls(&self, link: &Link) {
+        if let Some(abandon) = &*self.0.abandon.borrow() {
+            link.calls.disconnect().into_iter().for_each(|call| abandon(call));
+        }
     }
 
     pub(crate) fn set_admission(&self, admission: Admission) {
@@ -205,6 +222,7 @@ impl TcpWire {
                     logged = Some(false);
                 }
             }
+            self.abandon_calls(&link);
             tokio::time::sleep(delay).await;
             delay = (delay * 2).min(RECONNECT_DELAY_MAX);
         }
@@ -238,12 +256,14 @@ impl TcpWire {
         delay: &mut Duration,
     ) -> CloseReason {
         link.version.set(Some(connection.version()));
+        link.calls.connect();
         let on_frame = |frame| {
             *delay = RECONNECT_DELAY_MIN;
             self.receive(peer, link, frame)
         };
         let reason = connection.run(&link.outbox, !is_client(peer), on_frame).await;
         link.version.set(None);
+        self.abandon_calls(link);
         reason
     }
 
@@ -459,6 +479,11 @@ impl Wire<Message> for TcpWire {
         let Some(link) = self.0.links.borrow().get(&to).cloned() else {
             return debug!("dropped a message: there is no link to {to}");
         };
+        if let Some(call) = link.calls.note(&envelope)
+            && let Some(abandon) = self.0.abandon.borrow().clone()
+        {
+            return drop(spawn_local(async move { abandon(call) }));
+        }
         if link.version.get() == Some(version_2::VERSION)
             && let Some(answer) = version_2::answer_for_peer(&envelope)
         {

@@ -29,6 +29,7 @@ pub(super) fn check(sender: Endpoint, message: &Message) -> Result<(), CloseReas
         | Message::OrderReply(_)
         | Message::Heartbeat(_)
         | Message::Restarted
+        | Message::SlowNodes(_)
         | Message::CancelMerge(_)
         | Message::Join
         | Message::Sleep(_)

@@ -230,7 +230,7 @@ impl From<message::Message> for Message {
             M::SleepReply(shards) => Self::SleepReply(shards),
             M::NodeUp { min_replica_id } => Self::NodeUp { min_replica_id },
             M::Wake => Self::Wake,
-            M::Restarted | M::CancelMerge(_) | M::Guard(_) => {
+            M::Restarted | M::CancelMerge(_) | M::SlowNodes(_) | M::Guard(_) => {
                 unreachable!("`encode` drops the messages that this version lacks")
             }
         }
@@ -306,7 +306,7 @@ impl From<message::OrderReply> for OrderReply {
             O::Stale(report) => Self::Stale(report),
             O::NotLeader(leader) => Self::NotLeader(leader),
             O::Unknown(reason) => Self::Unknown(reason),
-            O::Confirmed(_) | O::Keys(_) => {
+            O::Confirmed(_) | O::Measured { .. } | O::Keys(_) => {
                 unreachable!("`encode` drops the messages that this version lacks")
             }
             O::Refused(refusal) => Self::Refused(match refusal {

@@ -1,4 +1,4 @@
-//! Versions 4 to 7 of the protocol. Their frames are the current ones, with another version byte and without the newer
+//! Versions 4 to 8 of the protocol. Their frames are the current ones, with another version byte and without the newer
 //! variants.
 //!
 //! A cluster with mixed versions is less available in two ways. A sleeping shard can take an election timeout to wake
@@ -9,6 +9,7 @@ use bytes::Bytes;
 use shardscope_core::event::{EntryKind, Refusal};
 use shardscope_core::message::{Message, OrderReply, PlacementOrder};
 use shardscope_core::network::Envelope;
+use shardscope_core::placement::MergeError;
 use shardscope_core::raft::entry::entry_kind;
 use shardscope_core::raft::message::{RaftMessage, Rpc};
 
@@ -24,12 +25,37 @@ pub(crate) const MERGES_SINCE: u8 = 6;
 pub(crate) const RETRIES_SINCE: u8 = 7;
 /// The first version with cluster ids, and with guards against old disks.
 pub(super) const GUARDS_SINCE: u8 = 8;
+/// The first version with drains, states of nodes, and sizes of shards.
+const DRAINS_SINCE: u8 = 9;
 
 /// Whether `frame` is newer than `version`. The sender of such a message gets no reply.
 pub(super) fn lacks(version: u8, frame: &Frame) -> bool {
     (version < HAND_OVERS_SINCE && is_about_hand_overs(frame))
         || (version < MERGES_SINCE && is_about_merges(frame))
         || (version < GUARDS_SINCE && is_about_guards(frame))
+        || (version < DRAINS_SINCE && is_about_drains(frame))
+}
+
+fn is_about_drains(frame: &Frame) -> bool {
+    match frame {
+        Frame::Message(envelope) => matches!(
+            envelope.payload,
+            Message::SlowNodes(_)
+                | Message::Order(PlacementOrder::Measure)
+                | Message::OrderReply(OrderReply::Measured { .. })
+        ),
+        Frame::AdminRequest(
+            AdminRequest::Drain { .. } | AdminRequest::Undrain { .. } | AdminRequest::Nodes,
+        )
+        | Frame::AdminResponse(
+            Ok(AdminResponse::Nodes { .. })
+            | Err(
+                AdminError::Draining(_)
+                | AdminError::Merge(MergeError::WouldSplit(..) | MergeError::FewerVoters(..)),
+            ),
+        ) => true,
+        _ => false,
+    }
 }
 
 fn is_about_guards(frame: &Frame) -> bool {

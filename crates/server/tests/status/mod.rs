@@ -52,11 +52,8 @@ fn changes_end_with_their_result_and_warn_of_fewer_voters() {
         ("split shard_a 500", "shard_b holds keys 500 to ", ""),
         ("split shard_a 600", "", "error: key 600 is in shard_b, not in shard_a"),
         ("move a 4", "shard_a is on n4", "warning: the keys of shard_a go from 3 voters to 1"),
-        (
-            "merge b a",
-            "shard_a holds keys 0 to 1844",
-            "warning: the keys of shard_b go from 3 voters to 1",
-        ),
+        ("move b 1", "shard_b is on n1", "warning: the keys of shard_b go from 3 voters to 1"),
+        ("merge b a", "shard_a holds keys 0 to 1844", ""),
     ] {
         let output = cluster
             .processes

@@ -154,12 +154,12 @@ fn is_recording(text: &str) -> bool {
     text.trim_start().starts_with(['{', '['])
 }
 
-/// Reads a recording, or runs a script and returns its recording. A `seed` replaces that of the script.
-fn read(path: &Path, seed: Option<u64>) -> Result<(Recording, FileKind), String> {
+/// Reads a recording, or runs a script and returns its recording and its plan. A `seed` replaces that of the script.
+fn read(path: &Path, seed: Option<u64>) -> Result<(Recording, Option<ReplayPlan>), String> {
     let text = read_text(path).map_err(|e| e.to_string())?;
     if is_recording(&text) {
         let recording = Recording::from_text(&text).map_err(|e| e.to_string())?;
-        return Ok((recording, FileKind::Recording));
+        return Ok((recording, None));
     }
     let file = ScriptFile::parse(&text).map_err(|e| e.to_string())?;
     if file.script.steps.is_empty() {
@@ -169,7 +169,7 @@ fn read(path: &Path, seed: Option<u64>) -> Result<(Recording, FileKind), String>
     options.seed = seed.unwrap_or(options.seed);
     let mut simulation = Simulation::new(&options).map_err(|e| e.to_string())?;
     file.script.run(&mut simulation, WAIT_MAX).map_err(|e| e.to_string())?;
-    Ok((simulation.recording(), FileKind::Script))
+    Ok((simulation.recording(), Some(ReplayPlan::from_run(&simulation))))
 }
 
 /// Runs a recording, and returns what is compared with others.
@@ -241,9 +241,11 @@ fn run(args: &ReplayArgs) -> Result<bool, String> {
     let inputs = [Some(&*args.file), args.beside.as_deref(), args.compare.as_deref()];
     let outputs = [("--keep", args.keep.as_deref()), ("--report", args.report.as_deref())];
     check_outputs(&inputs.into_iter().flatten().collect::<Vec<_>>(), &outputs)?;
-    let (recording, kind) = with_progress(running, || read(&args.file, args.seed))?;
+    let (recording, plan) = with_progress(running, || read(&args.file, args.seed))?;
+    let kind = if plan.is_some() { FileKind::Script } else { FileKind::Recording };
     let study = || ReplayStudy::of(&recording, args.times.unwrap_or(STUDY_SEEDS));
     let study = args.has_study().then(|| with_progress(running, study)).transpose()?;
+    let study = study.map(|study| study.with_plan(plan));
     if let Some((study, change)) = study.as_ref().zip(args.what_if.as_ref()) {
         study.check_change(change).map_err(|reason| format!("--what-if: {reason}"))?;
     }

@@ -362,6 +362,14 @@ pub enum EventKind {
     ReplicaLost { node: NodeId, shard: ShardId, replica: ReplicaId },
     /// Placement found its disk empty or old, and has learned its state from the nodes.
     PlacementRebuilt {},
+    /// An operator took a node out of service.
+    DrainStarted { node: NodeId },
+    /// A node that is out of service has no replicas left.
+    NodeDrained { node: NodeId },
+    /// An operator returned a node to service.
+    DrainEnded { node: NodeId },
+    /// A shard has too many keys, so placement splits it at `key`.
+    ShardLarge { shard: ShardId, keys: u64, key: Key },
 }
 
 /// A single change that placement orders.

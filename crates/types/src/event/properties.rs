@@ -71,6 +71,9 @@ impl EventKind {
             | Self::DiskFreed { node }
             | Self::DiskLost { node }
             | Self::DiskRestored { node }
+            | Self::DrainStarted { node }
+            | Self::NodeDrained { node }
+            | Self::DrainEnded { node }
             | Self::DiskCheckStarted { node }
             | Self::BitFlipped { node, .. }
             | Self::OldDiskFound { node, .. }
@@ -120,6 +123,7 @@ impl EventKind {
             | Self::RouteRepaired { shard, .. }
             | Self::PlacementStep { shard, .. }
             | Self::ShardHot { shard, .. }
+            | Self::ShardLarge { shard, .. }
             | Self::BalanceMoves { shard, .. }
             | Self::PlacementReached { shard }
             | Self::StepRefused { shard, .. }
@@ -247,6 +251,10 @@ names! {
     OldDiskFound: "old_disk_found",
     ReplicaLost: "replica_lost",
     PlacementRebuilt: "placement_rebuilt",
+    DrainStarted: "drain_started",
+    NodeDrained: "node_drained",
+    DrainEnded: "drain_ended",
+    ShardLarge: "shard_large",
 }
 
 #[cfg(test)]

@@ -66,6 +66,12 @@ fn world(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
                 "placement balances the nodes: wants to move {what} of {shard} from {from} to {to}"
             )
         }
+        E::ShardLarge { shard, keys, key } => {
+            write!(f, "placement: {shard} has {keys} keys, and will be split at {key}")
+        }
+        E::DrainStarted { node } => write!(f, "placement drains {node}"),
+        E::NodeDrained { node } => write!(f, "{node} is drained"),
+        E::DrainEnded { node } => write!(f, "{node} is in service again"),
         E::PlacementReached { shard } => write!(f, "placement, {shard}: target reached"),
         E::StepRefused { shard, step, why } => {
             write!(f, "placement, {shard}: refused to {step}, because {why}")

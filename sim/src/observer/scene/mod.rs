@@ -33,6 +33,10 @@ pub struct SceneDetails {
     pub far_nodes: Vec<u16>,
     /// The extra time that a message takes to or from there.
     pub far_latency_ns: u64,
+    /// The nodes that are out of service.
+    pub draining: Vec<u16>,
+    /// Those of them that can be switched off.
+    pub drained: Vec<u16>,
 }
 
 /// With more shards, a replica is too small to show single keys.
@@ -43,7 +47,10 @@ impl SceneDetails {
         let cells = Cells::new(cluster.options.key_space());
         let (absorbed, shards): (Vec<_>, Vec<_>) =
             history.ranges.shards().partition(|shard| history.ranges.is_absorbed(*shard));
+        let drains = cluster.placement.drains();
         let mut details = Self {
+            draining: drains.iter().map(|it| it.node.0).collect(),
+            drained: drains.iter().filter(|it| it.is_complete).map(|it| it.node.0).collect(),
             keys_per_cell: cells.keys_per_cell,
             replicas: Vec::new(),
             snapshots: Vec::new(),

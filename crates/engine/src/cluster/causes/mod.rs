@@ -489,6 +489,8 @@ fn is_of_placement(kind: &EventKind) -> bool {
             | E::PlacementStep { .. }
             | E::PlacementReached { .. }
             | E::ShardHot { .. }
+            | E::ShardLarge { .. }
+            | E::NodeDrained { .. }
             | E::BalanceMoves { .. }
             | E::TransferDropped { .. }
             | E::MergeStarted { .. }

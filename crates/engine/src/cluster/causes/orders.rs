@@ -69,6 +69,7 @@ impl RunLog {
                     E::PlacementStep { step: S::Merge { other, .. }, .. } if other == shard => true,
                     E::PlacementStep { shard: of, .. }
                     | E::ShardHot { shard: of, .. }
+                    | E::ShardLarge { shard: of, .. }
                     | E::BalanceMoves { shard: of, .. } => of == shard,
                     E::MergeStarted { left, right } => [left, right].contains(&shard),
                     _ => false,

@@ -1,0 +1,68 @@
+//! Planned work on a cluster: restarts, drains, and splits by size.
+
+use shardscope_core::id::ReplicaId;
+
+use crate::cluster::{Cluster, Status, node};
+use crate::counters::Counters;
+use crate::waiting::wait_for;
+
+#[test]
+fn a_node_hands_over_its_shards_before_it_stops() {
+    let mut cluster = Cluster::start();
+    let counters = Counters::start(cluster.processes.addresses(), &[1]);
+    for _ in 0..3 {
+        let leader =
+            cluster.wait_until("the cluster is healthy", Status::is_healthy).leader("shard_a");
+        let leader = leader.expect("a healthy shard has one");
+        let before = cluster.log_of(leader).len();
+        cluster.processes.stop(leader);
+        let log = cluster.log_of(leader).split_off(before);
+        assert!(
+            log.contains("is a follower of shard_a") && log.contains("leads no shard any more"),
+            "{log}"
+        );
+        cluster.processes.start(leader).expect("the process starts");
+    }
+    counters.stop();
+}
+
+#[test]
+fn drained_nodes_can_be_switched_off_for_good() {
+    let mut cluster = Cluster::start();
+    assert_eq!(cluster.run(&["put", "1", "2"]), "done");
+    cluster.wait_until("the cluster is healthy", Status::is_healthy);
+    for id in [1, 2] {
+        assert_eq!(
+            cluster.insist(&["drain", &id.to_string(), "--wait"]),
+            format!("n{id} is drained, and can be switched off")
+        );
+        cluster.processes.kill(node(id));
+    }
+    cluster.wait_until("n1 is no problem", |status| {
+        status.is_healthy() && status.says("n1 is drained")
+    });
+    assert!(cluster.refusal(&["move", "a", "1,4,5"]).contains("n1 is out of service"));
+    assert!(cluster.refusal(&["drain", "3", "--wait=1"]).contains("no spare node for 1 replica"));
+    assert_eq!(cluster.run(&["undrain", "3"]), "n3 is in service");
+    // Two of five nodes are left, and a split needs a majority of the nodes for its ids.
+    cluster.processes.stop(node(3));
+    cluster.insist(&["split", "100", "--wait"]);
+    assert_eq!(cluster.run(&["get", "1"]), "2");
+}
+
+#[test]
+fn a_large_shard_is_split_by_default() {
+    let mut cluster = Cluster::start();
+    cluster.processes.kill_all();
+    for id in 1..=3 {
+        crate::fill(&cluster.processes.data_folder(node(id)), ReplicaId(id.into()), 0..120_000);
+    }
+    cluster.processes.start_all().expect("the processes start");
+    cluster.wait_until("it is split in the middle", |status| {
+        status.says("0 to 59999") && status.is_healthy()
+    });
+    wait_for("the refusal of a merge", || {
+        let refusal = cluster.refusal(&["merge", "a", "b"]);
+        refusal.contains("would split them again").then_some(()).ok_or(refusal)
+    });
+}

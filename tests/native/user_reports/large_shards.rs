@@ -1,0 +1,29 @@
+//! Placement splits shards by size, and merges do not undo that.
+
+use shardscope_sim::EventKind;
+
+use super::{count, observe, refusal, run_file};
+
+#[test]
+fn shards_stay_small_and_are_not_merged_again() {
+    let mut run = run_file(
+        "option shard_keys_max = 60\noption auto_merge = on\noption sleep_after_ms = 1500\nload on\nafter 8 s load off\nwait 4 s",
+    );
+    let view = run.view();
+    assert!(view.shards.len() >= 4);
+    assert!(
+        view.replicas.iter().all(|replica| (30..=60).contains(&replica.keys)),
+        "{:?}",
+        view.replicas
+    );
+    let events = observe(&mut run, "", 60);
+    assert_eq!(
+        count(&events, |kind| matches!(
+            kind,
+            EventKind::PlacementStep { .. } | EventKind::ReplicaWoke { .. }
+        )),
+        0
+    );
+    let merge = format!("merge {} {}", view.shards[0].name, view.shards[1].name);
+    assert!(refusal(&mut run, &merge).contains("would split them again above 60"));
+}
