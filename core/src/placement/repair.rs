@@ -84,6 +84,10 @@ impl Placement {
         let delays_repair = is_new && shard.members.iter().any(|m| self.must_leave(id, m.node));
         let spoils_move = author == Some(Author::Placement) && (is_new || !is_working);
         let mut spares = self.0.health.borrow().nodes();
+        // Placement may never have heard from a member.
+        spares.extend(shard.members.iter().map(|member| member.node));
+        spares.sort_unstable();
+        spares.dedup();
         spares.retain(|spare| {
             let state = self.node_state(*spare);
             let is_usable = state.rights().gets_replicas > Allowed::No && !self.is_draining(*spare);
