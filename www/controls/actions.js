@@ -114,8 +114,16 @@ const ACTIONS = {
     ),
     toggle(
       ({ isDraining }) => isDraining,
-      ['Drain', 'Move its leaderships and replicas to other nodes', ({ node }) => ({ type: 'drain', node })],
-      ['Undrain', 'Let it get leaderships and replicas again', ({ node }) => ({ type: 'undrain', node })],
+      [
+        'Drain',
+        'Move its leaderships and replicas to other nodes',
+        ({ node }) => ({ type: 'drain', node }),
+      ],
+      [
+        'Undrain',
+        'Let it get leaderships and replicas again',
+        ({ node }) => ({ type: 'undrain', node }),
+      ],
     ),
     toggle(
       ({ node }) => node?.diskHeld,

@@ -70,7 +70,8 @@ export class Tools {
    */
   #submit(id) {
     const { view, selection, sceneDetails } = this.store.state;
-    const button = view && buttonsFor(view, selection, sceneDetails).find((other) => other.id === id);
+    const button =
+      view && buttonsFor(view, selection, sceneDetails).find((other) => other.id === id);
     if (button) this.session.submitAndAnswer(button.command);
   }
 

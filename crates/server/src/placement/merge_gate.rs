@@ -36,11 +36,12 @@ impl MergeGate {
         Ok(Rc::new(Self { wire, node_count, was_open }))
     }
 
-    /// A node that may be unable to merge.
-    pub(super) fn blocking_node(&self) -> Option<NodeId> {
+    /// A node that may be unable to merge. One that is out of service and down may be gone for good, and does not count.
+    pub(super) fn blocking_node(&self, placement: &Placement) -> Option<NodeId> {
         (1..=self.node_count).map(NodeId).find(|node| {
             let version = self.wire.version_of(Endpoint::Node(*node));
-            version.map_or(!self.was_open.get(), |version| version < MERGES_SINCE)
+            let is_awaited = !self.was_open.get() && !placement.is_draining(*node);
+            version.map_or(is_awaited, |version| version < MERGES_SINCE)
         })
     }
 
@@ -52,7 +53,7 @@ impl MergeGate {
         merge_after: Option<Duration>,
     ) {
         loop {
-            let is_open = self.blocking_node().is_none();
+            let is_open = self.blocking_node(&placement).is_none();
             placement.set_auto_merge(merge_after.filter(|_| is_open));
             if is_open && !self.was_open.get() {
                 self.was_open.set(store.reserve(UPGRADED, 1).await.is_ok());

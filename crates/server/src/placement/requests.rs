@@ -166,7 +166,7 @@ impl AdminHandler {
     async fn merge(&self, one: ShardId, other: ShardId) -> Result<(), AdminError> {
         self.begin_change(one)?;
         self.begin_change(other)?;
-        if let Some(node) = self.merge_gate.blocking_node() {
+        if let Some(node) = self.merge_gate.blocking_node(&self.placement) {
             return Err(AdminError::NotUpgraded(node));
         }
         let placement = self.placement.clone();

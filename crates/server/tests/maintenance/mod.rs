@@ -1,6 +1,7 @@
 //! Planned work on a cluster: restarts, drains, and splits by size.
 
 use shardscope_core::id::ReplicaId;
+use shardscope_core::traffic::Endpoint;
 
 use crate::cluster::{Cluster, Status, node};
 use crate::counters::Counters;
@@ -48,6 +49,20 @@ fn drained_nodes_can_be_switched_off_for_good() {
     cluster.processes.stop(node(3));
     cluster.insist(&["split", "100", "--wait"]);
     assert_eq!(cluster.run(&["get", "1"]), "2");
+}
+
+#[test]
+fn a_removed_node_does_not_block_the_merges_of_a_new_placement() {
+    let mut cluster = Cluster::start();
+    cluster.insist(&["split", "100", "--wait"]);
+    cluster.insist(&["drain", "5", "--wait"]);
+    cluster.processes.kill(node(5));
+    cluster.processes.kill(Endpoint::Placement);
+    std::fs::remove_dir_all(cluster.processes.data_folder(Endpoint::Placement)).expect("it exists");
+    cluster.processes.start(Endpoint::Placement).expect("the process starts");
+    cluster.insist(&["merge", "a", "b", "--wait"]);
+    cluster
+        .wait_until("one shard is left", |status| status.is_healthy() && !status.says("0 to 99"));
 }
 
 #[test]
