@@ -406,7 +406,11 @@ export type Command = { "type": "next_phase" } | { "type": "phase",
   /** On which node. */
   node: NodeId,
   /** The shard of the replica. */
-  shard: ShardId, };
+  shard: ShardId, } | { "type": "drain",
+  /** Which node. */
+  node: NodeId, } | { "type": "undrain",
+  /** Which node. */
+  node: NodeId, };
 
 export type CommandReference = {
   /** What it is about. */
@@ -729,7 +733,7 @@ export type MarkedEvent = {
   shard: number | null, };
 
 export type MeasuredReplay = {
-  /** Its outcome. It has no events, except for the refusal of a command. */
+  /** Its outcome. Its only events are the refusal of a command, or else the changes that were not completed. */
   outcome: ReplayOutcome,
   /** Whether a client read a stale value. */
   hasStaleRead: boolean,
@@ -1271,7 +1275,11 @@ export type SceneDetails = {
   /** The nodes that are far from all others. */
   farNodes: Array<number>,
   /** The extra time that a message takes to or from there. */
-  farLatencyNs: number, };
+  farLatencyNs: number,
+  /** The nodes that are out of service. */
+  draining: Array<number>,
+  /** Those of them that can be switched off. */
+  drained: Array<number>, };
 
 export type SeekPlan = {
   /** The keyframe to restore first; `None` if advancing the run is enough. */

@@ -73,6 +73,10 @@ impl Placement {
         }
         let places = target.voters.iter_mut().chain(&mut target.learners);
         places.filter(|place| **place == node).for_each(|place| *place = spare);
+        if self.leader(shard.shard) == Some(node) {
+            // The first voter succeeds the leader, and nothing is known yet about the speed of the spare node.
+            target.voters.sort_by_key(|voter| *voter == spare);
+        }
         self.set_target(shard.shard, target, author.unwrap_or(Author::Placement));
     }
 

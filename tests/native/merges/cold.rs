@@ -91,7 +91,7 @@ fn busy_shards_are_not_merged_while_clients_wait_for_another_one() {
             "option initial_shards = 5\noption nodes = 6\noption auto_merge = on\noption clients = 12\n\
              move shard_e n4 n5 n6\nload on\nwait 5 s\n{faults}\nwait 60 s"
         ));
-        assert_eq!(ranges(&run).len(), 5, "{fault}");
+        assert!(ranges(&run).starts_with(&[(1, 40), (41, 80), (81, 120), (121, 160)]), "{fault}");
     }
 }
 

@@ -83,3 +83,10 @@ fn a_row_says_that_a_requested_change_did_not_happen() {
         );
     }
 }
+
+#[test]
+fn replicas_are_added_before_a_drain() {
+    let run = run_file("load on\nafter 1 s drain n3\nafter 2 s crash n1\nwait 1 s");
+    let plan = ReplayPlan::from_run(&run).with_change("first move shard_a n1 n2 n3 n4 n5");
+    assert!(!plan.and_then(|plan| plan.replay(7)).expect("it runs").is_refused);
+}

@@ -50,6 +50,15 @@ fn without_a_spare_node_only_the_leaderships_move() {
 }
 
 #[test]
+fn a_slow_spare_node_does_not_get_the_leadership() {
+    let run = run_file(
+        "option clients = 2\noption think_ns = 30 ms\nload on\nwait 1 s\n\
+         slow_disk n4 flush_latency_ns=200ms\ndrain n1\nwait 10 s",
+    );
+    assert!(!is_used(&run, 1) && !has_outage(&run));
+}
+
+#[test]
 fn a_dead_node_is_drained_at_once() {
     let run =
         run_file("option replace_after_ms = 0\nafter 1 s crash n2\ndrain n2\nwhen node_drained");

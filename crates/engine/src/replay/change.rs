@@ -19,6 +19,8 @@ use crate::script::{Script, ScriptStep, check_option_name, option_text, parse_va
 const LEAD_TIME_NS: u64 = 1_000_000_000;
 /// How long the commands of a change wait after a split, because they may name the new shard.
 const SPLIT_NS: u64 = 200_000_000;
+/// How long they wait after the start of a run, if they are to precede the fault of a leader.
+const FIRST_ELECTION_NS: u64 = 200_000_000;
 
 /// Before a leader stops, it hands over the shards that it leads.
 pub(super) const DRAIN: &str = "drain";
@@ -57,6 +59,9 @@ impl<O: RunOptions> ReplayPlan<O> {
             changed.insert_before(at, planned(change.commands));
         }
         if let Some(at) = self.first_fault() {
+            // A drained node would refuse them.
+            let is_drain = |it: &PlannedCommand| matches!(it.command, Some(Command::Drain { .. }));
+            let at = changed.commands[..at].iter().position(is_drain).unwrap_or(at);
             changed.insert_before(at, planned(change.first_commands));
         }
         if change.catches_up {
@@ -148,6 +153,8 @@ impl<O: RunOptions> ReplayPlan<O> {
         // Bind the node before the added commands: the fault must hit that node even if it no
         // longer leads.
         let binding = self.commands[at].binding.take();
+        // A binding waits for the leader by itself.
+        let needs_leader = binding.is_none() && !self.commands[at].led.is_empty();
         // A delayed fault would miss a merge that it has hit, and the change would get the credit for that.
         let since_ns = self.commands[at].time_ns.saturating_sub(LEAD_TIME_NS);
         let is_recent_merge = |planned: &PlannedCommand| {
@@ -167,6 +174,7 @@ impl<O: RunOptions> ReplayPlan<O> {
         };
         let phase_ends = self.phase_ends.iter().copied().filter(|end| *end <= due_ns);
         let busy = self.commands[..at].iter().map(done_ns).chain(phase_ends);
+        let busy = busy.chain(needs_leader.then_some(FIRST_ELECTION_NS));
         let time_ns = busy.fold(due_ns.saturating_sub(LEAD_TIME_NS), u64::max);
         let delay_ns = time_ns + LEAD_TIME_NS - due_ns;
         let binding = PlannedCommand { time_ns, binding, ..Default::default() };
