@@ -16,7 +16,17 @@ const ENDLESS = Number.POSITIVE_INFINITY;
 
 /** The commands that show nothing until time passes. */
 /** @type {Command['type'][]} */
-const REQUESTS = ['split', 'merge', 'move', 'transfer_leader', 'elect', 'read', 'write', 'delete'];
+const REQUESTS = [
+  'split',
+  'merge',
+  'move',
+  'drain',
+  'transfer_leader',
+  'elect',
+  'read',
+  'write',
+  'delete',
+];
 
 export class Session {
   /**

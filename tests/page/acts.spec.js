@@ -223,13 +223,13 @@ test('only a message that is held or delayed can be released', async ({ page }) 
 });
 
 test('a node is drained, and returns to service', async ({ page }) => {
-  await open(page);
-  await runPhases(page, 1);
+  await open(page, '?speed=1');
   await select(page, 'node:1');
   await button(page, 'More…').click();
   await button(page, 'Drain').click();
-  await expect(columnOf(page, 1)).toHaveText('n1 drained');
+  const label = page.locator('svg').getByText('drained', { exact: true });
+  await expect(label).toBeVisible();
   await expect(page.locator('#headline')).toHaveText('n1 is drained, and can be switched off.');
   await button(page, 'Undrain').click();
-  await expect(columnOf(page, 1)).toHaveText('n1');
+  await expect(label).toBeHidden();
 });
