@@ -15,7 +15,9 @@ fn a_voter_that_only_placement_cannot_reach_counts_for_the_quorum() {
             "option {option}\noption replace_after_ms = 3000\nwrite 1 1\n\
              after 500 ms cut_off n{cut} from=placement\nafter 500 ms crash n3\nwait 20 s"
         ));
-        assert_eq!(run.view().shards[0].voters, voters, "{option}");
+        let mut found = run.view().shards[0].voters.clone();
+        found.sort_unstable();
+        assert_eq!(found, voters, "{option}");
     }
 }
 
