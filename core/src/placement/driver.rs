@@ -43,7 +43,7 @@ const STEP_RETRY_DELAY_MAX: Duration = Duration::from_secs(8);
 /// Maximum number of nodes to ask for a shard's leader. Each may name another one.
 const LEADER_QUERIES_MAX: usize = 12;
 
-/// Who has asked for a change. Placement may redirect its own moves, and carries out an operator's as they are.
+/// Who requested a change. Placement may choose other nodes for a move that it started itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Author {
     Operator,

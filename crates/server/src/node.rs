@@ -55,7 +55,7 @@ const RAFT: RaftOptions = RaftOptions {
     leader_restore: false,
 };
 
-/// How long a node that is told to stop may take to hand over its shards. Docker kills a process after ten seconds.
+/// Time limit for the leader transfers after SIGTERM. Docker kills a process after ten seconds.
 const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(8);
 
 const SLEEP_AFTER_DEFAULT: u32 = 10;
