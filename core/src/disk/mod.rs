@@ -47,15 +47,13 @@ pub trait Medium<K, V> {
     /// Called when the node crashes. A flush in progress must not complete.
     fn crashed(&self);
 
-    /// Writes a large row in the background, where it has no effect yet. Its batch then does not hold up later ones. The
-    /// default does nothing.
+    /// Writes a large row after all earlier changes, but lets later ones become durable without it. It starts with the
+    /// next flush, and the result completes when it is durable. By default, a medium cannot do that.
     #[doc(hidden)]
-    fn stage(&self, _key: &K, _row: &V, _done: oneshot::Sender<StagedRow>) {}
+    fn write_in_background(&self, _key: &K, _row: &V) -> Option<oneshot::Receiver<()>> {
+        None
+    }
 }
-
-/// A row that is staged. A call tells the medium that the next change puts this row.
-#[doc(hidden)]
-pub type StagedRow = Box<dyn FnOnce()>;
 
 /// Called when a flush has completed.
 pub type FlushCallback = Box<dyn FnOnce()>;
@@ -228,13 +226,16 @@ impl<K: Ord + Copy + 'static, V: 'static> Disk<K, V> {
         }
     }
 
-    /// Lets the medium [stage](Medium::stage) a row. Returns `None` at once if it does not.
-    #[doc(hidden)]
-    pub async fn stage(&self, key: &K, row: &V) -> Option<StagedRow> {
-        let (done, staged) = oneshot::channel();
-        let medium = self.0.borrow().medium.clone()?;
-        medium.stage(key, row, done);
-        staged.await.ok()
+    /// Makes a large row durable [without holding up](Medium::write_in_background) later batches. Readers do not see it:
+    /// unless its key has changed meanwhile, the caller must then add it with [`tamper`](Self::tamper). Returns false if
+    /// the medium has not written it.
+    pub(crate) async fn write_in_background(&self, key: &K, row: &V) -> bool {
+        let medium = self.0.borrow().medium.clone();
+        let Some(written) = medium.and_then(|it| it.write_in_background(key, row)) else {
+            return false;
+        };
+        drop(self.write_durable(Batch::default()));
+        written.await.is_ok()
     }
 
     /// Starts a flush, unless one is in progress. Later batches wait for the next one.

@@ -91,7 +91,7 @@ where
     }
     let (disk, failure) = store.open_disk(host.handle.clone(), Owner::WORLD)?;
     tokio::select! {
-        () = disk.write_durable(rows) => Ok(()),
+        () = disk.write_durable(rows) => Ok(store.close().await?),
         error = failure.wait() => Err(error.into()),
     }
 }

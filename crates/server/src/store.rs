@@ -1,42 +1,45 @@
-//! Stores the layer's rows in a file, an embedded redb database.
+//! Stores the layer's rows in a folder, in an embedded redb database with a journal in front of it.
 //!
-//! The layer reads from an image in memory, which is built when the file is opened. All rows written since the last
-//! flush go into one transaction, which ends with an fsync.
+//! The layer reads from an image in memory, which is built when the files are opened. All rows written since the last
+//! flush go into one record of the journal, which ends with an fsync.
 
 mod checksum;
+mod files;
+mod journal;
+mod medium;
 #[cfg(test)]
 mod power_cuts;
 mod rows;
-mod staging;
 #[cfg(test)]
 mod tests;
 
 use std::cell::{Cell, RefCell};
 use std::fs::{self, File};
 use std::io::ErrorKind;
-use std::ops::Range;
+use std::ops::{Range, RangeBounds};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::time::Duration;
 
-use futures::channel::oneshot;
+use redb::backends::FileBackend;
 use redb::{
     Database, ReadableDatabase, ReadableTable, RepairSession, TableDefinition, WriteTransaction,
 };
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use shardscope_core::disk::{Batch, Disk, FlushCallback, Medium, RowChange, StagedRow};
+use shardscope_core::disk::{Batch, Disk, RowChange};
 use shardscope_core::runtime::Owner;
 use thiserror::Error;
 use tokio::sync::Notify;
-use tokio::task::spawn_local;
-use tokio::time::sleep;
 use tracing::info;
 
 use crate::blocking::run_blocking;
 use crate::frame::identity::Identity;
 use crate::host::RuntimeHandle;
+use files::Files;
+use journal::Journal;
+use medium::FileMedium;
 use rows::LargeKeys;
 
 #[doc(hidden)]
@@ -47,10 +50,13 @@ const METADATA: TableDefinition<'_, &str, &str> = TableDefinition::new("about");
 /// For each sequence, the first number that is not reserved.
 const SEQUENCES: TableDefinition<'_, &str, u64> = TableDefinition::new("numbers");
 /// The file format that this version writes.
-pub(crate) const FORMAT: &str = "7";
-/// In the first format, no client id exceeds 16 bits. The others differ in checksums and in where large rows are.
-const OLDER_FORMATS: [&str; 6] = ["1", "2", "3", "4", "5", "6"];
+pub(crate) const FORMAT: &str = "8";
+/// In the first format, no client id exceeds 16 bits. The others differ in checksums and in where large rows are, and
+/// have no journal.
+const OLDER_FORMATS: [&str; 7] = ["1", "2", "3", "4", "5", "6", "7"];
 const FILE_NAME: &str = "shardscope.redb";
+/// This file exists only until the store is closed.
+const JOURNAL_NAME: &str = "shardscope.journal";
 /// The size of redb's cache. The layer reads rows only once, when it starts, so a larger one would be of no use.
 /// (redb's default is 1 GiB.)
 const CACHE_BYTES: usize = 16 << 20;
@@ -101,8 +107,7 @@ impl<T: Serialize + DeserializeOwned + Clone + Send + 'static> Stored for T {}
 #[derive(Clone)]
 pub struct Store {
     path: Rc<PathBuf>,
-    /// `None` once the file is closed.
-    file: Arc<Mutex<Option<OpenFile>>>,
+    files: Arc<Files>,
     flush_delay: FlushDelay,
     /// Whether redb has found a wrong checksum somewhere in the file.
     is_corrupt: bool,
@@ -157,7 +162,7 @@ impl Store {
             error => describe(&path, error.into()),
         };
         if !path.exists() {
-            create_file(folder, &path).map_err(error)?;
+            create_file(&path).map_err(error)?;
         }
         let mut builder = Database::builder();
         builder.set_cache_size(CACHE_BYTES).set_repair_callback(log_repair);
@@ -167,7 +172,7 @@ impl Store {
         let found = reading(&path, || read_or_create_metadata(&file, own, is_corrupt));
         let store = Self {
             path: Rc::new(path),
-            file: Arc::new(Mutex::new(Some(file))),
+            files: Arc::new(Files::new(file)),
             flush_delay: FlushDelay::default(),
             is_corrupt,
         };
@@ -200,7 +205,7 @@ impl Store {
     /// The cluster that the file belongs to.
     pub(crate) fn identity(&self, has_rows: bool) -> Result<Identity, StoreError> {
         let stored =
-            lock(&self.file).as_ref().map_or(Ok(None), |file| read_metadata(file, "cluster"));
+            self.files.database().as_ref().map_or(Ok(None), |file| read_metadata(file, "cluster"));
         match stored.map_err(|e| self.error(e))? {
             // A process that has stored nothing may have taken the id of a stranger.
             _ if !has_rows => Ok(Identity::Empty),
@@ -257,20 +262,56 @@ impl Store {
             (Ok(key), None) => damaged.push(key),
             (Err(_), _) => has_damaged_key = true,
         };
-        if let Some(file) = &mut *lock(&self.file) {
-            file.large_keys = reading(&self.path, || rows::read(&file.database, on_row))
-                .map_err(|e| self.error(e))?;
+        let mut mark = None;
+        if let Some(file) = &mut *self.files.database() {
+            let read = || Ok((rows::read(&file.database, on_row)?, files::mark(file)?));
+            (file.large_keys, mark) = reading(&self.path, read).map_err(|e| self.error(e))?;
         }
         if has_damaged_key || self.is_corrupt && damaged.is_empty() {
             return Err(self.damaged());
         }
+        let recovered = mark.map_or(Ok(Vec::new()), |mark| self.read_journal(mark))?;
+        for change in recovered.iter().cloned() {
+            match change {
+                RowChange::Put(key, row) => {
+                    damaged.retain(|other| *other != key);
+                    batch.put(key, row);
+                }
+                RowChange::DeleteRange(from, to) => {
+                    damaged.retain(|key| !(from, to).contains(key));
+                    batch.delete_range((from, to));
+                }
+            }
+        }
+        let started = self.files.start_journal(recovered, || create_journal(&self.journal_path()));
+        started.transpose().map_err(|e| self.error(e))?;
         let failure = DiskFailure::default();
-        let (store, (unflushed, staging_turn)) = (self.clone(), Default::default());
-        let medium =
-            FileMedium { store, handle, owner, unflushed, staging_turn, failure: failure.clone() };
+        let medium = FileMedium::new(self.clone(), handle, owner, failure.clone());
         let disk = Disk::with_medium(Rc::new(medium));
         disk.format(batch);
         Ok(OpenedDisk { disk, failure, damaged })
+    }
+
+    fn journal_path(&self) -> PathBuf {
+        self.path.with_file_name(JOURNAL_NAME)
+    }
+
+    fn read_journal<K: Stored, V: Stored>(
+        &self,
+        mark: journal::Mark,
+    ) -> Result<Vec<RowChange<K, V>>, StoreError> {
+        let path = self.journal_path();
+        match File::open(&path) {
+            Ok(file) => files::recover(&FileBackend::new(file), mark),
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                let text = format!(
+                    "{JOURNAL_NAME} is missing, and has the latest writes. Put it back, or start with an empty folder"
+                );
+                return Err(self.error(std::io::Error::other(text).into()));
+            }
+            Err(error) => Err(error.into()),
+        }
+        .map_err(|e| describe(&path, e))
     }
 
     /// The error for a file with rows that cannot be read.
@@ -299,31 +340,42 @@ impl Store {
         self.write(reserve).await
     }
 
-    /// Calls `write` on another thread. Never returns if the file is closed, because then the process ends.
+    /// Calls `write` with the database, on another thread.
     async fn write<T: Send + 'static>(
         &self,
         write: impl FnOnce(&mut OpenFile) -> Result<T, redb::Error> + Send + 'static,
     ) -> Result<T, StoreError> {
-        let file = Arc::clone(&self.file);
-        match run_blocking(move || lock(&file).as_mut().map(write)).await {
-            Some(written) => written.map_err(|e| self.error(e)),
+        self.run(|files| files.database().as_mut().map(write)).await
+    }
+
+    /// Calls `work` on another thread. Never returns if the files are closed, because then the process ends.
+    async fn run<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&Files) -> Option<Result<T, redb::Error>> + Send + 'static,
+    ) -> Result<T, StoreError> {
+        let files = Arc::clone(&self.files);
+        match run_blocking(move || work(&files)).await {
+            Some(result) => result.map_err(|e| self.error(e)),
             None => std::future::pending().await,
         }
     }
 
-    /// Closes the file after the write in progress. Otherwise redb checks the whole file when it is opened again.
+    /// Moves the journal into the database, and closes that after the write in progress. Otherwise redb checks the whole
+    /// file when it is opened again.
     ///
     /// # Errors
     /// If the last changes cannot be written.
     pub async fn close(&self) -> Result<(), StoreError> {
-        let file = Arc::clone(&self.file);
-        let close = move || lock(&file).take().map_or(Ok(()), |file| file.database.close());
-        run_blocking(close).await.map_err(|e| self.error(e.into()))
+        let (files, journal) = (Arc::clone(&self.files), self.journal_path());
+        let close = move || {
+            if files.close().transpose()? == Some(true) {
+                // A journal that stays is ignored.
+                drop(fs::remove_file(journal));
+            }
+            Ok(())
+        };
+        run_blocking(close).await.map_err(|e| self.error(e))
     }
-}
-
-fn lock(file: &Mutex<Option<OpenFile>>) -> MutexGuard<'_, Option<OpenFile>> {
-    file.lock().expect("a panic ends the process")
 }
 
 thread_local! {
@@ -411,18 +463,26 @@ fn log_repair(session: &mut RepairSession) {
 }
 
 /// Creates an empty file at `path` atomically, because redb refuses a half-written file after a crash.
-fn create_file(folder: &Path, path: &Path) -> Result<(), redb::DatabaseError> {
+fn create_file(path: &Path) -> Result<(), redb::DatabaseError> {
     let partial = path.with_extension("partial");
     if partial.exists() {
         fs::remove_file(&partial)?;
     }
     drop(Database::create(&partial)?);
     fs::rename(&partial, path)?;
-    // Makes the name durable. Not every system can open a folder.
-    if let Ok(folder) = File::open(folder) {
-        folder.sync_all()?;
-    }
-    Ok(())
+    Ok(sync_name(path)?)
+}
+
+fn create_journal(path: &Path) -> Result<Journal, redb::Error> {
+    let random = getrandom::u64().map_err(std::io::Error::other)?;
+    let journal = Journal::create(Box::new(FileBackend::new(File::create(path)?)), random)?;
+    sync_name(path)?;
+    Ok(journal)
+}
+
+/// Makes the name of a new file durable. Not every system can open a folder.
+fn sync_name(path: &Path) -> std::io::Result<()> {
+    File::open(path.with_file_name(".")).map_or(Ok(()), |folder| folder.sync_all())
 }
 
 /// Reports that a disk has failed. The process must then stop, because its recent writes may be lost.
@@ -444,73 +504,4 @@ impl DiskFailure {
         self.0.0.replace(Some(error));
         self.0.1.notify_one();
     }
-}
-
-/// Changes, and which of them are staged.
-type Unflushed<K, V> = (Vec<RowChange<K, V>>, Vec<rows::StagedChange>);
-
-/// Writes the changes of one disk to the store.
-struct FileMedium<K, V> {
-    store: Store,
-    handle: RuntimeHandle,
-    owner: Owner,
-    /// Changes since the last flush began.
-    unflushed: Rc<RefCell<Unflushed<K, V>>>,
-    /// Only one row is staged at a time, so a flush waits for at most one such transaction.
-    staging_turn: Rc<tokio::sync::Mutex<u64>>,
-    failure: DiskFailure,
-}
-
-impl<K: Stored, V: Stored> Medium<K, V> for FileMedium<K, V> {
-    fn write(&self, changes: &[RowChange<K, V>]) {
-        self.unflushed.borrow_mut().0.extend_from_slice(changes);
-    }
-
-    fn stage(&self, key: &K, row: &V, done: oneshot::Sender<StagedRow>) {
-        let (store, key, row) = (self.store.clone(), rows::encode_key(key), row.clone());
-        let (handle, owner, failure) = (self.handle.clone(), self.owner, self.failure.clone());
-        let (turn, unflushed) = (Rc::clone(&self.staging_turn), Rc::clone(&self.unflushed));
-        spawn_local(async move {
-            let mut turn = turn.lock().await;
-            if done.is_canceled() {
-                return;
-            }
-            *turn += 1;
-            let (id, file) = (*turn, Arc::clone(&store.file));
-            let use_staged = Box::new(move || {
-                let (changes, staged) = &mut *unflushed.borrow_mut();
-                staged.push(rows::StagedChange { position: changes.len(), id });
-            });
-            match run_blocking(move || staging::stage(&file, id, &key, &row)).await {
-                Ok(()) => handle.run_as(owner, || drop(done.send(use_staged))),
-                Err(error) => failure.report(store.error(error)),
-            }
-        });
-    }
-
-    fn flush(&self, awaited: bool, done: FlushCallback) -> bool {
-        // An fsync is half the cost of a write. Rows that nobody waits for are written with the next flush.
-        if !awaited {
-            return false;
-        }
-        let (store, (changes, staged)) = (self.store.clone(), self.unflushed.take());
-        let (handle, owner, failure) = (self.handle.clone(), self.owner, self.failure.clone());
-        spawn_local(async move {
-            let delay = store.flush_delay.get();
-            if !delay.is_zero() {
-                sleep(delay).await;
-            }
-            let commit = move |file: &mut OpenFile| {
-                rows::write(file.begin_write()?, &mut file.large_keys, &changes, &staged)
-            };
-            match store.write(commit).await {
-                Ok(()) => handle.run_as(owner, done),
-                Err(error) => failure.report(error),
-            }
-        });
-        true
-    }
-
-    /// Does nothing: a real crash ends the process, and the medium with it.
-    fn crashed(&self) {}
 }

@@ -157,7 +157,7 @@ fn a_hot_shard_is_split_and_moved() {
     clients.join().expect("no panic");
 }
 
-/// Gives a replica of a node that is down more keys, as if they had been written.
+/// Gives a replica of a stopped node more keys, as if they had been written.
 fn fill(folder: &Path, replica: ReplicaId, keys: Range<u64>) {
     change_snapshot(folder, replica, |row| {
         let Ok(Row::Snapshot(stored)) = postcard::from_bytes(row) else { panic!("no snapshot") };
@@ -199,7 +199,7 @@ fn move_over_slow_link(keys: u64, bytes_per_second: u64) -> BTreeMap<u16, u64> {
     cluster.wait_until("shard_a has a leader", |status| status.leader("shard_a").is_some());
     cluster.run(&["split", "5000000"]);
     cluster.wait_until("shard_b exists", |s| s.leader("shard_b").is_some() && s.is_idle());
-    cluster.processes.kill_all();
+    cluster.processes.stop_all();
     for id in 1..=3 {
         let folder = cluster.processes.data_folder(node(id));
         fill(&folder, ReplicaId(id.into()), 1_000..1_000 + keys);
@@ -307,7 +307,7 @@ fn a_client_without_the_secret_gets_no_answer() {
     assert!(String::from_utf8_lossy(&output.stderr).contains("has a different secret"));
 }
 
-/// Changes the snapshot of a replica in the file of a node that is down.
+/// Changes the snapshot of a replica in the file of a node that was stopped, and so has no journal.
 fn change_snapshot(folder: &Path, replica: ReplicaId, change: impl FnOnce(&[u8]) -> Vec<u8>) {
     let database = Database::open(folder.join("shardscope.redb")).expect("the node is down");
     let transaction = database.begin_write().expect("the file is writable");
@@ -342,7 +342,7 @@ fn a_damaged_replica_is_replaced_while_its_node_serves_other_shards() {
     }
     cluster.run(&["split", "101"]);
     cluster.wait_until("shard_b exists", |s| s.shard("shard_b").is_some() && s.is_idle());
-    cluster.processes.kill(node(2));
+    cluster.processes.stop(node(2));
     // This byte is not a valid snapshot.
     change_snapshot(&cluster.processes.data_folder(node(2)), ReplicaId(2), |_| vec![0xff]);
     cluster.processes.start(node(2)).expect("the process starts");

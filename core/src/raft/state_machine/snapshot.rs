@@ -54,23 +54,23 @@ impl<R: AsyncRuntime> RaftSnapshotBuilder<Types<R>> for StateMachine {
         let stored = StoredSnapshot { meta: meta.clone(), state: Arc::clone(&state) };
         let (key, row) = (replica.row(Part::Snapshot), Row::Snapshot(Arc::new(stored)));
         let before = self.stored_snapshot();
-        let staged = self.0.disk.stage(&key, &row).await;
+        let is_durable = self.0.disk.write_in_background(&key, &row).await;
         // Meanwhile, a split, a merge or a snapshot from the leader may have stored a newer state.
         let is_newer = |now: &Snapshot| {
             before.is_none_or(|before| !Arc::ptr_eq(&before.snapshot, &now.snapshot))
         };
         if let Some(newer) = self.stored_snapshot().filter(is_newer) {
-            drop(staged);
             self.log().wait_until_durable().await;
             return Ok(newer);
-        }
-        if let Some(use_staged) = staged {
-            use_staged();
         }
         let mut batch = NodeBatch::default();
         batch.put(key, row);
         plant!(PurgeWithoutSnapshot => batch = NodeBatch::default());
-        self.0.disk.write_durable(batch).await;
+        if is_durable {
+            self.0.disk.tamper(batch);
+        } else {
+            self.0.disk.write_durable(batch).await;
+        }
         let index = meta.last_log_id.map_or(0, |id| id.index);
         self.0.compaction.snapshot_taken(index);
         self.0.trace.record(EventKind::SnapshotTaken { node, shard, replica, index });

@@ -4,8 +4,8 @@
 
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-fn checksum(bytes: &[u8], piece: u32) -> [u8; 4] {
-    let [a, b, c, d, ..] = xxh3_64_with_seed(bytes, piece.into()).to_le_bytes();
+pub(super) fn checksum(bytes: &[u8], seed: u32) -> [u8; 4] {
+    let [a, b, c, d, ..] = xxh3_64_with_seed(bytes, seed.into()).to_le_bytes();
     [a, b, c, d]
 }
 

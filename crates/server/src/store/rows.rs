@@ -1,8 +1,8 @@
 //! The tables with the layer's rows. Keys are encoded so that their bytes sort like the keys; rows are in postcard's
 //! format.
 
-use std::collections::BTreeMap;
-use std::ops::{Bound, RangeInclusive};
+use std::collections::BTreeSet;
+use std::ops::Bound;
 
 use bytes::Bytes;
 use redb::{
@@ -42,33 +42,11 @@ const SMALL_ROW_BYTES: usize = 4 << 10;
 pub(super) const PIECE_BYTES: usize = (64 << 10) - 512;
 
 /// The keys of the rows in [`PIECES`]. To look one up in the table, redb would read the pieces next to it.
-pub(super) type LargeKeys = BTreeMap<Vec<u8>, LargeRow>;
+pub(super) type LargeKeys = BTreeSet<Vec<u8>>;
 
-/// A key has two slots of pieces, numbered from 0 and from here. Its row is in the one that has its first piece.
+/// In format 7, a key has two slots of pieces, numbered from 0 and from here. Its row is in the one that has a first
+/// piece. Later formats write only the first slot.
 pub(super) const SLOT: u32 = 1 << 31;
-
-pub(super) fn slot(key: &[u8], first: u32) -> RangeInclusive<(&[u8], u32)> {
-    (key, first)..=(key, first + (SLOT - 1))
-}
-
-#[derive(Default)]
-pub(super) struct LargeRow {
-    /// The number of its first piece.
-    pub(super) first: u32,
-    /// Its next version, whose other pieces are in the other slot.
-    pub(super) staged: Option<Staged>,
-}
-
-pub(super) struct Staged {
-    pub(super) id: u64,
-    pub(super) first_piece: Vec<u8>,
-}
-
-/// Says that the change at a position puts the row that was staged with this id.
-pub(super) struct StagedChange {
-    pub(super) position: usize,
-    pub(super) id: u64,
-}
 
 /// Creates the tables, unless they exist.
 pub(super) fn create(transaction: &WriteTransaction) -> Result<(), Error> {
@@ -77,49 +55,32 @@ pub(super) fn create(transaction: &WriteTransaction) -> Result<(), Error> {
     Ok(())
 }
 
-/// Writes the changes and commits the transaction. They are durable when this returns.
-pub(super) fn write<K: Serialize, V: Serialize>(
-    transaction: WriteTransaction,
-    large_keys: &mut LargeKeys,
-    changes: &[RowChange<K, V>],
-    staged: &[StagedChange],
-) -> Result<(), Error> {
-    let (small, pieces) = (transaction.open_table(SMALL_ROWS)?, transaction.open_table(PIECES)?);
-    let mut tables = Tables { small, pieces, large_keys };
-    for (position, change) in changes.iter().enumerate() {
-        match change {
-            RowChange::Put(key, row) => {
-                let (key, staged) =
-                    (encode_key(key), staged.iter().find(|it| it.position == position));
-                if !staged.map_or(Ok(false), |staged| tables.put_staged(&key, staged.id))? {
-                    tables.put(&key, row)?;
-                }
-            }
-            RowChange::DeleteRange(from, to) => {
-                tables.delete((from.as_ref().map(encode_key), to.as_ref().map(encode_key)))?;
-            }
-        }
-    }
-    drop(tables);
-    Ok(transaction.commit()?)
-}
-
-struct Tables<'a> {
+/// The tables in one transaction.
+pub(super) struct Tables<'a> {
     small: Table<'a, &'static [u8], &'static [u8]>,
     pieces: Table<'a, (&'static [u8], u32), &'static [u8]>,
     large_keys: &'a mut LargeKeys,
 }
 
-impl Tables<'_> {
-    /// Returns false if the row is not staged.
-    fn put_staged(&mut self, key: &[u8], id: u64) -> Result<bool, Error> {
-        let Some(row) = self.large_keys.get_mut(key) else { return Ok(false) };
-        let Some(staged) = row.staged.take_if(|staged| staged.id == id) else { return Ok(false) };
-        self.pieces.retain_in(slot(key, row.first), |_, _| false)?;
-        self.small.remove(key)?;
-        row.first ^= SLOT;
-        self.pieces.insert((key, row.first), &seal(key, row.first, &staged.first_piece)[..])?;
-        Ok(true)
+impl<'a> Tables<'a> {
+    pub(super) fn open(
+        transaction: &'a WriteTransaction,
+        large_keys: &'a mut LargeKeys,
+    ) -> Result<Self, Error> {
+        let small = transaction.open_table(SMALL_ROWS)?;
+        Ok(Self { small, pieces: transaction.open_table(PIECES)?, large_keys })
+    }
+
+    pub(super) fn write<K: Serialize, V: Serialize>(
+        &mut self,
+        changes: &[RowChange<K, V>],
+    ) -> Result<(), Error> {
+        changes.iter().try_for_each(|change| match change {
+            RowChange::Put(key, row) => self.put(&encode_key(key), row),
+            RowChange::DeleteRange(from, to) => {
+                self.delete((from.as_ref().map(encode_key), to.as_ref().map(encode_key)))
+            }
+        })
     }
 
     fn put(&mut self, key: &[u8], row: &impl Serialize) -> Result<(), Error> {
@@ -135,14 +96,14 @@ impl Tables<'_> {
         let rest = rest.expect("a row in memory can be encoded");
         if count == 0 && rest.len() <= SMALL_ROW_BYTES {
             self.small.insert(key, &seal(key, 0, &rest)[..])?;
-            if self.large_keys.remove(key).is_some() {
+            if self.large_keys.remove(key) {
                 self.delete_pieces(key, 0)?;
             }
             return Ok(());
         }
         self.pieces.insert((key, count), &seal(key, count, &rest)[..])?;
         self.small.remove(key)?;
-        if self.large_keys.insert(key.to_vec(), LargeRow::default()).is_some() {
+        if !self.large_keys.insert(key.to_vec()) {
             self.delete_pieces(key, count + 1)?;
         }
         Ok(())
@@ -156,8 +117,8 @@ impl Tables<'_> {
     fn delete(&mut self, range: (Bound<Vec<u8>>, Bound<Vec<u8>>)) -> Result<(), Error> {
         let borrowed = (range.0.as_ref().map(|k| &k[..]), range.1.as_ref().map(|k| &k[..]));
         self.small.retain_in(borrowed, |_, _| false)?;
-        let deleted: Vec<_> = self.large_keys.extract_if(range, |_, _| true).collect();
-        deleted.iter().try_for_each(|(key, _)| self.delete_pieces(key, 0))
+        let deleted: Vec<_> = self.large_keys.extract_if(range, |_| true).collect();
+        deleted.iter().try_for_each(|key| self.delete_pieces(key, 0))
     }
 }
 
@@ -193,7 +154,7 @@ pub(super) fn read<V: DeserializeOwned>(
                 });
                 let (number, piece) = piece.map_err(|error| failure = Some(error)).ok()?;
                 first = first.or(Some(number).filter(|number| number % SLOT == 0));
-                // The other slot has what an interrupted staging has left.
+                // The other slot can have the remains of an interrupted write.
                 let is_used = first == Some(number & SLOT);
                 (count, is_whole) = (count + 1, is_whole && (piece.is_some() || !is_used));
                 Some(piece.filter(|_| is_whole && is_used))
@@ -212,7 +173,7 @@ pub(super) fn read<V: DeserializeOwned>(
         }
         // The smallest key after this one.
         from = [&key[..], &[0]].concat();
-        large_keys.insert(key, LargeRow { first: first.unwrap_or(0), staged: None });
+        large_keys.insert(key);
     }
     if count == small.len()? + large.len()? {
         Ok(large_keys)

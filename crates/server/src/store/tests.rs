@@ -5,6 +5,7 @@ use std::sync::Mutex;
 use std::thread::{self, ThreadId};
 
 use redb::{ReadableDatabase, ReadableTableMetadata};
+use shardscope_core::disk::Medium;
 use shardscope_core::traffic::Endpoint;
 use tokio::task::LocalSet;
 
@@ -13,19 +14,47 @@ use crate::host::Host;
 
 type Rows = BTreeMap<(u64, u8), String>;
 
-/// Opens the file of `own`, runs `work` with its disk, and closes it.
+/// Opens the files of `own`, and runs `work` with them.
+fn with_store<R: Stored>(
+    folder: &Path,
+    own: &str,
+    work: impl AsyncFnOnce(&Host, &Store, &Disk<(u64, u8), R>) -> Result<(), StoreError>,
+) -> Result<(), StoreError> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build();
+    runtime.expect("a tokio runtime").block_on(LocalSet::new().run_until(async {
+        let host = Host::new(Endpoint::Placement).expect("random numbers");
+        let store = Store::open(folder, own)?;
+        let (disk, _) = store.open_disk(host.handle.clone(), Owner::WORLD)?;
+        work(&host, &store, &disk).await
+    }))
+}
+
+/// Opens the files of `own`, runs `work` with their disk, and closes them.
 fn with_disk<R: Stored>(
     folder: &Path,
     own: &str,
     work: impl AsyncFnOnce(&Disk<(u64, u8), R>),
 ) -> Result<(), StoreError> {
-    let runtime = tokio::runtime::Builder::new_current_thread().build().expect("a tokio runtime");
-    runtime.block_on(LocalSet::new().run_until(async {
-        let host = Host::new(Endpoint::Placement).expect("random numbers");
-        let (disk, _) = Store::open(folder, own)?.open_disk(host.handle.clone(), Owner::WORLD)?;
-        work(&disk).await;
+    with_store(folder, own, async |_, store, disk| {
+        work(disk).await;
+        store.close().await
+    })
+}
+
+/// Writes each row with a flush of its own, and leaves the journal behind.
+fn put_without_close(folder: &Path, rows: &Rows) -> Result<(), StoreError> {
+    with_store(folder, "n1", async |_, _, disk| {
+        for (key, row) in rows {
+            let mut batch = Batch::default();
+            batch.put(*key, row.clone());
+            disk.write_durable(batch).await;
+        }
         Ok(())
-    }))
+    })
+}
+
+fn numbered_rows(numbers: Range<u64>) -> Rows {
+    numbers.map(|n| ((n, 1), format!("row {n}"))).collect()
 }
 
 fn rows(disk: &Disk<(u64, u8), String>) -> Rows {
@@ -81,7 +110,109 @@ fn rows_are_encoded_on_another_thread() -> Result<(), StoreError> {
         disk.write_durable(batch).await;
     })?;
     let encoded_by = row.0.lock().expect("no panic");
-    assert!(encoded_by.len() == 1 && encoded_by[0] != thread::current().id());
+    assert!(!encoded_by.is_empty() && !encoded_by.contains(&thread::current().id()));
+    Ok(())
+}
+
+#[test]
+fn rows_survive_in_the_journal_until_a_close_deletes_it() -> Result<(), StoreError> {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    put_without_close(folder.path(), &numbered_rows(0..3))?;
+    put_without_close(folder.path(), &numbered_rows(3..6))?;
+    for has_journal in [true, false] {
+        assert_eq!(folder.path().join(JOURNAL_NAME).exists(), has_journal);
+        with_disk(folder.path(), "n1", async |disk| assert_eq!(rows(disk), numbered_rows(0..6)))?;
+    }
+    Ok(())
+}
+
+/// Only damage to the last record looks like a power cut.
+#[test]
+fn a_journal_that_is_missing_old_or_damaged_is_refused() -> Result<(), StoreError> {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let path = folder.path().join(JOURNAL_NAME);
+    let [old, whole] = [0..3, 3..6].map(|numbers| {
+        put_without_close(folder.path(), &numbered_rows(numbers)).expect("the folder is writable");
+        fs::read(&path).expect("the file exists")
+    });
+    let refusal = || {
+        let opened = with_disk(folder.path(), "n1", async |_: &Disk<_, String>| {});
+        opened.expect_err("rows would be lost").to_string()
+    };
+    fs::remove_file(&path).expect("the file exists");
+    assert!(refusal().contains("shardscope.journal is missing"), "{}", refusal());
+    let flipped = |row: &str| {
+        let mut bytes = whole.clone();
+        bytes[whole.windows(row.len()).position(|it| it == row.as_bytes()).expect(row)] ^= 1;
+        bytes
+    };
+    for bytes in [old, whole[..whole.len() / 2].to_vec(), flipped("row 3"), flipped("row 4")] {
+        fs::write(&path, bytes).expect("the folder is writable");
+        assert!(refusal().contains("shardscope.journal is damaged"), "{}", refusal());
+    }
+    fs::write(&path, whole).expect("the folder is writable");
+    with_disk(folder.path(), "n1", async |disk| assert_eq!(rows(disk), numbered_rows(0..6)))
+}
+
+/// Given a checkpoint that takes long: batches become durable meanwhile, and a row in the background only afterwards.
+#[test]
+fn a_checkpoint_holds_up_only_rows_in_the_background() -> Result<(), StoreError> {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    with_store(folder.path(), "n1", async |host, store, _: &Disk<_, String>| {
+        let (handle, failure) = (host.handle.clone(), DiskFailure::default());
+        let medium = Rc::new(FileMedium::new(store.clone(), handle, Owner::WORLD, failure));
+        let (disk, files) = (Disk::with_medium(medium.clone()), Arc::clone(&store.files));
+        let barrier = Arc::new(std::sync::Barrier::new(2));
+        let other = Arc::clone(&barrier);
+        let checkpoint = thread::spawn(move || {
+            let _busy = files.database();
+            [other.wait(), other.wait()]
+        });
+        barrier.wait();
+        let mut written = medium.write_in_background(&(0, 1_u8), &"row 0".to_owned());
+        let mut batch = Batch::default();
+        batch.put((1_u64, 1), "row 1".into());
+        disk.write_durable(batch).await;
+        let written = written.as_mut().expect("a file can do that");
+        assert_eq!(written.try_recv(), Ok(None));
+        barrier.wait();
+        written.await.expect("the disk works");
+        checkpoint.join().expect("no panic");
+        Ok(())
+    })?;
+    with_disk(folder.path(), "n1", async |disk| assert_eq!(rows(disk), numbered_rows(0..2)))
+}
+
+/// Given a file of format 7 with a row in its second slot, and the remains of an interrupted write in the first one.
+#[test]
+fn a_row_in_the_second_slot_is_read_and_replaced() -> Result<(), StoreError> {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    drop(Store::open(folder.path(), "n1")?);
+    let (key, large) = (rows::encode_key(&(1_u64, 1_u8)), "large".repeat(2_000));
+    let row = postcard::to_stdvec(&large).expect("it can be encoded");
+    let database = Database::open(folder.path().join(FILE_NAME)).expect("the file exists");
+    let transaction = database.begin_write().expect("the file is writable");
+    let mut pieces = transaction.open_table(rows::PIECES).expect("the table exists");
+    for (number, piece) in
+        [(1, &b"remains"[..]), (rows::SLOT, &row[..9]), (rows::SLOT + 1, &row[9..])]
+    {
+        let sealed = checksum::seal(&key, number, piece);
+        pieces.insert((&key[..], number), &sealed[..]).expect("the file is writable");
+    }
+    let mut metadata = transaction.open_table(METADATA).expect("the table exists");
+    metadata.insert("format", "7").expect("the file is writable");
+    drop((pieces, metadata));
+    transaction.commit().expect("the file is writable");
+    drop(database);
+    let newer = "newer".repeat(2_000);
+    for expected in [&large, &newer] {
+        with_disk(folder.path(), "n1", async |disk| {
+            assert_eq!(rows(disk), [((1, 1), expected.clone())].into());
+            let mut batch = Batch::default();
+            batch.put((1, 1), newer.clone());
+            disk.write_durable(batch).await;
+        })?;
+    }
     Ok(())
 }
 
@@ -118,9 +249,9 @@ fn a_file_is_checked_only_if_it_is_small_and_was_not_closed() -> Result<(), Stor
                 disk.write(batch, None);
             }
             disk.write_durable(Batch::default()).await;
-            // This transaction begins with a file of the new size.
+            // This row is too long for the journal. Its transaction begins with a file of the new size.
             let mut batch = Batch::default();
-            batch.put((0, 2), vec![7]);
+            batch.put((0, 2), vec![7; journal::RECORD_BYTES_MAX]);
             disk.write_durable(batch).await;
             fs::copy(&path, &copy).expect("there is room");
             assert_eq!(is_checked(&copy), !is_large);

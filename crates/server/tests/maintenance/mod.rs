@@ -1,10 +1,10 @@
-//! Planned work on a cluster: restarts, drains, and splits by size.
+//! Planned work on a cluster: restarts, drains, snapshots, and splits by size.
 
 use shardscope_core::id::ReplicaId;
 use shardscope_core::traffic::Endpoint;
 
 use crate::cluster::{Cluster, Status, node};
-use crate::counters::Counters;
+use crate::counters::{Counter, Counters};
 use crate::waiting::wait_for;
 
 #[test]
@@ -68,7 +68,8 @@ fn a_removed_node_does_not_block_the_merges_of_a_new_placement() {
 #[test]
 fn a_large_shard_is_split_by_default() {
     let mut cluster = Cluster::start();
-    cluster.processes.kill_all();
+    cluster.wait_until("the cluster is healthy", Status::is_healthy);
+    cluster.processes.stop_all();
     for id in 1..=3 {
         crate::fill(&cluster.processes.data_folder(node(id)), ReplicaId(id.into()), 0..120_000);
     }
@@ -80,4 +81,22 @@ fn a_large_shard_is_split_by_default() {
         let refusal = cluster.refusal(&["merge", "a", "b"]);
         refusal.contains("would split them again").then_some(()).ok_or(refusal)
     });
+}
+
+/// A node takes a snapshot after 8,192 entries, in the background, and then purges its log.
+#[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
+fn writes_before_a_snapshot_survive_a_kill_of_all_nodes() {
+    const KEYS: [u64; 16] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16];
+    let mut cluster = Cluster::start();
+    assert_eq!(cluster.run(&["put", "100", "7"]), "done");
+    let counters = Counters::start(cluster.processes.addresses(), &KEYS);
+    for thousands in 1..=11 {
+        let writes = || cluster.scan().iter().map(|(_, value)| value).sum::<u64>();
+        cluster.wait_until("the clients write", |_| writes() > thousands * 1_000);
+    }
+    let written = counters.stop().into_iter().map(|Counter { key, value, .. }| (key, value));
+    cluster.processes.kill_all();
+    cluster.processes.start_all().expect("the processes start");
+    assert_eq!(cluster.scan(), written.chain([(100, 7)]).collect::<Vec<_>>());
 }

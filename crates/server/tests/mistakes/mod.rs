@@ -56,7 +56,10 @@ fn everyone() -> Vec<Endpoint> {
 
 fn copy(from: &Path, to: &Path) {
     fs::create_dir_all(to).expect("a writable folder");
-    fs::copy(from.join(FILE), to.join(FILE)).expect("the file exists");
+    for file in fs::read_dir(from).expect("the folder exists") {
+        let name = file.expect("it is readable").file_name();
+        fs::copy(from.join(&name), to.join(&name)).expect("the file exists");
+    }
 }
 
 /// pd#2576. The second shard is only on a node that is down, so no replica that placement can see has its name.

@@ -12,6 +12,8 @@ use redb::{BackendError, StorageBackend};
 
 use super::*;
 
+mod with_journal;
+
 /// An operation on a file.
 #[derive(Clone, Debug)]
 enum FileOp {
@@ -25,6 +27,9 @@ enum FileOp {
 struct RecordedFile {
     content: Arc<Mutex<(Vec<u8>, Vec<FileOp>)>>,
     read_bytes: Arc<AtomicUsize>,
+    /// For each operation on one of the files that share this list: the number of that file.
+    order: Arc<Mutex<Vec<usize>>>,
+    number: usize,
 }
 
 impl RecordedFile {
@@ -46,6 +51,7 @@ impl RecordedFile {
         let (content, ops) = &mut *self.lock();
         apply(content, &op);
         ops.push(op);
+        self.order.lock().expect("no panic").push(self.number);
     }
 }
 
@@ -105,7 +111,9 @@ fn write<K: Serialize>(
     large_keys: &mut LargeKeys,
     changes: &[RowChange<K, Vec<u8>>],
 ) -> Result<(), redb::Error> {
-    rows::write(database.begin_write()?, large_keys, changes, &[])
+    let transaction = database.begin_write()?;
+    rows::Tables::open(&transaction, large_keys)?.write(changes)?;
+    Ok(transaction.commit()?)
 }
 
 /// The content of a file if the power is cut after `ops`. Everything up to the last fsync survives. `seed` decides
@@ -147,50 +155,9 @@ fn durable_batches_survive_a_power_cut_at_every_write() {
         write(&database, &mut large_keys, &changes).expect("the disk works");
         history.push((rows(&database), file.lock().1.len()));
     }
-    assert_survives_power_cuts(&file, &history, 3);
-}
-
-/// Given a large row that is staged and then put, also after another put or staging of its key.
-#[test]
-fn a_staged_row_replaces_the_old_one_only_with_its_batch() {
-    let disk = RecordedFile::default();
-    let database = Database::builder().create_with_backend(disk.clone()).expect("a new file");
-    let file =
-        Mutex::new(Some(OpenFile { path: PathBuf::new(), database, large_keys: LargeKeys::new() }));
-    let mut history = vec![(Rows::new(), disk.lock().1.len())];
-    let (key, row) = (rows::encode_key(&7), |id: u8| {
-        vec![id; if id == 0 { 9 } else { 400_000 - usize::from(id) * 25_000 }]
-    });
-    let stage = |id: u8| staging::stage(&file, id.into(), &key, &row(id)).expect("the disk works");
-    let mut put = |id: u8| {
-        let (mut file, before) = (lock(&file), disk.lock().1.len());
-        let file = file.as_mut().expect("it is open");
-        let (change, staged) =
-            (RowChange::Put(7, row(id)), rows::StagedChange { position: 0, id: id.into() });
-        let transaction = file.begin_write().expect("the disk works");
-        rows::write(transaction, &mut file.large_keys, &[change], &[staged])
-            .expect("the disk works");
-        history.push(([(key.clone(), row(id))].into(), disk.lock().1.len()));
-        disk.written_since(before)
-    };
-    put(0);
-    for id in [1, 2] {
-        stage(id);
-        assert!(put(id) < row(id).len() / 2, "most of it was written before");
-    }
-    stage(3);
-    put(0);
-    put(3);
-    stage(4);
-    stage(5);
-    put(4);
-    assert_survives_power_cuts(&disk, &history, 1);
-}
-
-fn assert_survives_power_cuts(file: &RecordedFile, history: &[(Rows, usize)], seeds: usize) {
     let ops = file.lock().1.clone();
     for cut in history[0].1..=ops.len() {
-        for seed in 0..seeds {
+        for seed in 0..3 {
             let file = RecordedFile::with_content(content_after_power_cut(&ops[..cut], seed));
             let database = Database::builder().create_with_backend(file);
             let found = rows(&database.expect("the database can be repaired"));
