@@ -184,6 +184,13 @@ impl Node {
         self.0.status.get()
     }
 
+    /// Whether the node has checked its disk, and all its replicas have replayed their logs.
+    #[doc(hidden)]
+    pub fn has_started(&self) -> bool {
+        self.status() != NodeStatus::Down
+            && self.0.replicas.borrow().values().all(Replica::has_started)
+    }
+
     /// How many times the node has been started.
     #[doc(hidden)]
     pub fn starts(&self) -> u32 {

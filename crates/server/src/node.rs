@@ -1,5 +1,6 @@
 //! The process of a node: runs the layer's node on a machine's clock, files and sockets.
 
+use std::cell::Cell;
 use std::convert::Infallible;
 use std::ops::ControlFlow;
 use std::path::Path;
@@ -132,15 +133,26 @@ pub async fn run(
         node.start(Origin::Restart, |_| false);
     });
     let (inspected, stopping) = (node.clone(), node.clone());
+    let serves_clients = Rc::new(once_started(node.clone()));
     let inspect = Rc::new(move || inspect(&inspected));
     let status = move || ProcessStatus::Node(node.report(LOG_ENTRIES_SHOWN));
     let watch = WatchSource::new(host.trace.clone(), status)?;
     metrics::start(process, &host.wire, &watch).await?;
     host.wire.connect(addresses);
-    let services = Services { watch, inspect, admin: None, breakable };
+    let services = Services { watch, inspect, serves_clients, admin: None, breakable };
     spawn_local(host.wire.clone().listen(listener, addresses.secret.clone(), services));
     info!("{id} listens on {}; its data is in {}", process.listen, process.folder.display());
     run_until_stopped(&host, &failure, &store, hand_over(&host, stopping), |_| ()).await
+}
+
+/// While its replicas replay their logs, a node answers nothing. A client that is not connected asks another node at once,
+/// instead of waiting for its timeout.
+fn once_started(node: Node) -> impl Fn() -> bool {
+    let has_started = Cell::new(false);
+    move || {
+        has_started.update(|before| before || node.has_started());
+        has_started.get()
+    }
 }
 
 async fn hand_over(host: &Host, node: Node) {

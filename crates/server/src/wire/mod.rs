@@ -101,6 +101,8 @@ pub(crate) struct Services {
     pub(crate) watch: WatchSource,
     /// Describes the process to the command `status`.
     pub(crate) inspect: Rc<dyn Fn() -> Inspection>,
+    /// Whether the process accepts the connections of clients.
+    pub(crate) serves_clients: Rc<dyn Fn() -> bool>,
     /// Receives administrative requests; `Some` only in placement's process.
     pub(crate) admin: Option<mpsc::Sender<PendingRequest>>,
     /// `Some` if clients may cut the links of this process, and slow its disk.
@@ -339,9 +341,12 @@ impl TcpWire {
 
     /// Serves an incoming connection. Its first frame says what it is for.
     async fn serve(&self, mut connection: Connection, services: Services) -> CloseReason {
-        let Services { watch, inspect, admin, breakable } = services;
+        let Services { watch, inspect, serves_clients, admin, breakable } = services;
         match (connection.receive().await, admin) {
             (Err(reason), _) => reason,
+            (Ok(Frame::Hello { from, .. }), _) if is_client(from) && !serves_clients() => {
+                CloseReason::Answered
+            }
             // Placement's orders count only on a connection that this process has opened to placement's address.
             (Ok(Frame::Hello { from, to }), _) if to == self.0.own && connects_to(from, to) => {
                 match self.admit(&mut connection, from).await {

@@ -145,7 +145,8 @@ async fn start_node() -> (HostPort, Rc<RefCell<Vec<Message>>>) {
 fn services() -> Services {
     let status = || ProcessStatus::Placement { note: String::new(), unsettled: Vec::new() };
     let watch = WatchSource::new(Trace::observed(), status).expect("random numbers");
-    Services { watch, inspect: Rc::new(Inspection::default), admin: None, breakable: None }
+    let (inspect, serves_clients) = (Rc::new(Inspection::default), Rc::new(|| true));
+    Services { watch, inspect, serves_clients, admin: None, breakable: None }
 }
 
 /// Connects to the node, sends `frames`, and waits until the node closes the connection.
