@@ -62,6 +62,9 @@ impl Placement {
             true => EventKind::DrainStarted { node },
             false => EventKind::DrainEnded { node },
         });
+        if !is_draining {
+            self.0.store.shards().iter().for_each(|shard| self.cancel_repair(shard, node));
+        }
         self.0.take_overs.take();
         self.0.next_check_at.take();
         self.sync_all();
@@ -88,7 +91,7 @@ impl Placement {
                 without_spare: shards.iter().filter(lacks_spare).count(),
                 is_complete: shards.is_empty()
                     && drains.released.contains(&node)
-                    && self.is_all_recorded(),
+                    && self.is_release_recorded(node),
             }
         };
         drains.requested.iter().map(progress).collect()
@@ -113,6 +116,7 @@ impl Placement {
         };
         toggle(&mut drains.released, node);
         self.0.store.set_drains(drains);
+        self.0.recovery.borrow_mut().released_in.insert(node, self.0.store.ledger().version);
         self.sync_all();
         if self.is_draining(node) {
             self.0.trace.record(EventKind::NodeDrained { node });

@@ -47,7 +47,8 @@ const LEADER_QUERIES_MAX: usize = 12;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Author {
     Operator,
-    Placement,
+    Balancer,
+    Repair,
     /// The target comes from a split or a merge, or from before a restart.
     Other,
 }

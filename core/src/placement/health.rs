@@ -15,7 +15,7 @@ use crate::key::Descriptor;
 use crate::runtime::Time;
 
 /// A node's heartbeats have stopped after this time, which is four intervals.
-const HEARTBEAT_TTL: Duration = Duration::from_secs(2);
+pub(super) const HEARTBEAT_TTL: Duration = Duration::from_secs(2);
 /// How long a report counts. A sleeping shard reports every two seconds.
 pub(super) const REPORT_TTL: Duration = Duration::from_millis(2_500);
 /// A silence counts once two heartbeats have reported it, because a new leader or learner has had no answer yet.
@@ -41,7 +41,7 @@ pub enum NodeState {
     Healthy,
     /// An operator has recently taken a leadership from it.
     Relieved,
-    /// It answers a leader slowly or not at all, or it has failed twice in two minutes.
+    /// It answers a leader slowly or not at all, or it was down twice in two minutes.
     Suspect,
     /// It has recently failed to take a replica or a leadership.
     BackingOff,
@@ -102,7 +102,7 @@ impl fmt::Display for NodeState {
         f.write_str(match self {
             Self::Healthy => "is healthy",
             Self::Relieved => "has just handed over a leadership",
-            Self::Suspect => "answers slowly or has failed repeatedly",
+            Self::Suspect => "answers slowly, or was down twice in two minutes",
             Self::BackingOff => "recently failed to take a replica or a leadership",
             Self::Draining => "is being drained",
             Self::Unreachable => "answers its leaders, but not placement",

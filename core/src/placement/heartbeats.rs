@@ -11,7 +11,7 @@ use std::time::Duration;
 use futures::future::select;
 use litemap::LiteMap;
 
-use super::health::{Evidence, NodeState, REPORT_TTL};
+use super::health::{Evidence, HEARTBEAT_TTL, NodeState, REPORT_TTL};
 use super::store::ReplicaLocation;
 use super::{Layout, ORDER_TTL, OWNER, Placement};
 use crate::id::{NodeId, ReplicaId, ShardId};
@@ -30,12 +30,21 @@ pub(super) struct HeartbeatState {
     started_at: Time,
     /// When each node last reported that it holds a replica.
     held_at: LiteMap<NodeId, Time>,
-    /// The last known leader of each shard, its term, and when it last reported.
-    leaders: LiteMap<ShardId, (NodeId, u64, Time)>,
+    leaders: LiteMap<ShardId, KnownLeader>,
     /// For each node, the first replica id that can be on its current disk.
     min_replica_ids: LiteMap<NodeId, ReplicaId>,
     /// For each node, the replicas whose rows it cannot read.
     damaged: LiteMap<NodeId, Vec<ReplicaId>>,
+}
+
+/// The last known leader of a shard.
+#[derive(Clone, Copy)]
+struct KnownLeader {
+    node: NodeId,
+    term: u64,
+    reported_at: Time,
+    /// Since when the shard's leaders have reported without a gap.
+    in_contact_since: Time,
 }
 
 impl HeartbeatState {
@@ -72,23 +81,38 @@ impl Placement {
     /// How long ago a leader of the shard last reported, or placement started.
     pub(super) fn unreported_for(&self, shard: ShardId) -> Duration {
         let HeartbeatState { leaders, started_at, .. } = &*self.0.heartbeats.borrow();
-        self.0.runtime.now().since(leaders.get(&shard).map_or(*started_at, |(.., at)| *at))
+        self.0
+            .runtime
+            .now()
+            .since(leaders.get(&shard).map_or(*started_at, |known| known.reported_at))
+    }
+
+    /// Whether the shard's leaders have been reporting for so long that all its members could have sent a heartbeat.
+    pub(super) fn is_in_contact(&self, shard: ShardId) -> bool {
+        let now = self.0.runtime.now();
+        self.0.heartbeats.borrow().leaders.get(&shard).is_some_and(|known| {
+            now.since(known.reported_at) <= REPORT_TTL
+                && now.since(known.in_contact_since) >= HEARTBEAT_TTL
+        })
     }
 
     /// The last known leader of the shard.
     pub(super) fn leader(&self, shard: ShardId) -> Option<NodeId> {
-        self.0.heartbeats.borrow().leaders.get(&shard).map(|(node, ..)| *node)
+        self.0.heartbeats.borrow().leaders.get(&shard).map(|known| known.node)
     }
 
     /// Records the leader of a shard. Returns false if another node has led it in a newer term (PD
     /// also ignores region heartbeats with an older term).
     pub(super) fn record_leader(&self, shard: ShardId, leader: NodeId, term: u64) -> bool {
         let mut heartbeats = self.0.heartbeats.borrow_mut();
-        let known = heartbeats.leaders.get(&shard).map_or(0, |(_, term, _)| *term);
-        let leads = term >= known;
+        let (known, now) = (heartbeats.leaders.get(&shard).copied(), self.0.runtime.now());
+        let leads = known.is_none_or(|known| term >= known.term);
         plant!(DeposedLeaderBelieved => let leads = true);
         if leads {
-            heartbeats.leaders.insert(shard, (leader, term, self.0.runtime.now()));
+            let recent = known.filter(|known| now.since(known.reported_at) <= REPORT_TTL);
+            let in_contact_since = recent.map_or(now, |known| known.in_contact_since);
+            let known = KnownLeader { node: leader, term, reported_at: now, in_contact_since };
+            heartbeats.leaders.insert(shard, known);
         }
         leads
     }

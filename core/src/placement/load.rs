@@ -270,7 +270,7 @@ impl Placement {
             Move::Leader { .. } => {
                 let known = self.0.store.shard(shard);
                 if let Some(member) = known.and_then(|d| d.member_on(to)) {
-                    self.spawn_transfer(shard, member, Author::Placement);
+                    self.spawn_transfer(shard, member, Author::Balancer);
                 }
             }
             Move::Replica { .. } => {
@@ -278,7 +278,7 @@ impl Placement {
                 // The first voter of a layout gets the leadership if the leader has to move.
                 let voters = [to].into_iter().chain(kept).collect();
                 let target = Layout { voters, learners: now.learners.clone() };
-                self.set_target(shard, target, Author::Placement);
+                self.set_target(shard, target, Author::Balancer);
             }
         }
     }

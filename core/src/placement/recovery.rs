@@ -30,6 +30,8 @@ pub(super) struct Recovery {
     keepers: LiteMap<NodeId, Keeper>,
     /// The nodes that a task is talking to.
     busy: BTreeSet<NodeId>,
+    /// The version of the ledger in which each drained node was released.
+    pub(super) released_in: LiteMap<NodeId, (u64, u64)>,
 }
 
 /// A node that has sent its inventory.
@@ -126,6 +128,13 @@ impl Placement {
 
     pub(super) fn is_all_recorded(&self) -> bool {
         !self.is_guarded() || self.is_recorded(&self.0.store.ledger())
+    }
+
+    /// Whether a majority knows that a drained node is released, even if it lacks later changes of the ledger.
+    pub(super) fn is_release_recorded(&self, node: NodeId) -> bool {
+        let at_start = (self.0.store.ledger().version.0, 0);
+        let version = self.0.recovery.borrow().released_in.get(&node).copied().unwrap_or(at_start);
+        !self.is_guarded() || self.is_recorded(&Ledger { version, ..Ledger::default() })
     }
 
     fn is_recorded(&self, wanted: &Ledger) -> bool {

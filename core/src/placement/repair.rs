@@ -34,6 +34,21 @@ impl Placement {
         }
     }
 
+    /// Gives `node` its place in the target back, unless its replacement is already a member in that role.
+    pub(super) fn cancel_repair(&self, shard: &Descriptor, node: NodeId) {
+        let (id, old) = (shard.shard, self.target_of(shard));
+        let may_stay = self.author(id) == Some(Author::Repair)
+            && !old.contains(node)
+            && self.is_working(id, node);
+        let Some(member) = shard.member_on(node).filter(|_| may_stay) else { return };
+        let mut target = Layout::clone(&old);
+        let places = if member.voter { &mut target.voters } else { &mut target.learners };
+        if let Some(place) = places.iter_mut().find(|it| is_newcomer(shard, &old, **it)) {
+            *place = node;
+            self.set_target(id, target, Author::Repair);
+        }
+    }
+
     pub(super) fn target_of(&self, shard: &Descriptor) -> Arc<Layout> {
         self.0.store.layout(shard.shard).unwrap_or_else(|| Arc::new(Layout::of(shard)))
     }
@@ -45,8 +60,10 @@ impl Placement {
         let is_kept = self.node_state(node).rights().keeps_replicas;
         let failing_for = (!is_kept).then(|| health.failing_for(node, now));
         let failing_for = failing_for.max(health.silence(node, shard, now));
-        self.is_draining(node)
-            || self.0.policy.get().replace_after.is_some_and(|after| failing_for >= Some(after))
+        let is_overdue =
+            self.0.policy.get().replace_after.is_some_and(|it| failing_for >= Some(it));
+        // If placement was cut off itself, all members seem to have failed, and they return one after the other.
+        self.is_draining(node) || is_overdue && self.is_in_contact(shard)
     }
 
     fn is_working(&self, shard: ShardId, node: NodeId) -> bool {
@@ -59,7 +76,7 @@ impl Placement {
         if spares.is_empty() || author.is_none() && self.changing_shards() >= CHANGING_MAX {
             return;
         }
-        let is_own = author.is_none_or(|author| author == Author::Placement);
+        let is_own = matches!(author, None | Some(Author::Balancer | Author::Repair));
         let cost = |spare: &NodeId| {
             let is_member = shard.member_on(*spare).is_some();
             let replicas = shards.iter().filter(|other| self.is_or_will_be_on(other, *spare));
@@ -77,7 +94,7 @@ impl Placement {
             // The first voter succeeds the leader, and nothing is known yet about the speed of the spare node.
             target.voters.sort_by_key(|voter| *voter == spare);
         }
-        self.set_target(shard.shard, target, author.unwrap_or(Author::Placement));
+        self.set_target(shard.shard, target, author.unwrap_or(Author::Repair));
     }
 
     /// The nodes that may take the place of `node` in the shard's target now.
@@ -86,7 +103,8 @@ impl Placement {
         let (must_leave, is_working) = (self.must_leave(id, node), self.is_working(id, node));
         let is_new = is_newcomer(shard, &target, node);
         let delays_repair = is_new && shard.members.iter().any(|m| self.must_leave(id, m.node));
-        let spoils_move = author == Some(Author::Placement) && (is_new || !is_working);
+        let spoils_move =
+            matches!(author, Some(Author::Balancer | Author::Repair)) && (is_new || !is_working);
         let mut spares = self.0.health.borrow().nodes();
         // Placement may never have heard from a member.
         spares.extend(shard.members.iter().map(|member| member.node));

@@ -24,6 +24,26 @@ fn a_drained_node_stays_empty_until_it_is_undrained() {
 }
 
 #[test]
+fn undrain_cancels_a_move_that_has_started() {
+    let run = run_file("after 1 s drain n2\nwhen placement_step undrain n2\nwait 3 s");
+    assert_complete(&run);
+    assert!(is_used(&run, 2));
+}
+
+#[test]
+fn a_node_stays_drained_while_shards_split_and_merge() {
+    let mut run = run_file("back_up\nafter 1 s drain n5\nwhen node_drained\nwait 100 ms");
+    for change in ["split shard_a 101", "merge shard_a shard_b"] {
+        continue_with(&mut run, change);
+        for _ in 0..300 {
+            continue_with(&mut run, "wait 1 ms");
+            assert_eq!(run.scene_details().drained, [5], "{change}");
+        }
+    }
+    assert_eq!(run.descriptors().len(), 1);
+}
+
+#[test]
 fn a_drain_survives_placement_and_its_disk() {
     for fault in ["crash_placement", "lose_placement", "restore_placement"] {
         let run = run_file(&format!(

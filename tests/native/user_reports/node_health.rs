@@ -45,6 +45,26 @@ fn a_replica_that_is_merely_slow_stays() {
     assert_eq!(run.view().shards[0].voters, [1, 2, 3]);
 }
 
+#[test]
+fn no_replica_is_replaced_because_placement_itself_was_cut_off() {
+    let cut_off = |nodes: &[u16]| -> String {
+        nodes.iter().map(|id| format!("cut_off n{id} from=placement\n")).collect()
+    };
+    for (nodes, first) in [(&[1, 2, 3][..], ""), (&[1, 2, 3, 4, 5], "reconnect n4 to=placement")] {
+        for sleep_ms in [0, 1_500] {
+            let mut run = run_file(&format!(
+                "option replace_after_ms = 3000\noption sleep_after_ms = {sleep_ms}\nwait 1 s\n{}wait 10 s\n{first}",
+                cut_off(nodes)
+            ));
+            let script = "after 2 s reconnect n1 to=placement\nafter 1 s heal";
+            let events = observe(&mut run, script, 8);
+            let changes =
+                count(&events, |kind| matches!(kind, EventKind::MembershipApplied { .. }));
+            assert_eq!(changes, 0, "{nodes:?}, sleep after {sleep_ms} ms");
+        }
+    }
+}
+
 /// yugabyte-db#10014. The balancer orders a replica to n4 before it knows of the fault.
 #[test]
 fn the_balancer_never_trades_a_working_replica_for_a_dead_one() {
