@@ -88,7 +88,7 @@ impl fmt::Display for FailedAttempt {
             ),
             FailureReason::NotYet => write!(
                 f,
-                "{node} has proposed the write, but no quorum of {shard} has stored it yet."
+                "{node} has proposed the write to {shard}, and still waits for a quorum or for its own apply loop."
             ),
             FailureReason::Unknown => write!(
                 f,

@@ -82,9 +82,9 @@ impl Replica {
             Err(WriteError::NotLeader(leader)) => {
                 OrderReply::NotLeader(leader.and_then(|leader| member_node(&raft, leader)))
             }
-            Err(WriteError::NotYet) => {
-                OrderReply::Unknown("no quorum has stored the change yet".into())
-            }
+            Err(WriteError::NotYet) => OrderReply::Unknown(
+                "the leader still waits for a quorum or for its own apply loop".into(),
+            ),
             Err(WriteError::Unknown(why) | WriteError::Refused(why)) => OrderReply::Unknown(why),
             // The replica gave up its leadership during a check, so the check failed for that reason and not because of
             // other nodes.

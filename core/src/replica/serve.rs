@@ -48,6 +48,8 @@ impl Replica {
             Err(WriteError::NotLeader(leader)) => Err(self.not_leader(&raft, leader)),
             // The raft of a follower with a stuck disk answers nothing while it stores a vote.
             Err(WriteError::NotYet) if !raft.is_leader() => Err(self.not_leader(&raft, None)),
+            // A leader with a stuck disk cannot even store that it has handed over.
+            Err(WriteError::NotYet) if raft.is_transferring() => Err(Reply::Unknown),
             Err(WriteError::NotYet) => Err(Reply::NotYet),
             Err(_) => Err(Reply::Unknown),
         }

@@ -4,7 +4,7 @@ use shardscope_core::event::EventKind;
 use shardscope_sim::Options;
 use shardscope_sim::view::ClientView;
 
-use super::{continue_with, count, observe, run};
+use super::{continue_with, count, latencies, observe, run};
 
 /// Given a sleeping leader that cannot wake, because its disk is stuck with its last commit index: so many messages
 /// wait that it replies "busy". Its clients still find the new leader in time, as property `T1` checks.
@@ -31,6 +31,19 @@ fn clients_leave_a_leader_that_cannot_wake() {
         checked += 1;
     }
     assert_eq!(checked, 3, "with most seeds, the disk stops just before that flush");
+}
+
+/// Given a leader that hands over because its disk is full, and cannot store that it no longer leads: a write that
+/// reaches it afterwards goes to another node after one attempt.
+#[test]
+fn clients_leave_a_leader_that_has_handed_over() {
+    for seed in 1..=3 {
+        let script =
+            "write 1 1\nwait 1 s\nfill_disk n1\nwrite 1 2\nwhen transfer_started\nwait 20 ms";
+        let events = observe(&mut run(&Options::seeded(seed), script), "write 1 3", 2);
+        let waits = latencies(&events);
+        assert!(waits.len() == 1 && waits[0].as_millis() < 350, "seed {seed}: {waits:?}");
+    }
 }
 
 /// Given a leader of five voters that reaches only two followers, one of them with a stuck disk: it can commit nothing,

@@ -127,7 +127,7 @@ pub(super) fn work(run: &impl SimulatedCluster) -> (Vec<(u64, String)>, Option<T
 
 /// Whether an event is a step of an operator, of placement or of a leader that can matter to an outage.
 fn is_work(event: &EventKind) -> bool {
-    use PlacementStep::{AddLearner, Promote, RollBack, Split, Transfer};
+    use PlacementStep::{AddLearner, Promote, Remove, RollBack, Split, Transfer};
     matches!(
         event,
         EventKind::SplitProposed { .. }
@@ -153,6 +153,7 @@ fn is_work(event: &EventKind) -> bool {
                     | Transfer { .. }
                     | AddLearner { .. }
                     | Promote { .. }
+                    | Remove { .. }
                     | RollBack { .. },
                 ..
             }
