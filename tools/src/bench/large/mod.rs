@@ -37,16 +37,15 @@ const STALL_RATIO_MAX: f64 = 3.0;
 const RESTART_MS_MAX: f64 = 300.0;
 
 pub(crate) fn measure(runs: u32) -> Result<Vec<Figure>, String> {
-    let (mut figures, mut empty) = (Vec::new(), Vec::new());
+    let (mut figures, mut empty_ms) = (Vec::new(), None);
     for millions in [0, 1, 10] {
-        figures
-            .extend(measure_size(millions, runs, &mut empty).map_err(|error| error.to_string())?);
+        figures.extend(measure_size(millions, runs, &mut empty_ms).map_err(|e| e.to_string())?);
     }
     Ok(figures)
 }
 
-/// `empty` has the slowest writes of the first cluster.
-fn measure_size(millions: u16, runs: u32, empty: &mut Vec<f64>) -> Fallible<Vec<Figure>> {
+/// The first call sets `empty_ms` to its slowest write.
+fn measure_size(millions: u16, runs: u32, empty_ms: &mut Option<f64>) -> Fallible<Vec<Figure>> {
     let size = if millions == 0 { "100 keys".into() } else { format!("{millions} million keys") };
     let figure = |what: &str, unit, values| Figure::new(format!("{size}, {what}"), unit, values);
     let mut cluster = start(millions)?;
@@ -60,24 +59,21 @@ fn measure_size(millions: u16, runs: u32, empty: &mut Vec<f64>) -> Fallible<Vec<
     let (mut stalls, mut rates, mut bytes) = (Vec::new(), Vec::new(), Vec::new());
     for _ in 0..runs {
         writers.take();
-        let before = read_proc(&cluster, "io", "wchar:")?;
+        let before = read_proc(&cluster, "io", "write_bytes:")?;
         sleep(RUN);
         let (writes, slowest) = writers.take();
         stalls.push(slowest);
         rates.push(writes / RUN.as_secs_f64());
-        bytes.push((read_proc(&cluster, "io", "wchar:")? - before) / writes);
+        bytes.push((read_proc(&cluster, "io", "write_bytes:")? - before) / writes);
     }
     let memory = read_proc(&cluster, "status", "VmRSS:")? * 1_024.0 / 1e6;
-    let mut figures = vec![figure("slowest write", "ms", stalls.clone())];
-    if millions == 0 {
-        *empty = stalls;
-    } else {
-        let ratios = stalls.iter().zip(empty).map(|(own, empty)| own / *empty).collect();
-        figures.push(
-            figure("slowest write relative to 100 keys", "x", ratios)
-                .with_target(Target::AtMost(STALL_RATIO_MAX)),
-        );
-    }
+    let slowest_ms = stalls.iter().copied().fold(0.0, f64::max);
+    let mut figures = vec![figure("slowest write in 15 s", "ms", stalls)];
+    let ratio = vec![slowest_ms / *empty_ms.get_or_insert(slowest_ms)];
+    figures.extend((millions > 0).then(|| {
+        figure("slowest write of all, relative to 100 keys", "x", ratio)
+            .with_target(Target::AtMost(STALL_RATIO_MAX))
+    }));
     let mut splits = Vec::new();
     for run in 1..=u64::from(runs) {
         let key = ranges[0].end.0 / u64::from(runs + 1) * run + 1;
@@ -93,7 +89,7 @@ fn measure_size(millions: u16, runs: u32, empty: &mut Vec<f64>) -> Fallible<Vec<
         figure("slowest write during a rolling restart", "ms", vec![restart])
             .with_target(Target::AtMost(RESTART_MS_MAX)),
         figure("throughput", "writes/s", rates),
-        figure("written by a node for each write", "bytes", bytes),
+        figure("written to a node's disk for each write", "bytes", bytes),
         figure("memory of a node", "MB", vec![memory]),
         figure("time to move all shards off a node", "s", vec![started.elapsed().as_secs_f64()]),
     ]);
