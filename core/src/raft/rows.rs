@@ -62,6 +62,11 @@ pub(crate) fn distrust(disk: &NodeDisk, witness: Endpoint) -> NodeBatch {
     batch
 }
 
+/// Whether this disk was found to be an old copy, and has not joined since.
+pub(crate) fn is_distrusted(disk: &NodeDisk) -> bool {
+    min_replica_id(disk).is_none() && disk.get(&NODE.row(Part::Distrusted)).is_some()
+}
+
 /// The witness that has found this disk to be an old copy, until all replicas of that copy are destroyed.
 #[must_use]
 pub fn distrusted_by(disk: &NodeDisk) -> Option<Endpoint> {

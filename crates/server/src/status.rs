@@ -180,6 +180,8 @@ impl Health {
         for gap in &keys_without_shard {
             problems.push(format!("keys {} to {} belong to no known shard", gap.start, gap.last()));
         }
+        let writable = shards.iter().filter(|shard| shard.obstacle.is_none());
+        problems.extend(overlaps(writable.map(|shard| &shard.descriptor)));
         problems.extend(shards.iter().flat_map(ShardHealth::problems));
         for fault in shards.iter().flat_map(|shard| shard.faults.iter().flatten()) {
             if !problems.contains(fault) {
@@ -315,6 +317,21 @@ fn gaps(ranges: impl Iterator<Item = KeyRange>) -> Vec<KeyRange> {
     gaps
 }
 
+/// A sentence for each shard that shares keys with an earlier one. They must be ordered by their first keys.
+fn overlaps<'a>(shards: impl Iterator<Item = &'a Descriptor>) -> Vec<String> {
+    let (mut found, mut widest) = (Vec::new(), None::<&Descriptor>);
+    for next in shards {
+        if let Some(Descriptor { shard, .. }) = widest.filter(|it| it.range.overlaps(&next.range)) {
+            found.push(format!(
+                "{shard} and {} both serve key {}: restore all folders from one backup",
+                next.shard, next.range.start
+            ));
+        }
+        widest = widest.filter(|it| it.range.end >= next.range.end).or(Some(next));
+    }
+    found
+}
+
 /// Asks a process about itself. An older version is watched for a moment instead, and the oldest says nothing.
 async fn inspect(address: &HostPort, secret: &Secret) -> Result<Option<Inspection>, CloseReason> {
     let mut connection = Connection::connect(address, secret).await?;
@@ -336,4 +353,25 @@ async fn inspect(address: &HostPort, secret: &Secret) -> Result<Option<Inspectio
         });
     }
     Ok(None)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn shards_that_serve_the_same_keys_are_named() {
+        let shards =
+            [(1, 0, 99), (2, 10, 19), (3, 20, 120), (4, 121, 130)].map(|(id, first, last)| {
+                let (range, epoch, members) =
+                    (KeyRange::inclusive(first, last), Default::default(), Vec::new());
+                Descriptor { shard: ShardId(id), range, epoch, members, joint: false }
+            });
+        let found = overlaps(shards.iter());
+        let found: Vec<_> = found.iter().filter_map(|text| text.split(':').next()).collect();
+        assert_eq!(
+            found,
+            ["shard_a and shard_b both serve key 10", "shard_a and shard_c both serve key 20"]
+        );
+    }
 }

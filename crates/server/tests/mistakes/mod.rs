@@ -233,6 +233,41 @@ fn a_forgotten_folder_destroys_nothing_in_the_restored_ones() {
     assert_eq!(cluster.scan(), [(600, 6)]);
 }
 
+/// The restored placement gives out the same ids again. If n4 accepted the one that it had after the backup, it would form a
+/// majority with the forgotten node.
+#[test]
+fn a_forgotten_folder_that_starts_late_does_not_take_over() {
+    let mut cluster = Cluster::start();
+    cluster.put(1, 1);
+    (4..=5).for_each(|id| cluster.wait_for_log(node(id), "joined with an empty disk"));
+    let backup = cluster.back_up("backup");
+    cluster.wait_until_healthy();
+    cluster.insist(&["move", "a", "3,4,5", "--wait"]);
+    cluster.put(1, 2);
+    cluster.processes.stop_all();
+    cluster.replace(&[node(1), node(2), node(3), node(4), Placement], Some(&backup));
+    cluster.put(3, 3);
+    let last_id = |cluster: &Cluster, before: &str| -> u64 {
+        let log = cluster.log_of(node(4));
+        let (_, rest) = log.rsplit_once(before).expect(before);
+        rest[..rest.find([' ', ',']).expect("text follows")].parse().expect("a number")
+    };
+    let (had, first) =
+        (last_id(&cluster, "created shard_a r"), last_id(&cluster, "replicas from r"));
+    cluster.processes.start(node(5)).expect("the process starts");
+    cluster.wait_until("n4 has joined again", |_| last_id(&cluster, "replicas from r") > first);
+    assert!(last_id(&cluster, "replicas from r") > had, "{}", cluster.log_of(node(4)));
+    cluster.wait_until("nobody serves", |it| it.says("shard_a cannot be written"));
+    cluster.processes.stop_all();
+    for id in 1..=4 {
+        let folder = cluster.processes.data_folder(node(id));
+        cluster.run(&["accept-old-data", &folder.display().to_string()]);
+    }
+    cluster.replace(&[node(5), Placement], None);
+    cluster.processes.start_all().expect("the processes start");
+    assert_eq!(cluster.scan(), [(1, 1), (3, 3)]);
+}
+
 #[test]
 fn the_command_cluster_needs_free_addresses_and_takes_its_children_with_it() {
     let mut cluster = Cluster::start();
