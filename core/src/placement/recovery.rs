@@ -126,7 +126,9 @@ impl Placement {
         }
     }
 
-    pub(super) fn is_all_recorded(&self) -> bool {
+    /// Whether the ids and plans so far would survive the loss of placement's disk.
+    #[doc(hidden)]
+    pub fn is_all_recorded(&self) -> bool {
         !self.is_guarded() || self.is_recorded(&self.0.store.ledger())
     }
 

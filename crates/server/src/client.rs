@@ -123,8 +123,11 @@ pub async fn execute(
     let load = manual_load(addresses.node_count());
     let ConnectedClient { host, client } = connect(addresses, session, load)?;
     client.enqueue([ClientTask::exactly(key, operation)]);
+    // A scan can fail at a later key.
+    let mut key = key;
     let completed = host.run(|event| match &event.kind {
-        EventKind::Scanned { pairs, .. } => {
+        EventKind::Scanned { pairs, next, .. } => {
+            key = *next;
             pairs.iter().for_each(|(key, value)| on_pair(*key, *value));
             ControlFlow::Continue(())
         }

@@ -162,6 +162,9 @@ impl Store {
             error => describe(&path, error.into()),
         };
         if !path.exists() {
+            if folder.join(JOURNAL_NAME).exists() {
+                return Err(missing(&path));
+            }
             create_file(&path).map_err(error)?;
         }
         let mut builder = Database::builder();
@@ -301,17 +304,12 @@ impl Store {
         mark: journal::Mark,
     ) -> Result<Vec<RowChange<K, V>>, StoreError> {
         let path = self.journal_path();
-        match File::open(&path) {
-            Ok(file) => files::recover(&FileBackend::new(file), mark),
-            Err(error) if error.kind() == ErrorKind::NotFound => {
-                let text = format!(
-                    "{JOURNAL_NAME} is missing, and has the latest writes. Put it back, or start with an empty folder"
-                );
-                return Err(self.error(std::io::Error::other(text).into()));
-            }
-            Err(error) => Err(error.into()),
+        if !path.exists() {
+            return Err(missing(&path));
         }
-        .map_err(|e| describe(&path, e))
+        let file = File::open(&path).map_err(redb::Error::from);
+        file.and_then(|file| files::recover(&FileBackend::new(file), mark))
+            .map_err(|e| describe(&path, e))
     }
 
     /// The error for a file with rows that cannot be read.
@@ -394,9 +392,17 @@ fn reading<T>(path: &Path, read: impl FnOnce() -> T) -> T {
     result
 }
 
+/// The error for one of the two files, if the other one needs it.
+fn missing(path: &Path) -> StoreError {
+    let text = "the file is missing. Put it back, or start with an empty folder";
+    StoreError::Database(path.to_owned(), std::io::Error::other(text).into())
+}
+
 fn describe(path: &Path, error: redb::Error) -> StoreError {
     match error {
-        redb::Error::Corrupted(_) => StoreError::Damaged(path.to_owned()),
+        redb::Error::Corrupted(_)
+        | redb::Error::TableDoesNotExist(_)
+        | redb::Error::TableTypeMismatch { .. } => StoreError::Damaged(path.to_owned()),
         redb::Error::Io(error)
             if matches!(error.kind(), ErrorKind::InvalidData | ErrorKind::UnexpectedEof) =>
         {

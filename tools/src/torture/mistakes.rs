@@ -70,7 +70,9 @@ impl Mistake {
                 processes.kill(process);
                 fs::write(&file, original)?;
             }
-            Self::FlippedBit if has_exited(process, processes) => fs::remove_file(&file)?,
+            Self::FlippedBit if has_exited(process, processes) => {
+                fs::remove_dir_all(processes.data_folder(process))?
+            }
             Self::FlippedBit | Self::EmptyFolder => {}
         }
         processes.start(process)?;

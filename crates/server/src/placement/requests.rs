@@ -76,6 +76,8 @@ impl AdminHandler {
                 self.check_node(node)?;
                 let is_draining = matches!(request, AdminRequest::Drain { .. });
                 self.handle.run_as(OWNER, || self.placement.set_draining(node, is_draining));
+                // Then it survives the loss of placement's folder. It has taken effect even without a majority.
+                drop(self.wait_for(|| self.placement.is_all_recorded().then_some(())).await);
                 None
             }
             AdminRequest::AllocateSession => {

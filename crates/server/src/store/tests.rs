@@ -139,8 +139,12 @@ fn a_journal_that_is_missing_old_or_damaged_is_refused() -> Result<(), StoreErro
         let opened = with_disk(folder.path(), "n1", async |_: &Disk<_, String>| {});
         opened.expect_err("rows would be lost").to_string()
     };
-    fs::remove_file(&path).expect("the file exists");
-    assert!(refusal().contains("shardscope.journal is missing"), "{}", refusal());
+    for name in [JOURNAL_NAME, FILE_NAME] {
+        let [file, aside] = [name, "aside"].map(|name| folder.path().join(name));
+        fs::rename(&file, &aside).expect("the file exists");
+        assert!(refusal().contains(name) && refusal().contains("is missing"), "{}", refusal());
+        fs::rename(&aside, &file).expect("the folder is writable");
+    }
     let flipped = |row: &str| {
         let mut bytes = whole.clone();
         bytes[whole.windows(row.len()).position(|it| it == row.as_bytes()).expect(row)] ^= 1;
