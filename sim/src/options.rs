@@ -200,7 +200,8 @@ impl Options {
     /// Whether the four phases can run with these options.
     #[must_use]
     pub fn supports_phases(&self) -> bool {
-        (self.nodes, self.voters, self.initial_shards) == (5, 3, 1) && self.clients > 0
+        (self.nodes, self.voters, self.initial_shards, self.shard_keys_max) == (5, 3, 1, 0)
+            && self.clients > 0
     }
 
     pub(crate) fn key_space(&self) -> KeyRange {

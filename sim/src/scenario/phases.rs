@@ -229,6 +229,11 @@ impl Phases {
         }
         match phase {
             1 => {
+                if cluster.options.shard_keys_max > 0 {
+                    let reason =
+                        "the four phases make their own split: remove the option shard_keys_max";
+                    return Err(CommandError::NotNow(reason.into()));
+                }
                 if !cluster.options.supports_phases() {
                     let reason = "the four phases need five nodes, one shard with three voters, and \
                                   at least one client";

@@ -62,8 +62,9 @@ fn a_row_says_that_a_requested_change_did_not_happen() {
         ("merge shard_a shard_b", "hold_disk n3"),
         ("move shard_a voters n1 n2 n4", "hold_disk n4"),
         ("split shard_a 50", "hold_disk n2; hold_disk n3"),
+        ("drain n3", "voters = 5"),
     ] {
-        let run = run_file(&format!("option initial_shards = 2\nafter 2 s {command}\nwait 2 s"));
+        let run = run_file(&format!("option initial_shards = 2\nafter 2 s {command}\nwait 5 s"));
         let replays = |change| {
             vec![
                 ReplayPlan::from_run(&run)
@@ -89,4 +90,13 @@ fn replicas_are_added_before_a_drain() {
     let run = run_file("load on\nafter 1 s drain n3\nafter 2 s crash n1\nwait 1 s");
     let plan = ReplayPlan::from_run(&run).with_change("first move shard_a n1 n2 n3 n4 n5");
     assert!(!plan.and_then(|plan| plan.replay(7)).expect("it runs").is_refused);
+}
+
+#[test]
+fn five_replicas_need_no_names_of_shards_that_placement_has_split() {
+    let run = run_file("option shard_keys_max = 60\nload on\nafter 3 s crash n1\nwait 3 s");
+    let plan = ReplayPlan::from_run(&run);
+    let five = plan.experiments().into_iter().find(|it| it.asks.contains("five replicas"));
+    let plan = plan.with_change(&five.expect("it is offered").change).expect("it is valid");
+    assert!((1..=4).all(|seed| !plan.replay(seed).expect("it runs").is_refused));
 }

@@ -27,3 +27,9 @@ fn shards_stay_small_and_are_not_merged_again() {
     let merge = format!("merge {} {}", view.shards[0].name, view.shards[1].name);
     assert!(refusal(&mut run, &merge).contains("would split them again above 60"));
 }
+
+#[test]
+fn the_four_phases_refuse_splits_by_size() {
+    let mut run = run_file("option shard_keys_max = 30\nwait 1 ms");
+    assert!(refusal(&mut run, "phase 1").contains("remove the option shard_keys_max"));
+}

@@ -59,7 +59,7 @@ pub struct CauseSearch {
     /// Whether the script waits for events.
     #[serde(default)]
     pub(crate) awaits_events: bool,
-    /// A change, a split, move or merge that was not completed with it, and in how many replays.
+    /// A change, a split, move, merge or drain that was not completed with it, and in how many replays.
     #[serde(default)]
     pub(crate) unfinished: Vec<(String, String, u32)>,
 }

@@ -156,10 +156,15 @@ impl<O: RunOptions> ReplayPlan<O> {
         if self.options.nodes() >= 5 {
             let moves =
                 self.small_shards.iter().map(|shard| format!("{FIRST}move {shard} n1 n2 n3 n4 n5"));
+            // With splits by size, each replay has other shards.
+            let change = match option_number(&self.options, "shard_keys_max") {
+                Some(1..) => "voters = 5".into(),
+                _ => moves.collect::<Vec<_>>().join("; "),
+            };
             all.add(
                 "five replicas",
                 "there had been five replicas before the first fault?",
-                &moves.collect::<Vec<_>>().join("; "),
+                &change,
                 "more network traffic and storage; the replicas are added before the first fault",
             );
         }

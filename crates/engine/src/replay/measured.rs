@@ -47,7 +47,7 @@ impl MeasuredReplay {
         }
     }
 
-    /// For each split, move or merge that some of these replays have requested but not completed: its command, and in
+    /// For each split, move, merge or drain that some of these replays have requested but not completed: its command, and in
     /// how many replays.
     #[must_use]
     #[doc(hidden)]

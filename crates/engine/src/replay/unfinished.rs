@@ -1,4 +1,4 @@
-//! Finds the splits, moves and merges that a replay has requested but not completed. Such a replay may look better only
+//! Finds the splits, moves, merges and drains that a replay has requested but not completed. Such a replay may look better only
 //! because it has done less.
 
 use super::ReplayEvent;
@@ -44,6 +44,9 @@ fn is_completed(command: &Command, later: &[Event]) -> bool {
                 _ => false,
             })
         }
+        Command::Drain { node } => later.any(|kind| {
+            matches!(kind, EventKind::NodeDrained { node: it } | EventKind::DrainEnded { node: it } if it == node)
+        }),
         _ => true,
     }
 }

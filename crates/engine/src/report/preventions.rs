@@ -180,7 +180,7 @@ fn failures(symptom: Symptom, runs: &Runs) -> Option<u32> {
 }
 
 /// Whether a change removes more than a quarter of the harm, causes nothing worse, and does not get there by
-/// dropping a requested split, move or merge.
+/// dropping a requested split, move, merge or drain.
 fn seems_to_help(symptom: Symptom, Trial { before, after, .. }: &Trial) -> bool {
     let is_safe = (after.summary.violated, after.summary.unrecovered)
         <= (before.summary.violated, before.summary.unrecovered);

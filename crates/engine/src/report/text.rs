@@ -22,7 +22,7 @@ pub(super) fn left_out(count: usize, noun: &str) -> Option<String> {
     (count > 0).then(|| format!("Not shown: {}.", counted(count as u64, &format!("more {noun}"))))
 }
 
-/// The remark on a requested split, move or merge that some replays did not complete.
+/// The remark on a requested split, move, merge or drain that some replays did not complete.
 pub(super) fn unfinished(command: &str, runs: u32) -> String {
     format!("\"{command}\" was not completed in {}", counted(runs.into(), "run"))
 }
