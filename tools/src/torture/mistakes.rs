@@ -71,7 +71,7 @@ impl Mistake {
                 fs::write(&file, original)?;
             }
             Self::FlippedBit if has_exited(process, processes) => {
-                fs::remove_dir_all(processes.data_folder(process))?
+                fs::remove_dir_all(processes.data_folder(process))?;
             }
             Self::FlippedBit | Self::EmptyFolder => {}
         }
