@@ -76,7 +76,8 @@ fn measure_size(millions: u16, runs: u32, empty_ms: &mut Option<f64>) -> Fallibl
     }));
     let mut splits = Vec::new();
     for run in 1..=u64::from(runs) {
-        let key = ranges[0].end.0 / u64::from(runs + 1) * run + 1;
+        // The offset avoids the keys at which the first shards begin.
+        let key = ranges[0].end.0 / u64::from(runs + 1) * run + ranges[0].end.0 / 1_009;
         splits.push(slowest_during(&writers, || {
             command(&cluster, &["split", &key.to_string(), "--wait"]).map(drop)
         })?);
