@@ -23,7 +23,7 @@ pub(super) struct FileMedium<K, V> {
     writer: Rc<Writer>,
     /// Changes since the last flush began.
     unflushed: RefCell<Vec<RowChange<K, V>>>,
-    /// The positions of those that are written in the background, and who waits for each.
+    /// The position of each change that is written in the background, and the channel that reports its end.
     in_background: RefCell<Vec<(usize, oneshot::Sender<()>)>>,
 }
 
@@ -63,7 +63,7 @@ impl<K: Stored, V: Stored> Medium<K, V> for FileMedium<K, V> {
     }
 
     fn flush(&self, awaited: bool, done: FlushCallback) -> bool {
-        // An fsync is most of the cost of a write. Rows that nobody waits for are written with the next flush.
+        // An fsync is most of the cost of a write. Rows that no task awaits are written with the next flush.
         if !awaited {
             return false;
         }
@@ -92,7 +92,7 @@ impl<K: Stored, V: Stored> Medium<K, V> for FileMedium<K, V> {
 }
 
 impl Writer {
-    /// Runs checkpoints until nobody waits for one, unless another task already does.
+    /// Runs a checkpoint, and further ones while tasks wait. Returns at once if another call is running them.
     async fn checkpoint(&self, waiting: Vec<oneshot::Sender<()>>) {
         self.waiting.borrow_mut().extend(waiting);
         let mut is_due = !self.is_checkpointing.replace(true);
