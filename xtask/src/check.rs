@@ -80,6 +80,8 @@ fn clippy(project: &Project) -> Result<()> {
     lint(
         &[&["--package=openraft-recorder", "--package=openraft-simulator"], &for_0_9[..]].concat(),
     )?;
+    // Its example with tonic does not compile with the feature `single-threaded`.
+    lint(&["--package=openraft-simulator", "--all-targets"])?;
     // With the workspace's settings and folder, it shares the macros and many dependencies.
     let as_workspace = [
         "--config=profile.dev.debug=false",

@@ -1,6 +1,7 @@
 //! The simulator's interface to an application. `adapter` and `simulation` implement it for one version of OpenRaft.
 
 use std::any::Any;
+use std::fmt::Display;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,9 +13,11 @@ use shardscope_runtime::runtime::Rng;
 
 use crate::links::Links;
 use crate::message::{Port, Replica};
+use crate::network_calls::NetworkCalls;
 use crate::observer::{Model, Terms};
 use crate::plan::Bounds;
 use crate::raft::{Answer, Request};
+use crate::rule::Call;
 use crate::stores::{Begun, NodeStores};
 use crate::system::PowerLoss;
 use crate::world::World;
@@ -46,6 +49,10 @@ pub(crate) struct Setup {
     /// Their addresses, if the test uses the application's own network layer.
     pub(crate) addresses: Vec<String>,
     pub(crate) bounds: Bounds,
+    /// Whether the simulator forms the cluster.
+    pub(crate) initializes: bool,
+    /// The wall clock at the start of a run, since 1970.
+    pub(crate) date: Duration,
     /// `None` if crashes are like `kill -9`.
     pub(crate) power_loss: Option<PowerLoss>,
     /// The other options of the test that decide what a run does or checks.
@@ -101,6 +108,9 @@ pub(crate) enum TestOption {
     Network,
     Client,
     SizedRequests,
+    Sockets,
+    WholeNodes,
+    LargeState,
 }
 
 /// The election settings that a run overrides in the application's configuration.
@@ -121,7 +131,11 @@ pub(crate) trait Instance: Any {
         node: NodeStart,
     ) -> LocalBoxFuture<'static, Result<Rc<dyn Replica>, String>>;
 
-    fn random_request(&self, rng: &mut Rng) -> Request;
+    /// Also returns the size of the request; 0 if it is unknown.
+    fn random_request(&self, rng: &mut Rng) -> (Request, u64);
+
+    /// The request that writes the part of a large state with this number.
+    fn state_request(&self, number: u64, bytes: u64) -> Request;
 
     /// The application's own client, if the test uses one.
     fn client(&self, links: Links) -> Option<OwnClient>;
@@ -137,6 +151,20 @@ pub(crate) struct NodeStart {
     pub(crate) port: Port,
     /// For the application's own network layer.
     pub(crate) links: Links,
+    /// `None` unless that uses sockets.
+    pub(crate) calls: Option<Rc<NetworkCalls>>,
+    /// Runs a part of the application as a task of the node.
+    pub(crate) spawn: Rc<dyn Fn(Call<'static>, Program)>,
+}
+
+/// The start of a whole node, or a server.
+pub(crate) type Program = LocalBoxFuture<'static, Ended>;
+/// A value to keep while the node runs, or the error with which it exits.
+pub(crate) type Ended = Result<Box<dyn Any>, String>;
+
+pub(crate) fn kept_or_error<T: 'static>(result: Result<T, impl Display>) -> Ended {
+    // With this flag, `anyhow` also prints the causes.
+    result.map(|kept| Box::new(kept) as Box<dyn Any>).map_err(|error| format!("{error:#}"))
 }
 
 /// Sends a request, and returns the answer if there is one.

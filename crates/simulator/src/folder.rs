@@ -28,6 +28,13 @@ impl Folder {
     }
 }
 
+impl Default for Folder {
+    /// Creates an empty folder.
+    fn default() -> Self {
+        Self::create()
+    }
+}
+
 impl Deref for Folder {
     type Target = Path;
 

@@ -37,7 +37,7 @@
 //! ```
 //!
 //! Start with [`Simulation`], which has all options. [`Fault`] lists the faults, [`Cluster`] lets a test take its own
-//! steps, and [`Links`] connects your own network layer. The rest of this page is for reference.
+//! steps, and [`Simulation::whole_nodes`] runs your own server and network layer. The rest of this page is for reference.
 //!
 //! # Versions of OpenRaft
 //!
@@ -62,7 +62,7 @@
 //!
 //! * Each term has at most one leader, and the logs match.
 //! * No committed entry is lost or changed.
-//! * No node acknowledges data before it is durable. This is not checked with [`Simulation::network`].
+//! * No node acknowledges data before it is durable. This is not checked with your own network layer.
 //! * No entry is purged unless a snapshot covers it.
 //!
 //! They are the properties R1 to R4, R6, R7, R10 and R11 in `docs/verification.md` in the repository.
@@ -115,7 +115,7 @@
 //! When the faults end, clocks and memberships stay as they were set. Once slow flushes and delayed snapshot builds
 //! have finished too, the cluster has 30 s, or ten election timeouts if that is longer. By then, each client must have
 //! received a response, all nodes must have applied the same entries, and each `build_snapshot` must have
-//! returned.
+//! returned. The setting `recovery_ms` of [`Simulation::world`] allows more time.
 //!
 //! ## What is not reported
 //!
@@ -174,6 +174,31 @@
 //! * After a crash, the files are copies. They keep their names and contents, but not their permissions, times or
 //!   extended attributes, and hard links become separate files.
 //!
+//! # Sockets
+//!
+//! With [`Simulation::sockets`] or [`Simulation::whole_nodes`], all TCP sockets of a run are simulated. They must be
+//! non-blocking, and be used through the C library with `epoll` or `poll`, as tokio's are. Any other socket fails the run.
+//!
+//! * **Addresses.** Only the hosts of the nodes and `localhost` can be resolved and reached. A node can listen on further
+//!   ports. The variables `HTTP_PROXY`, `HTTPS_PROXY`, `ALL_PROXY` and `GRPC_PROXY` are hidden.
+//! * **Faults.** Those of links hit segments and acknowledgements, and the setting `reset_permille` of
+//!   [`Simulation::world`] resets connections. A crash closes a node's sockets. After a power loss, the node answers
+//!   nothing until it restarts. A paused node still acknowledges what fits into its buffers.
+//! * **Timeouts.** They are those of Linux, and follow `SO_KEEPALIVE`, `TCP_KEEPIDLE`, `TCP_KEEPINTVL`, `TCP_KEEPCNT`,
+//!   `TCP_USER_TIMEOUT` and `TCP_SYNCNT`. The time to [recover](#recovery) grows by the wait for a connection's next
+//!   retransmission or keepalive probe, if that is at most five minutes.
+//! * **Differences from Linux.** Each buffer has 1 MiB. There is no congestion control, no fast retransmit and no Nagle's
+//!   algorithm. Each successful call of the network layer takes one more link latency, in which the page draws its reply.
+//! * **Real networks.** A seccomp filter refuses real sockets to the threads of the run and to the processes that they
+//!   start, unless the system forbids such filters. It does not affect earlier threads or sockets.
+//!
+//! A run also fails in these cases:
+//!
+//! * Two nodes begin their logs with different memberships, or a whole node changes its id.
+//! * A call of the network layer fails 1,000 times within 100 ms.
+//! * While no fault affects its nodes, a large call fails 20 times in a row. The same goes for one that has sent 32 MiB
+//!   more than eight times the size of all requests so far.
+//!
 //! # What your code sees
 //!
 //! On 64-bit Linux with glibc, your stores may use tokio's tasks, timers and files, threads, the clock and random
@@ -184,15 +209,16 @@
 //! * **Threads.** The threads of a node take turns: one runs until it waits or sleeps, and that takes no virtual time.
 //!   Every run sees one processor.
 //! * **Global state.** Nodes share global variables. A thread of a global pool works for the node that woke it.
-//! * **Time and randomness.** The wall clock starts at 2027-01-01 00:00:00 UTC. `rand`, `uuid` and `HashMap` get their
-//!   random numbers from the seed.
+//! * **Time and randomness.** The wall clock starts at 2027-01-01 00:00:00 UTC, or at [`Simulation::date`]. `rand`,
+//!   `uuid` and `HashMap` get their random numbers from the seed.
 //! * **Processes.** Each run has a forked copy of the test's process. Changes to global variables do not reach the
 //!   test, and a store that hangs or aborts is reported like any other failure. Only [`Simulation::run`] and `SHOW`
 //!   stay in the test's process.
 //!
 //! These are not simulated:
 //!
-//! * **Sockets, pipes and other processes.** A network layer has to send through [`Links`].
+//! * **Pipes and other processes.** Sockets are real too, unless the test [simulates them](#sockets). If a run opens a
+//!   real one, the test prints a warning.
 //! * **Threads that were started before the run.** If other tests start a global thread pool that your stores use, give
 //!   the simulation its own file in `tests/`.
 //! * **Memory addresses.** Threads that compete for `parking_lot` locks, as sled's do, can run in a different order
@@ -324,6 +350,7 @@ mod fault;
 mod folder;
 mod links;
 mod message;
+mod network_calls;
 mod observer;
 mod page;
 mod plan;
@@ -335,6 +362,7 @@ mod run;
 mod situation;
 mod stores;
 mod system;
+mod tcp;
 mod world;
 
 #[cfg(feature = "alpha-37")]
@@ -347,4 +375,4 @@ pub use links::{Links, RequestError};
 #[cfg(feature = "alpha-37")]
 pub use shardscope_runtime::runtime::RaftRuntime;
 pub use shardscope_runtime::runtime::{Rng, Time};
-pub use simulation::{Cluster, Simulation, WriteError};
+pub use simulation::{Cluster, Simulation, WriteError, new_raft};

@@ -15,6 +15,8 @@ use crate::raft::{Answer, LogId, Request, Status};
 
 /// The assumed size of an application's request.
 const ENTRY_BYTES: u64 = 64;
+/// The lowest and the highest latency of a healthy link.
+pub(crate) const LATENCY_NS: (u64, u64) = (300_000, 900_000);
 
 /// The running Raft instance of a node. Its methods return `None` or `false` if it is not the leader, or has stopped.
 pub(crate) trait Replica: Any {
@@ -60,11 +62,36 @@ pub(crate) enum Content {
 }
 
 impl Content {
-    fn kind(&self) -> MessageKind {
+    /// An append with the entries from the first index to the second, or a heartbeat.
+    pub(crate) fn of_append(indices: Option<(u64, u64)>) -> Self {
+        indices
+            .map_or(Self::Other(MessageKind::Heartbeat), |(first, last)| Self::Entries(first, last))
+    }
+
+    pub(crate) fn kind(&self) -> MessageKind {
         match self {
             Self::Entries(..) => MessageKind::Append,
             Self::Write(_) => MessageKind::Write,
             Self::Bytes(kind, _) | Self::Other(kind) => *kind,
+        }
+    }
+
+    pub(crate) fn bytes(&self) -> u64 {
+        let content = match *self {
+            Self::Entries(first, last) => (last - first + 1) * ENTRY_BYTES,
+            Self::Write(_) => ENTRY_BYTES,
+            Self::Bytes(_, bytes) => bytes as u64,
+            Self::Other(_) => 0,
+        };
+        HEADER_BYTES + content
+    }
+
+    pub(crate) fn summary(&self) -> String {
+        match self {
+            Self::Entries(first, last) if first == last => format!("entry {first}"),
+            Self::Entries(first, last) => format!("entries {first}..{last}"),
+            Self::Write(request) => request.to_string(),
+            _ => self.kind().to_string(),
         }
     }
 }
@@ -108,22 +135,11 @@ impl Payload for Message {
     }
 
     fn bytes(&self) -> u64 {
-        let content = match self.content {
-            Content::Entries(first, last) => (last - first + 1) * ENTRY_BYTES,
-            Content::Write(_) => ENTRY_BYTES,
-            Content::Bytes(_, bytes) => bytes as u64,
-            Content::Other(_) => 0,
-        };
-        HEADER_BYTES + content
+        self.content.bytes()
     }
 
     fn summary(&self) -> String {
-        match &self.content {
-            Content::Entries(first, last) if first == last => format!("entry {first}"),
-            Content::Entries(first, last) => format!("entries {first}..{last}"),
-            Content::Write(request) => request.to_string(),
-            _ => self.kind().to_string(),
-        }
+        self.content.summary()
     }
 
     fn ok(&self) -> bool {

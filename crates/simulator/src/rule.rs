@@ -70,6 +70,15 @@ rules! {
     WrongResponse = "wrong-response",
     WrongAddress = "wrong-address",
     SnapshotClosed = "snapshot-closed",
+    /// A call of a network layer with sockets does not return.
+    CallHangs = "call-hangs",
+    CallFails = "call-fails",
+    /// The application has used a socket in a way that is not simulated.
+    Unsupported = "unsupported",
+    /// A whole node has changed its id, or has that of another.
+    WrongId = "wrong-id",
+    TwoClusters = "two-clusters",
+    NoCluster = "no-cluster",
     /// The test's own steps have not finished in time.
     Timeout = "timeout",
 
@@ -154,6 +163,8 @@ pub(crate) struct Call<'a>(pub(crate) &'a str);
 
 impl Call<'static> {
     pub(crate) const OPEN: Self = Self("open");
+    pub(crate) const START: Self = Self("start");
+    pub(crate) const SERVE: Self = Self("serve");
     pub(crate) const CALLBACK: Self = Self("callback");
     /// OpenRaft 0.9 merges their results.
     pub(crate) const APPEND_OR_CALLBACK: Self = Self("append_or_callback");
@@ -175,6 +186,8 @@ impl fmt::Display for Call<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match *self {
             Call::OPEN => "the function that opens its stores",
+            Call::START => "the function that starts it",
+            Call::SERVE => "its server",
             Call::CALLBACK => "the callback of `append`",
             Call::APPEND_OR_CALLBACK => "`append` or its callback",
             Call::SAME_STATE => "the function of `same_state`",

@@ -31,6 +31,9 @@ pub(crate) enum Setting {
     ErrorsIn,
     CompareOnRestart,
     EndMs,
+    StateBytes,
+    ResetPermille,
+    RecoveryMs,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,7 +50,7 @@ pub(crate) enum Value {
 type Row = (Setting, &'static str, Option<RangeInclusive<u64>>, &'static [Value]);
 
 /// The upper limits keep a mistyped number from making a run endless.
-const SETTINGS: [Row; 12] = {
+const SETTINGS: [Row; 15] = {
     use StoreCall::*;
     use Value::{Call, Never, On, Own};
     const CALLS: [Value; 8] = [
@@ -73,11 +76,17 @@ const SETTINGS: [Row; 12] = {
         (Setting::ErrorsIn, "errors_in", None, &CALLS),
         (Setting::CompareOnRestart, "compare_on_restart", None, &[On]),
         (Setting::EndMs, "end_ms", Some(100..=FAULT_MAX_MS), &[]),
+        (Setting::StateBytes, "state_bytes", Some(STATE_BYTES), &[]),
+        (Setting::ResetPermille, "reset_permille", Some(0..=1_000), &[]),
+        (Setting::RecoveryMs, "recovery_ms", Some(30_000..=FAULT_MAX_MS), &[]),
     ]
 };
 
 /// A run holds hundreds of requests in memory, once for each node.
 pub(crate) const REQUEST_BYTES_MAX: u64 = 16 << 20;
+/// The number of requests that write a large state, and the sizes that it can have.
+pub(crate) const STATE_PARTS: u64 = 64;
+pub(crate) const STATE_BYTES: RangeInclusive<u64> = STATE_PARTS..=256 << 20;
 
 impl World {
     pub(crate) fn get(&self, setting: Setting) -> Option<Value> {
@@ -106,6 +115,11 @@ impl World {
 
     pub(crate) fn end_ms(&self) -> u64 {
         self.number(Setting::EndMs).unwrap_or(8_000)
+    }
+
+    /// The time that a cluster has to recover from all faults, unless its election timeouts are long.
+    pub(crate) fn recovery_ms(&self) -> u64 {
+        self.number(Setting::RecoveryMs).unwrap_or(30_000)
     }
 
     /// `None` restores the default.

@@ -165,6 +165,11 @@ pub(super) fn simulator(context: &Context<'_>) -> Result<Tally> {
     cargo_test(context.project, &SIMULATOR, &[])
 }
 
+/// The planted bugs of the simulator's example with tonic, and its other slow tests.
+pub(super) fn whole_nodes(context: &Context<'_>) -> Result<Tally> {
+    cargo_test(context.project, &[SIMULATOR[0], SIMULATOR[1], "--test=grpc"], &["--ignored"])
+}
+
 /// Nextest does not run these.
 pub(super) fn doctests(&Context { project, .. }: &Context<'_>) -> Result<Tally> {
     let run = |packages: &[&str]| {

@@ -62,7 +62,7 @@ const fn suite(
 
 /// All suites, in the order in which they run.
 #[rustfmt::skip]
-pub(super) const SUITES: [Suite; 25] = {
+pub(super) const SUITES: [Suite; 26] = {
     use Level::{Ci, Nightly, Usual};
     use Part::{Native, Page, Wasm};
     [
@@ -77,6 +77,7 @@ pub(super) const SUITES: [Suite; 25] = {
         suite("shifted seeds", (Nightly, Native), &[NATIVE, SIMULATOR], native::shifted_seeds),
         suite("wasm tests in Firefox", (Nightly, Wasm), &[WASM], browser::wasm_in_firefox),
         suite("faults on real processes", (Nightly, Native), &[NATIVE], native::torture),
+        suite("an application with tonic", (Nightly, Native), &[SIMULATOR], native::whole_nodes),
         suite("an application with files", (Nightly, Native), &[EXAMPLE], native::example),
         suite("power losses with real databases", (Nightly, Native), &[DATABASES], native::databases),
         suite("the recorder on each version", (Nightly, Native), &[NATIVE], versions::recorder),

@@ -138,7 +138,7 @@ fn simulator_manifest(version: &Version, root: &Path) -> String {
         "[workspace]\n\n[package]\nname = \"application\"\nedition = \"2024\"\n\n[[test]]\nname = \"suite\"\npath = {:?}\n\n{}\n\
          [profile.dev]\ndebug = false\nopt-level = 2\nincremental = false\ndebug-assertions = false\n\
          package.openraft.debug-assertions = true\n\n\
-         [dependencies]\nbase64 = \"0.22\"\nflate2 = \"1\"\nfutures = \"0.3\"\nrand = \"0.10\"\nserde = \"1\"\nserde_json = \"1\"\ntokio = {{ version = \"1\", features = [\"fs\", \"signal\"] }}\n\
+         [dependencies]\nbase64 = \"0.22\"\nflate2 = \"1\"\nfutures = \"0.3\"\nrand = \"0.10\"\nserde = \"1\"\nserde_json = \"1\"\ntokio = {{ version = \"1\", features = [\"fs\", \"io-util\", \"signal\"] }}\n\
          openraft-simulator = {{ path = {simulator:?}, default-features = false, features = {:?} }}\n{}",
         simulator.join("tests/suite/main.rs"),
         version.features_of_application(&[25, 29, 32, 33, 37]),

@@ -26,8 +26,8 @@ use crate::stores::NodeStores;
 use version::SimulatedTypes;
 
 pub(crate) use names::Names;
-pub(crate) use own_network::OwnNetwork;
-pub(crate) use replica::{Stores, start};
+pub(crate) use own_network::{AddressOf, OwnNetwork, Server};
+pub(crate) use replica::{Stores, start, start_whole};
 pub(crate) use state_checks::StateChecks;
 
 /// The state that all wrappers of one node share. OpenRaft requires it to be `Send`, but it never leaves its thread.

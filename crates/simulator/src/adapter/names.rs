@@ -2,7 +2,7 @@
 
 use std::any::Any;
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use shardscope_engine::view::LogEntryKind;
@@ -19,23 +19,62 @@ use crate::raft::{Applied, Entry, Leader, LogId, Members, Request, Vote};
 pub(crate) struct Names<C: SimulatedTypes> {
     /// In the order of their numbers.
     nodes: Vec<(C::NodeId, C::Node)>,
+    /// The ids that whole nodes have given themselves, by number.
+    own_ids: RefCell<BTreeMap<u16, C::NodeId>>,
+    /// The leaders of one term are in the order of their ids. A rank keeps its value when another id becomes known.
+    ranks: RefCell<BTreeMap<C::NodeId, u64>>,
     /// Log ids name their leader in a different form than votes do, and the term cannot be read from that form.
     leaders: RefCell<BTreeMap<LeaderOf<C>, Leader>>,
     terms: Rc<Terms>,
 }
 
 impl<C: SimulatedTypes> Names<C> {
-    pub(crate) fn new(nodes: Vec<(C::NodeId, C::Node)>, terms: Rc<Terms>) -> Self {
-        Self { nodes, leaders: RefCell::default(), terms }
+    /// With `are_whole`, the nodes may choose other ids.
+    pub(crate) fn new(nodes: Vec<(C::NodeId, C::Node)>, are_whole: bool, terms: Rc<Terms>) -> Self {
+        let ids: BTreeSet<_> =
+            nodes.iter().map(|(id, _)| id.clone()).filter(|_| !are_whole).collect();
+        let ranks = RefCell::new(ids.into_iter().zip(1..).collect());
+        Self { nodes, own_ids: RefCell::default(), ranks, leaders: RefCell::default(), terms }
     }
 
     /// The number of a node; 0 if there is none with this id.
     pub(crate) fn number(&self, id: &C::NodeId) -> u16 {
-        (1..).zip(&self.nodes).find(|(_, (own, _))| own == id).map_or(0, |(number, _)| number)
+        let own =
+            self.own_ids.borrow().iter().find(|(_, own)| *own == id).map(|(number, _)| *number);
+        let of_test =
+            || (1..).zip(&self.nodes).find(|(_, (own, _))| own == id).map(|(number, _)| number);
+        own.or_else(of_test).unwrap_or(0)
     }
 
     pub(crate) fn node(&self, number: u16) -> (C::NodeId, C::Node) {
-        self.nodes[usize::from(number) - 1].clone()
+        let (id, node) = self.nodes[usize::from(number) - 1].clone();
+        (self.own_ids.borrow().get(&number).cloned().unwrap_or(id), node)
+    }
+
+    /// The id that the test has given to a node.
+    pub(crate) fn id_in_test(&self, number: u16) -> C::NodeId {
+        self.nodes[usize::from(number) - 1].0.clone()
+    }
+
+    /// A whole node starts with this id. The error follows the node's name.
+    pub(crate) fn adopt(&self, number: u16, id: C::NodeId) -> Result<(), String> {
+        let mut own_ids = self.own_ids.borrow_mut();
+        if let Some((other, _)) =
+            own_ids.iter().find(|(other, own)| **other != number && **own == id)
+        {
+            return Err(format!("starts with the id {id}, which n{other} has too"));
+        }
+        match own_ids.insert(number, id.clone()).filter(|before| *before != id) {
+            Some(before) => Err(format!("restarts with the id {id}, but it had the id {before}")),
+            None => Ok(()),
+        }
+    }
+
+    fn rank(&self, id: &C::NodeId) -> u64 {
+        let mut ranks = self.ranks.borrow_mut();
+        let below = ranks.range(..id).next_back().map_or(0, |(_, rank)| *rank);
+        let above = ranks.range(id..).next().map_or(LEADERS_PER_TERM, |(_, rank)| *rank);
+        *ranks.entry(id.clone()).or_insert(below.midpoint(above))
     }
 
     pub(super) fn vote(&self, vote: &VoteOf<C>) -> Vote {
@@ -45,9 +84,7 @@ impl<C: SimulatedTypes> Names<C> {
             let leader = version::leader_of::<C>(vote, candidate);
             let mut others = self.nodes.iter().map(|(id, _)| id).filter(|id| *id != candidate);
             if others.next().is_some_and(|other| version::leader_of::<C>(vote, other) != leader) {
-                // The leaders of one term are in the order of their ids.
-                let rank = self.nodes.iter().filter(|(id, _)| id <= candidate).count();
-                number = term * LEADERS_PER_TERM + rank as u64;
+                number = term * LEADERS_PER_TERM + self.rank(candidate);
             }
             self.leader(&leader, number);
         }

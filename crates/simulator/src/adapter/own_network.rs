@@ -1,75 +1,103 @@
 //! The application's own network layer: starts raft with it, and checks what it does.
 
+use std::fmt::Display;
 use std::future::poll_fn;
 use std::pin::pin;
+use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use futures::future::{FutureExt, LocalBoxFuture};
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
+use shardscope_runtime::runtime::OnThread;
 use shardscope_runtime::traffic::MessageKind;
 
 use super::OnNode;
 use super::replica::Parts;
-use super::version::{self, NetworkFor, SimulatedRaft, SimulatedTypes};
+use super::version::{self, NetworkFor, SimulatedRaft, SimulatedTypes, StartError};
+use crate::application::Program;
 use crate::links::{Links, Purpose};
+use crate::message::Content;
+use crate::network_calls::{Channel, NetworkCalls, OpenCall};
 use crate::rule::{Call, Rule};
 
 /// The application's own network layer.
 pub(crate) struct OwnNetwork<C: SimulatedTypes, L: 'static, S: RaftStateMachine<C>> {
     pub(crate) address: AddressOf<C::Node>,
     pub(super) start: Start<C, L, S>,
-    pub(super) serve: Serve<C, S>,
+    pub(crate) server: Server<C, S>,
+}
+
+/// How a node receives requests.
+pub(crate) enum Server<C: SimulatedTypes, S: RaftStateMachine<C>> {
+    /// It answers each request that comes through [`Links`].
+    Handler(Serve<C, S>),
+    /// It listens on a socket at this address.
+    Sockets(Listen<C, S>),
 }
 
 /// The address of a node.
-type AddressOf<N> = Arc<dyn Fn(&N) -> String + Send + Sync>;
+pub(crate) type AddressOf<N> = Arc<dyn Fn(&N) -> String + Send + Sync>;
 /// Starts raft with the network layer.
 type Start<C, L, S> =
-    Arc<dyn Fn(Parts<C, L, S>, Links) -> LocalBoxFuture<'static, Started<C, S>> + Send + Sync>;
-type Started<C, S> = Result<SimulatedRaft<C, S>, String>;
+    Arc<dyn Fn(Parts<C, L, S>, Carrier) -> LocalBoxFuture<'static, Started<C, S>> + Send + Sync>;
+pub(super) type Started<C, S> = Result<SimulatedRaft<C, S>, StartError<C>>;
 /// Answers a request with this path and body.
-pub(super) type Serve<C, S> = Arc<
+pub(crate) type Serve<C, S> = Arc<
     dyn Fn(SimulatedRaft<C, S>, String, Vec<u8>) -> LocalBoxFuture<'static, Vec<u8>> + Send + Sync,
 >;
+type Listen<C, S> = Arc<
+    dyn Fn(SimulatedRaft<C, S>, <C as openraft::RaftTypeConfig>::NodeId, String) -> Program
+        + Send
+        + Sync,
+>;
+
+/// What carries the calls of a node's network layer.
+#[derive(Clone)]
+pub(crate) struct Carrier {
+    pub(crate) links: Links,
+    /// `None` unless it uses sockets.
+    pub(super) calls: Option<OnThread<Rc<NetworkCalls>>>,
+}
 
 impl<C: SimulatedTypes, L: 'static, S: RaftStateMachine<C>> Clone for OwnNetwork<C, L, S> {
     fn clone(&self) -> Self {
-        Self {
-            address: Arc::clone(&self.address),
-            start: Arc::clone(&self.start),
-            serve: Arc::clone(&self.serve),
-        }
+        let server = match &self.server {
+            Server::Handler(serve) => Server::Handler(Arc::clone(serve)),
+            Server::Sockets(listen) => Server::Sockets(Arc::clone(listen)),
+        };
+        Self { address: Arc::clone(&self.address), start: Arc::clone(&self.start), server }
     }
 }
 
 impl<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C>> OwnNetwork<C, L, S> {
     pub(crate) fn new<N: NetworkFor<C, S>>(
         address: impl Fn(&C::Node) -> String + Send + Sync + 'static,
-        factory: impl Fn(Links) -> N + Send + Sync + 'static,
-        serve: impl AsyncFn(SimulatedRaft<C, S>, String, Vec<u8>) -> Vec<u8> + Send + Sync + 'static,
+        factory: impl Fn(C::NodeId, Links) -> N + Send + Sync + 'static,
+        server: Server<C, S>,
     ) -> Self {
-        let start = move |parts: Parts<C, L, S>, links: Links| -> LocalBoxFuture<'static, _> {
-            let factory = CheckedFactory {
-                factory: factory(links.clone()),
-                links,
-                node: parts.log.node.clone(),
-            };
-            Box::pin(version::new_raft(parts, factory))
+        let start = move |parts: Parts<C, L, S>, carrier: Carrier| -> LocalBoxFuture<'static, _> {
+            let factory = factory(parts.id.clone(), carrier.links.clone());
+            Box::pin(start_with(parts, factory, carrier))
         };
-        let serve = Arc::new(serve);
-        let serve = move |raft, path, body| -> LocalBoxFuture<'static, _> {
-            let serve = Arc::clone(&serve);
-            Box::pin(async move { serve(raft, path, body).await })
-        };
-        Self { address: Arc::new(address), start: Arc::new(start), serve: Arc::new(serve) }
+        Self { address: Arc::new(address), start: Arc::new(start), server }
     }
+}
+
+/// Starts raft with the application's network factory.
+pub(super) async fn start_with<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C>>(
+    parts: Parts<C, L, S>,
+    factory: impl NetworkFor<C, S>,
+    carrier: Carrier,
+) -> Started<C, S> {
+    let node = parts.log.node.clone();
+    version::new_raft(parts, CheckedFactory { factory, carrier, node }).await
 }
 
 /// The application's network factory.
 pub(super) struct CheckedFactory<C: SimulatedTypes, N> {
     pub(super) factory: N,
-    links: Links,
+    carrier: Carrier,
     node: OnNode<C>,
 }
 
@@ -79,11 +107,8 @@ impl<C: SimulatedTypes, N> CheckedFactory<C, N> {
         target: &C::NodeId,
         connection: T,
     ) -> CheckedConnection<C, T> {
-        let (links, node) = (self.links.clone(), self.node.clone());
-        CheckedConnection {
-            connection,
-            calls: Calls { to: node.names.number(target), links, node },
-        }
+        let (carrier, node) = (self.carrier.clone(), self.node.clone());
+        CheckedConnection { connection, calls: Calls { target: target.clone(), carrier, node } }
     }
 }
 
@@ -95,20 +120,53 @@ pub(super) struct CheckedConnection<C: SimulatedTypes, N> {
 
 /// The calls of a connection.
 pub(super) struct Calls<C: SimulatedTypes> {
-    links: Links,
+    carrier: Carrier,
     node: OnNode<C>,
-    to: u16,
+    target: C::NodeId,
 }
 
 impl<C: SimulatedTypes> Calls<C> {
-    /// Runs a part of the network layer that sends this kind of message.
-    pub(super) fn during<T>(&self, kind: MessageKind, run: impl FnOnce() -> T) -> T {
-        self.links.during(Purpose { kind, to: self.to }, run)
+    fn to(&self) -> u16 {
+        self.node.names.number(&self.target)
     }
 
-    pub(super) async fn complete<F: Future>(&self, kind: MessageKind, call: F) -> F::Output {
-        let mut call = pin!(call);
-        poll_fn(|context| self.during(kind, || call.as_mut().poll(context))).await
+    #[cfg(feature = "alpha-25")]
+    pub(super) fn uses_sockets(&self) -> bool {
+        self.carrier.calls.is_some()
+    }
+
+    /// Runs a part of the network layer that sends this kind of message.
+    pub(super) fn during<T>(&self, kind: MessageKind, run: impl FnOnce() -> T) -> T {
+        self.carrier.links.during(Purpose { kind, to: self.to() }, run)
+    }
+
+    /// Records the begin of a call, if the network layer uses sockets. A call without content opens a stream.
+    pub(super) fn begin(
+        &self,
+        method: &'static str,
+        content: Option<Content>,
+    ) -> Option<OnThread<OpenCall>> {
+        let (calls, kind) = (self.carrier.calls.as_ref()?, content.as_ref().map(Content::kind));
+        let (from, to) = (self.node.stores.node.0, self.to());
+        let channel = Channel { from, to, kind: kind.unwrap_or(MessageKind::Append), method };
+        Some(OnThread::new(calls.begin(channel, content)))
+    }
+
+    pub(super) fn complete<T, E: Display>(
+        &self,
+        method: &'static str,
+        content: Content,
+        call: impl Future<Output = Result<T, E>>,
+    ) -> impl Future<Output = Result<T, E>> {
+        let (kind, open) = (content.kind(), self.begin(method, Some(content)));
+        async move {
+            let mut call = pin!(call);
+            let result = poll_fn(|context| self.during(kind, || call.as_mut().poll(context))).await;
+            if let Some(reply) = open.and_then(|open| open.end(result.as_ref().err())) {
+                let _ = reply.await;
+            }
+            result
+        }
     }
 
     /// The network layer has ended a snapshot with `StreamingError::Closed`.
@@ -117,7 +175,7 @@ impl<C: SimulatedTypes> Calls<C> {
             self.node.stores.report(Rule::SnapshotClosed, Call("full_snapshot"), format_args!(
                 "'s network returned `StreamingError::Closed` for a snapshot to n{}, which OpenRaft had not cancelled. After this \
                  error, OpenRaft does not send it again",
-                self.to
+                self.to()
             ));
         }
     }

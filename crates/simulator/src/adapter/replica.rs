@@ -13,21 +13,23 @@ use shardscope_runtime::runtime::OnThread;
 
 use super::log::SimulatedLog;
 use super::machine::SimulatedMachine;
-use super::own_network::Serve;
+use super::own_network::{Carrier, Serve, Server, start_with};
 use super::transport::Transport;
-use super::version::{self, SimulatedRaft, SimulatedTypes};
+use super::version::{self, NetworkFor, SimulatedRaft, SimulatedTypes, StartError};
 use super::{Names, Node, OnNode, OwnNetwork, StateChecks};
 use crate::application::NodeStart;
 use crate::message::{MemberChange, Replica};
 use crate::raft::{Answer, LogId, Request, Status};
-use crate::stores::{Found, Undropped};
+use crate::rule::Call;
+use crate::stores::{Begun, Found, NodeStores, Undropped};
 
 /// The open stores of a node, and how the test uses them.
-pub(crate) struct Stores<C: SimulatedTypes, L: 'static, S: RaftStateMachine<C>> {
+pub(crate) struct Stores<C: SimulatedTypes, L, S> {
     pub(crate) log: L,
     pub(crate) machine: S,
+    pub(crate) names: Rc<Names<C>>,
+    pub(crate) config: Arc<Config>,
     pub(crate) checks: StateChecks<S>,
-    pub(crate) network: Option<OwnNetwork<C, L, S>>,
     pub(crate) power_loss: bool,
     pub(crate) compares_on_restart: bool,
 }
@@ -40,13 +42,53 @@ pub(super) struct Parts<C: SimulatedTypes, L: 'static, S: 'static> {
     pub(super) machine: SimulatedMachine<C, S>,
 }
 
-/// Checks what the stores have after a restart, and starts raft with them. The error is OpenRaft's.
+/// Starts raft, and the application's server if it has one. The error is OpenRaft's.
 pub(crate) async fn start<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C>>(
-    NodeStart { stores, restart, port, links }: NodeStart,
-    names: Rc<Names<C>>,
-    config: Arc<Config>,
-    Stores { log, machine, checks, network, power_loss, compares_on_restart }: Stores<C, L, S>,
+    NodeStart { stores, restart, port, links, calls, spawn }: NodeStart,
+    own: Stores<C, L, S>,
+    network: Option<OwnNetwork<C, L, S>>,
 ) -> Result<Rc<dyn Replica>, String> {
+    let parts = checked_parts(stores, restart, own).await;
+    let node = parts.log.node.clone();
+    let raft = match &network {
+        Some(own) => (own.start)(parts, Carrier { links, calls: calls.map(OnThread::new) }).await,
+        None => version::new_raft(parts, Transport::<C, S>::new(port, node.clone())).await,
+    };
+    let raft = raft.map_err(|error| error.to_string())?;
+    let serve = network.and_then(|OwnNetwork { address, server, .. }| match server {
+        Server::Handler(serve) => Some(serve),
+        Server::Sockets(listen) => {
+            let (id, member) = node.names.node(node.stores.node.0);
+            spawn(Call::SERVE, listen(raft.clone(), id, address(&member)));
+            None
+        }
+    });
+    Ok(Rc::new(Running::<C, S> { raft, node, serve }))
+}
+
+/// Starts raft for a whole node, which gets its own handle.
+pub(crate) async fn start_whole<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C>>(
+    NodeStart { stores, restart, links, calls, .. }: NodeStart,
+    own: Stores<C, L, S>,
+    factory: impl NetworkFor<C, S>,
+) -> Result<(SimulatedRaft<C, S>, Rc<dyn Replica>), StartError<C>> {
+    let parts = checked_parts(stores, restart, own).await;
+    let (node, carrier) =
+        (parts.log.node.clone(), Carrier { links, calls: calls.map(OnThread::new) });
+    let raft = start_with(parts, factory, carrier).await?;
+    Ok((raft.clone(), Rc::new(Running::<C, S> { raft, node, serve: None })))
+}
+
+/// Wraps the stores, and checks what they have after a restart.
+async fn checked_parts<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C>>(
+    stores: Rc<NodeStores>,
+    restart: Option<Begun>,
+    Stores { log, machine, names, config, checks, power_loss, compares_on_restart }: Stores<
+        C,
+        L,
+        S,
+    >,
+) -> Parts<C, L, S> {
     let id = names.node(stores.node.0).0;
     let node = OnThread::new(Rc::new(Node { stores: Rc::clone(&stores), names }));
     let mut log = SimulatedLog { store: Undropped::new(log, &stores.crashed), node: node.clone() };
@@ -66,12 +108,7 @@ pub(crate) async fn start<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateM
             machine.builder().await.build().await;
         }
     }
-    let parts = Parts { id, config, log, machine };
-    let raft = match &network {
-        Some(own) => (own.start)(parts, links).await,
-        None => version::new_raft(parts, Transport::<C, S>::new(port, node.clone())).await,
-    };
-    Ok(Rc::new(Running::<C, S> { raft: raft?, node, serve: network.map(|own| own.serve) }))
+    Parts { id, config, log, machine }
 }
 
 /// The Raft instance of a node.
@@ -175,8 +212,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> Replica for Running<C, S> {
     }
 
     fn serve(&self, path: String, body: Vec<u8>) -> LocalBoxFuture<'static, Vec<u8>> {
-        let serve =
-            self.serve.as_ref().expect("only nodes with their own network layer have addresses");
+        let serve = self.serve.as_ref().expect("only nodes with a handler get such requests");
         serve(self.raft.clone(), path, body)
     }
 }

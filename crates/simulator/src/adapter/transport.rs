@@ -76,12 +76,8 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> Connection<C, S> {
         request: version::AppendRequest<C>,
         timeout: Duration,
     ) -> Result<version::AppendResponse<C>, CallError> {
-        let [first, last] = [request.entries.first(), request.entries.last()]
-            .map(|entry| entry.map(version::id_of::<C>));
-        let content = match (first, &last) {
-            (Some(first), Some(last)) => Content::Entries(first.index, last.index),
-            _ => Content::Other(MessageKind::Heartbeat),
-        };
+        let content = Content::of_append(indices_in::<C>(&request));
+        let last = request.entries.last().map(version::id_of::<C>);
         let serve = async move |Running { raft, node, .. }: &Running<C, S>| {
             let response = raft.append_entries(request).await.ok()?;
             if let Some(last) = last.filter(|_| version::is_success::<C>(&response)) {
@@ -108,6 +104,14 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> Connection<C, S> {
         };
         self.ask(Content::Other(MessageKind::Vote), timeout, serve).await
     }
+}
+
+/// The first and the last index of its entries, if it has any.
+pub(super) fn indices_in<C: SimulatedTypes>(
+    request: &version::AppendRequest<C>,
+) -> Option<(u64, u64)> {
+    let index = |entry| version::id_of::<C>(entry).index;
+    request.entries.first().map(index).zip(request.entries.last().map(index))
 }
 
 /// A deposed leader must not begin to send a snapshot: `docs/findings/deposed-snapshot.md`.

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::tally::count_of;
 use crate::application::{Setup, TestOption};
+use crate::cluster::SocketsTested;
 use crate::observer::Comparisons;
 use crate::situation::Situation;
 
@@ -24,6 +25,8 @@ pub(super) struct Tested {
     /// Whether the value of `same_state` has changed.
     pub(super) has_changed_state: bool,
     pub(super) answers: Comparisons,
+    pub(super) sockets: Option<SocketsTested>,
+    pub(super) has_real_sockets: bool,
 }
 
 /// What several runs have tested.
@@ -36,6 +39,8 @@ pub(super) struct Coverage {
     has_changed_state: bool,
     /// By seed.
     answers: BTreeMap<u64, Comparisons>,
+    /// By seed.
+    sockets: BTreeMap<u64, SocketsTested>,
 }
 
 impl Coverage {
@@ -47,6 +52,7 @@ impl Coverage {
         self.has_files = self.has_files.max(Some(tested.has_files));
         self.has_changed_state |= tested.has_changed_state;
         self.answers.insert(seed, tested.answers);
+        self.sockets.extend(tested.sockets.map(|sockets| (seed, sockets)));
     }
 
     fn count(&self, situation: Situation) -> u64 {
@@ -103,6 +109,14 @@ impl Coverage {
             (setup.has(TestOption::Model), "responses against your model"),
         ];
         checks.extend(own.iter().filter(|(is_on, _)| *is_on).map(|(_, text)| (*text).to_owned()));
+        if let Some(largest) = self.sockets.values().map(|own| own.largest_call_bytes).max() {
+            let resets =
+                count_of(self.sockets.values().map(|own| own.resets).sum(), "connection reset");
+            checks.push(format!(
+                "your network layer with calls of up to {} kB and {resets}",
+                largest.div_ceil(1_000)
+            ));
+        }
         let rarest = reached.first().filter(|_| missing.is_empty()).map(|rarest| {
             format!(" The rarest, {}: {rarest}.", count_of(self.count(*rarest), "time"))
         });
@@ -125,6 +139,14 @@ impl Coverage {
                     .map(|more| format!("and {} more", more + 1)),
             );
             lines.push(format!("Not reached: {}.", names.join("; ")));
+        }
+        let mut exits =
+            self.sockets.iter().filter_map(|(seed, own)| Some((seed, own.exit.as_ref()?)));
+        if let Some((seed, exit)) = exits.next() {
+            let seeds = count_of(exits.count() as u64 + 1, "seed");
+            lines.push(format!(
+                "A node exited and was restarted in {seeds}. In seed {seed}, {exit}."
+            ));
         }
         lines.extend(self.gaps(setup).map(str::to_owned));
         lines
@@ -157,6 +179,14 @@ impl Coverage {
             (
                 power_loss.is_some_and(|loss| !loss.torn_writes),
                 "Torn and reordered writes were not tested: add `.torn_writes()`.",
+            ),
+            (
+                setup.bounds.has_sockets && !setup.has(TestOption::LargeState),
+                "The size limits of your server were not tested: add `.large_state`.",
+            ),
+            (
+                setup.bounds.has_sockets && setup.power_loss.is_none(),
+                "Peers that vanish without closing their connections were not tested: run another check with `.power_loss()`.",
             ),
             (!setup.bounds.left_out.is_empty(), "Some faults were left out by `.without`."),
         ];

@@ -16,7 +16,7 @@ use std::cell::RefCell;
 use std::panic::Location;
 use std::path::Path;
 use std::rc::Rc;
-use std::sync::Arc;
+use std::sync::{Arc, Once};
 use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
@@ -49,6 +49,7 @@ pub(crate) struct Test {
     application: Arc<dyn Application>,
     setup: Setup,
     name: TestName,
+    real_sockets_warning: Once,
 }
 
 /// A run with a problem.
@@ -83,7 +84,7 @@ impl Test {
     #[track_caller]
     pub(crate) fn new(application: Arc<dyn Application>) -> Self {
         let (setup, name) = (application.setup(), TestName::current(Location::caller()));
-        Self { application, setup, name }
+        Self { application, setup, name, real_sockets_warning: Once::new() }
     }
 
     fn trial_of(&self, seed: u64) -> Trial {
@@ -110,6 +111,7 @@ impl Test {
         {
             print!("{output}");
         }
+        self.warn_of_real_sockets(tested.has_real_sockets);
         if let (None, Some(refusal)) = (&problem, refusal) {
             panic!("{refusal}");
         }
@@ -120,6 +122,15 @@ impl Test {
             finding
         };
         Examined { finding: problem.map(blamed), events, tested }
+    }
+
+    fn warn_of_real_sockets(&self, has_real_sockets: bool) {
+        if has_real_sockets {
+            self.real_sockets_warning.call_once(|| self.name.say(
+                "warning: a run has opened a real socket, which can reach your network and gets no faults. To simulate it, use \
+                 `.sockets` or `Simulation::whole_nodes`.",
+            ));
+        }
     }
 
     /// Whether this fails the test. Otherwise it is only mentioned.
@@ -226,7 +237,7 @@ impl Test {
             catches_panics: false,
         };
         let (thread, result) = (Rc::new(RunThread::start(seed, true)), Rc::new(RefCell::new(None)));
-        let found = thread.call(|| {
+        let (found, has_real_sockets) = thread.call(|| {
             let (mut run, ()) = Run::start(&thread, start, |group| {
                 let (steps, result) = (steps(group.clone()), Rc::clone(&result));
                 group
@@ -239,8 +250,10 @@ impl Test {
                     .observer()
                     .report(Rule::Timeout, "the test did not end within an hour of virtual time");
             }
-            run.group.observer().check().map(|problem| (problem, run.take_film()))
+            let found = run.group.observer().check().map(|problem| (problem, run.take_film()));
+            (found, run.group.processes().has_real_sockets())
         });
+        self.warn_of_real_sockets(has_real_sockets);
         let Some((problem, film)) = found else {
             return Ok(result.take().expect("the test has ended"));
         };

@@ -120,6 +120,8 @@ impl Trial {
             has_files: group.has_files(),
             has_changed_state: group.observer().states.has_changed(),
             answers: group.observer().comparisons(),
+            sockets: group.sockets_tested(),
+            has_real_sockets: group.processes().has_real_sockets(),
         };
         (Outcome { problem, refusal, events, film, tested, output: String::new() }, run)
     }

@@ -9,13 +9,16 @@ use shardscope_runtime::id::ClientId;
 use shardscope_runtime::traffic::Endpoint;
 
 use super::{Group, POLL_INTERVAL};
-use crate::application::OwnClient;
+use crate::application::{OwnClient, TestOption};
 use crate::message::{Content, MemberChange, Replica};
 use crate::raft::{Answer, Request};
+use crate::world::STATE_PARTS;
 
 /// How long a client keeps retrying a request, and how long it waits for each attempt.
 const GIVE_UP: Duration = Duration::from_secs(1);
 const ATTEMPT: Duration = Duration::from_millis(300);
+/// How long a part of a large state waits for its acknowledgement, before it is written again.
+const PART_MAX: Duration = Duration::from_secs(10);
 
 impl Group {
     /// Sends random requests, until one that was sent after `goes_on` turned false gets a response. `name` starts with
@@ -45,12 +48,33 @@ impl Group {
             let is_last = !goes_on();
             // Sometimes several at once, so that state machines get batches.
             let count = if times.chance(1, 4) { self.0.world.burst() } else { 1 };
-            let writes = (0..count).map(|_| write(self.instance().random_request(&mut requests)));
+            let writes = (0..count).map(|_| {
+                let (request, bytes) = self.instance().random_request(&mut requests);
+                self.count_request(bytes);
+                write(request)
+            });
             if join_all(writes).await.contains(&true) && is_last {
                 return;
             }
             self.sleep(Duration::from_millis(5 + times.below(self.0.world.pause_ms()))).await;
         }
+    }
+
+    /// Writes the parts of a large state in turn, each until it is acknowledged.
+    pub(super) async fn write_large_state(&self, bytes: u64) {
+        for number in 0..STATE_PARTS {
+            let request = self.instance().state_request(number, bytes / STATE_PARTS);
+            loop {
+                self.count_request(bytes / STATE_PARTS);
+                if self.write(request.clone(), PART_MAX).await.is_some() {
+                    break;
+                }
+            }
+        }
+    }
+
+    fn count_request(&self, bytes: u64) {
+        self.0.sockets.iter().for_each(|sockets| sockets.calls.add_request(bytes));
     }
 
     /// Sends a request to the leader, with retries. Without a response, it may or may not have taken effect.
@@ -107,8 +131,16 @@ impl Group {
         {
             self.start_node(node);
         }
-        let change =
-            async |raft: Rc<dyn Replica>| raft.change_members(change.clone()).await.then_some(());
+        // The id of a whole node is known only once it has started.
+        let is_ready = || match change {
+            MemberChange::AddLearner(node) if self.setup().has(TestOption::WholeNodes) => {
+                self.node(node).has_had_replica.get()
+            }
+            _ => true,
+        };
+        let change = async |raft: Rc<dyn Replica>| {
+            (is_ready() && raft.change_members(change.clone()).await).then_some(())
+        };
         self.ask_leader(timeout, change).await.is_some()
     }
 

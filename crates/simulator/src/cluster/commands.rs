@@ -38,7 +38,20 @@ const OF_NODES: [&str; 16] = [
 pub(crate) fn names(setup: &Setup) -> Vec<&'static str> {
     let own =
         OF_NODES.into_iter().filter(|name| setup.can_transfer_leader || *name != "transfer_leader");
-    own.chain(Command::names_of_network()).collect()
+    let is_possible = |name: &&str| !(setup.bounds.has_sockets && name.ends_with("_message"));
+    own.chain(Command::names_of_network().filter(is_possible)).collect()
+}
+
+/// Whether a command affects single messages, or those of one kind.
+fn picks_messages(command: &Command) -> bool {
+    match command {
+        Command::Cut(traffic) | Command::Hold(traffic) => traffic.kind.is_some(),
+        Command::DropMessage { .. }
+        | Command::DelayMessage { .. }
+        | Command::DuplicateMessage { .. }
+        | Command::ReleaseMessage { .. } => true,
+        _ => false,
+    }
 }
 
 impl Group {
@@ -56,6 +69,12 @@ impl Group {
 
     /// Executes a command. A refused command changes nothing.
     pub(crate) fn carry_out_command(&self, command: &Command) -> Result<(), CommandError> {
+        if self.setup().bounds.has_sockets && picks_messages(command) {
+            let text =
+                "a socket carries only bytes, so a fault cannot pick messages: name a whole link";
+            return Err(CommandError::NotNow(text.into()));
+        }
+        self.excuse_calls();
         match *command {
             Command::Crash { node } => match self.known(node)?.is_up.get() {
                 true => self.apply(Fault::Crash(node.0)),

@@ -7,7 +7,7 @@ use shardscope_runtime::id::NodeId;
 use shardscope_runtime::runtime::{Owner, nanos};
 use shardscope_runtime::traffic::{LinkFaults, Traffic};
 
-use super::Group;
+use super::{Group, Sockets};
 use crate::fault::{Fault, StoreCall};
 use crate::message::MemberChange;
 use crate::stores::FLUSH;
@@ -61,6 +61,7 @@ impl Group {
     fn carry_out(&self, fault: Fault) {
         let (wire, call_faults) = (&self.0.wire, &self.0.call_faults);
         let (runtime, trace) = (self.runtime(), &self.observer().trace);
+        self.excuse_calls();
         let count = self.setup().node_count();
         let pairs = (1..=count).flat_map(|a| (1..=count).map(move |b| (a, b)));
         let pairs = pairs.filter(|(a, b)| a != b);
@@ -156,6 +157,7 @@ impl Group {
         self.observer().trace.record(EventKind::Noted { text: "all faults end".into() });
         self.0.call_faults.crashes.take();
         self.0.call_faults.fails_at_install.set(false);
+        self.0.sockets.iter().for_each(Sockets::end_faults);
         self.carry_out(Fault::HealLinks);
         for node in 1..=self.setup().node_count() {
             self.carry_out(Fault::Resume(node));

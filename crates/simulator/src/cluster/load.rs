@@ -8,13 +8,13 @@ use shardscope_runtime::id::ClientId;
 use shardscope_runtime::runtime::{Owner, Time};
 use shardscope_runtime::traffic::Endpoint;
 
-use super::Group;
+use super::{Group, Sockets};
+use crate::application::TestOption;
 use crate::fault::TimedFault;
 use crate::plan::Plan;
-use crate::rule::Rule;
+use crate::rule::{DefectId, Rule};
+use crate::world::Setting;
 
-/// The virtual time that a cluster has to recover from all faults, unless its election timeouts are long.
-const RECOVERY_MAX: Duration = Duration::from_secs(30);
 /// The interval at which a run polls for a leader, or for the recovery of all nodes.
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
@@ -24,6 +24,8 @@ pub(crate) struct Load {
     group: Group,
     /// The number of clients that got a response after the last fault, and have stopped.
     stopped: Rc<Cell<u64>>,
+    /// Whether a large state remains to be written.
+    is_filling: Rc<Cell<bool>>,
     /// Whether all nodes have recovered from all faults.
     is_over: Rc<Cell<bool>>,
     /// When the last fault ends.
@@ -37,13 +39,24 @@ impl Load {
         let load = Self {
             group: group.clone(),
             stopped: Rc::default(),
+            is_filling: Rc::default(),
             is_over: Rc::default(),
             faults_end,
         };
         for client in 1..=load.client_count() {
             group.runtime().spawn(Owner::WORLD, load.clone().run_client(client, goes_on));
         }
+        if let Some(bytes) = group.0.world.number(Setting::StateBytes) {
+            load.is_filling.set(true);
+            group.runtime().spawn(Owner::WORLD, load.clone().fill(bytes));
+        }
         load
+    }
+
+    async fn fill(self, bytes: u64) {
+        self.group.sleep(Duration::from_millis(self.group.0.world.end_ms() / 4)).await;
+        self.group.write_large_state(bytes).await;
+        self.is_filling.set(false);
     }
 
     /// A world without clients has one that writes only after the faults, to show that the cluster recovers.
@@ -73,7 +86,9 @@ impl Load {
         // A disk that was slow first has to drain its backlog of flushes.
         let backlog = self.group.nodes().map(|(_, node)| node.stores.disk.backlog()).max();
         let elections = Duration::from_millis(self.group.0.elections.election_timeout_ms.1) * 10;
-        let recovery_max = RECOVERY_MAX.max(elections)
+        let tcp = self.group.0.sockets.as_ref().map(Sockets::time_to_reconnect);
+        let recovery_max = Duration::from_millis(self.group.0.world.recovery_ms()).max(elections)
+            + tcp.unwrap_or_default()
             + backlog.unwrap_or_default()
             + build_delay.unwrap_or_default();
         self.at(self.faults_end.get() + recovery_max, move |load| {
@@ -121,6 +136,7 @@ impl Load {
         };
         let reached: Vec<_> = joined.map(|(node, _)| reached(node)).collect();
         self.group.0.changes.get() == 0
+            && !self.is_filling.get()
             && !self.is_building_snapshot()
             && reached.iter().all(|one| one.is_some() && *one == reached[0])
     }
@@ -137,6 +153,7 @@ impl Load {
         let (group, clients) = (&self.group, self.client_count());
         let problem = match clients - self.stopped.get() {
             0 if group.0.changes.get() > 0 => "a membership change is not complete".to_owned(),
+            0 if self.is_filling.get() => "the large state is not written yet".to_owned(),
             0 if self.is_building_snapshot() => "a snapshot is still being built".to_owned(),
             0 => "the nodes have not applied the same entries".to_owned(),
             waiting => format!("there is still no answer for {waiting} of {clients} clients"),
@@ -150,8 +167,29 @@ impl Load {
         );
         // If a call hangs, OpenRaft is waiting for the application, so the application is at fault.
         let call = group.nodes().find_map(|(_, state)| state.stores.hanging_call());
-        let id = call.map_or(Rule::NoRecovery.into(), |call| Rule::Hang.at(call.0));
-        group.observer().report(id, text);
+        let (id, text) = match (call, self.obstacle()) {
+            (Some(call), _) => (Rule::Hang.at(call.0), text),
+            (None, Some((id, reason))) => (id, format!("{reason}. {text}")),
+            (None, None) => (Rule::NoRecovery.into(), text),
+        };
+        let hint = group.0.sockets.as_ref().map(Sockets::unreachable_hint);
+        group.observer().report(id, text + &hint.unwrap_or_default());
+    }
+
+    /// What an application with sockets has shown about why it does not recover.
+    fn obstacle(&self) -> Option<(DefectId, String)> {
+        let group = &self.group;
+        let no_cluster = || {
+            let text = match group.nodes().find(|(_, node)| node.is_up.get() && node.replica().is_none()) {
+                _ if group.observer().has_cluster() => return None,
+                Some((node, _)) => format!("the nodes have not formed a cluster, and n{node} has not called `new_raft`"),
+                None => "the nodes have not formed a cluster: none of them has an entry from `Raft::initialize`. If an operator \
+                         makes that call, add `.initialize()` to the test".to_owned(),
+            };
+            Some((Rule::NoCluster.into(), text))
+        };
+        let is_whole = group.setup().has(TestOption::WholeNodes);
+        group.0.sockets.as_ref()?.obstacle().or_else(|| is_whole.then(no_cluster)?)
     }
 
     /// A short description of a node's progress.

@@ -6,6 +6,7 @@ mod faults;
 mod load;
 mod nodes;
 mod requests;
+mod sockets;
 mod view;
 
 use std::cell::{Cell, RefCell};
@@ -20,16 +21,19 @@ use shardscope_runtime::runtime::{Owner, Runtime, WakeOrder};
 use shardscope_runtime::wire::{LinkOptions, Locations, SimulatedWire};
 
 use crate::application::{Application, ElectionChanges, Instance, Setup};
-use crate::message::{Message, Replica};
+use crate::message::{LATENCY_NS, Message, Replica};
 use crate::observer::{Observer, Terms};
 use crate::raft::Status;
 use crate::record::Record;
 use crate::situation::Situation;
 use crate::stores::{CallFaults, NodeStores};
-use crate::system::{Host, Processes, catch_panic, with_real_names};
+use crate::system::{Environment, Host, Processes, catch_panic, with_real_names};
+use crate::tcp::Addresses;
 use crate::world::World;
+use sockets::Sockets;
 
 pub(crate) use load::{Load, POLL_INTERVAL};
+pub(crate) use sockets::SocketsTested;
 
 /// The cluster of a run: a handle, cheap to clone.
 #[derive(Clone)]
@@ -45,6 +49,8 @@ struct Inner {
     processes: Rc<Processes>,
     network: Network<Message>,
     wire: SimulatedWire<Message>,
+    /// `None` unless the application's network layer uses them.
+    sockets: Option<Sockets>,
     nodes: Vec<Node>,
     call_faults: Rc<CallFaults>,
     /// Number of membership changes in progress that are part of a run's faults.
@@ -54,6 +60,8 @@ struct Inner {
 struct Node {
     stores: Rc<NodeStores>,
     replica: RefCell<Option<Rc<dyn Replica>>>,
+    /// Whether it has ever had one.
+    has_had_replica: Cell<bool>,
     is_up: Cell<bool>,
     is_paused: Cell<bool>,
     is_disk_full: Cell<bool>,
@@ -91,7 +99,7 @@ impl Group {
         let dispatcher = Rc::new(Dispatcher::default());
         let links = LinkOptions {
             seed,
-            latency_ns: (300_000, 900_000),
+            latency_ns: LATENCY_NS,
             jitter_ns: 200_000,
             ns_per_byte: 1,
             places: Locations::default(),
@@ -113,6 +121,7 @@ impl Group {
             Node {
                 stores: Rc::new(stores),
                 replica,
+                has_had_replica: Cell::default(),
                 is_up,
                 is_paused,
                 is_disk_full,
@@ -120,16 +129,22 @@ impl Group {
                 applied,
             }
         };
+        let sockets = setup.bounds.has_sockets.then(|| {
+            let addresses = Addresses::parse(&setup.addresses).expect("the test has checked them");
+            Sockets::new(addresses, &world, &observer, &wire)
+        });
+        let tcp = sockets.as_ref().map(|sockets| Rc::clone(&sockets.tcp));
         let group = Self(Rc::new(Inner {
             nodes: (1..=setup.node_count()).map(node).collect(),
+            processes: Processes::new(&runtime, Environment { date: setup.date, tcp }),
             setup,
             world,
             elections,
             instance: RefCell::new(Some(instance)),
             observer,
-            processes: Processes::new(&runtime),
             network: Network::new(Rc::new(wire.clone()), dispatcher),
             wire,
+            sockets,
             call_faults,
             changes: Cell::default(),
         }));

@@ -11,14 +11,16 @@ use shardscope_runtime::network::{Envelope, ReplyTo};
 use shardscope_runtime::runtime::Owner;
 use shardscope_runtime::traffic::Endpoint;
 
-use super::Group;
-use crate::application::NodeStart;
+use super::{Group, POLL_INTERVAL};
+use crate::application::{NodeStart, Program, TestOption};
 use crate::message::{Message, Replica};
-use crate::rule::Rule;
+use crate::rule::{Call, Rule};
 use crate::situation::Situation;
 
 /// How long a node is down if it restarts by itself.
 const DOWN: Duration = Duration::from_millis(100);
+/// How long it is down after its start or its server has returned an error.
+const DOWN_AFTER_EXIT: Duration = Duration::from_secs(1);
 
 impl Group {
     pub(super) fn start_node(&self, node: u16) {
@@ -38,6 +40,8 @@ impl Group {
         let replicas = u32::from(origin == Origin::Restart);
         trace.record(EventKind::NodeStarted { node: id, replicas });
         trace.record(EventKind::ReplicaStarted { node: id, shard, replica, origin, range, epoch });
+        self.0.sockets.iter().for_each(|sockets| sockets.tcp.power_on(node));
+        self.excuse_calls();
         self.0.processes.start(node, Some(Arc::clone(&state.stores.host)));
         let group = self.clone();
         self.runtime().spawn(state.stores.owner(), async move {
@@ -54,21 +58,30 @@ impl Group {
     /// Opens the stores, starts Raft, and records its role changes. Returns why it stopped.
     async fn run_node(&self, node: u16, origin: Origin) -> String {
         let (state, from) = (self.node(node), Endpoint::Node(NodeId(node)));
+        let group = self.clone();
         let start = NodeStart {
             stores: Rc::clone(&state.stores),
             restart: (origin == Origin::Restart).then(|| state.stores.begin_restart()),
             port: self.port(from),
             links: self.links(from),
+            calls: self.0.sockets.as_ref().map(|sockets| Rc::clone(&sockets.calls)),
+            spawn: Rc::new(move |call, program| group.spawn_program(node, call, program)),
         };
         let raft = match self.instance().start(start).await {
             Ok(raft) => raft,
             Err(error) => return format!("did not start on n{node}: {error}"),
         };
         state.replica.replace(Some(Rc::clone(&raft)));
+        state.has_had_replica.set(true);
         self.serve(node, Rc::clone(&raft));
-        if node == 1 {
-            // This has no effect unless the node crashed before it was initialized.
-            raft.initialize(self.setup().member_count()).await;
+        // This has no effect after a restart, unless the node crashed before it was initialized.
+        match (node == 1 && self.setup().initializes, self.setup().has(TestOption::WholeNodes)) {
+            (false, _) => {}
+            (true, false) => raft.initialize(self.setup().member_count()).await,
+            (true, true) => {
+                let initialize = self.clone().initialize_whole_nodes(Rc::clone(&raft));
+                self.runtime().spawn(state.stores.owner(), initialize);
+            }
         }
         let mut last = None;
         let mut record_role = || {
@@ -90,6 +103,25 @@ impl Group {
         };
         let error = raft.watch(&mut record_role).await;
         format!("stopped on n{node}: {}", error.as_deref().unwrap_or("it gave no reason"))
+    }
+
+    /// The id of a whole node is known only once it has started.
+    async fn initialize_whole_nodes(self, raft: Rc<dyn Replica>) {
+        let count = self.setup().member_count();
+        while !(1..=count).all(|node| self.node(node).has_had_replica.get()) {
+            self.sleep(POLL_INTERVAL).await;
+        }
+        raft.initialize(count).await;
+    }
+
+    fn spawn_program(&self, node: u16, call: Call<'static>, program: Program) {
+        let group = self.clone();
+        self.runtime().spawn(self.node(node).stores.owner(), async move {
+            match program.await {
+                Ok(_kept) => std::future::pending().await,
+                Err(error) => group.exit_node(node, call, error),
+            }
+        });
     }
 
     /// Answers the requests of other nodes.
@@ -120,6 +152,12 @@ impl Group {
         state.is_paused.set(false);
         stores.crash();
         files.crash();
+        if let Some(sockets) = &self.0.sockets {
+            // A process that exits leaves its kernel running.
+            sockets
+                .tcp
+                .crash(node, self.setup().power_loss.is_some() && !sockets.has_just_exited(node));
+        }
         // Stores with files must release their locks, so their destructors run. What they write is rolled back.
         stores.crashed.is_crashing.set(!files.exist());
         let drop_rest = || {
@@ -141,11 +179,14 @@ impl Group {
     pub(crate) fn settle(&self) {
         loop {
             self.processes().settle();
+            self.check_sockets();
             let is_stopping = |(_, state): &(u16, &super::Node)| state.stores.host.is_stopping();
             let Some((node, _)) = self.nodes().find(is_stopping) else { return };
             self.stop_node(node);
             let (group, runtime) = (self.clone(), self.runtime());
-            runtime.at(runtime.now() + DOWN, Owner::WORLD, move || group.start_node(node));
+            let has_exited = self.0.sockets.as_ref().is_some_and(|own| own.has_just_exited(node));
+            let down = if has_exited { DOWN_AFTER_EXIT } else { DOWN };
+            runtime.at(runtime.now() + down, Owner::WORLD, move || group.start_node(node));
         }
     }
 }

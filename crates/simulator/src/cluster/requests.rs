@@ -41,7 +41,9 @@ impl Group {
             );
             self.observer().report(Rule::WrongAddress, text);
         }
-        let Some(to) = to.filter(|to| self.node(*to).replica().is_some()) else {
+        // A node with sockets has no handler for these requests.
+        let listens = |to: &u16| self.0.sockets.is_none() && self.node(*to).replica().is_some();
+        let Some(to) = to.filter(listens) else {
             self.sleep(REFUSAL).await;
             return Err(RequestError::Refused(address));
         };

@@ -11,6 +11,7 @@ use shardscope_runtime::id::{NodeId, ShardId, term_of};
 use shardscope_runtime::network::Payload;
 use shardscope_runtime::runtime::nanos;
 use shardscope_runtime::traffic::{Endpoint, MessageKind, Traffic};
+use shardscope_runtime::wire::MESSAGE_VIEWS_MAX;
 
 use super::{Group, Node};
 use crate::raft::{Entry, Members, Status};
@@ -55,7 +56,12 @@ impl Group {
     /// The state of all nodes. With `logs`, it includes the tail of each log.
     pub(crate) fn state(&self, logs: bool) -> GroupState {
         let started = || self.nodes().filter(|(_, state)| state.has_started());
-        let (messages, messages_total) = self.0.wire.message_views();
+        let (mut messages, mut messages_total) = self.0.wire.message_views();
+        if let Some(sockets) = &self.0.sockets {
+            let calls = sockets.calls.message_views();
+            messages_total += calls.len() as u64;
+            messages.extend(calls.into_iter().take(MESSAGE_VIEWS_MAX - messages.len()));
+        }
         let members = self.members();
         let mut voters = members.voters.concat();
         voters.sort_unstable();

@@ -11,6 +11,7 @@ use std::rc::Rc;
 
 use shardscope_runtime::checker::{Checkers, Property, raft_properties};
 use shardscope_runtime::event::Event;
+use shardscope_runtime::id::NodeId;
 use shardscope_runtime::probe::{Probe, Timed};
 use shardscope_runtime::runtime::Runtime;
 use shardscope_runtime::trace::Trace;
@@ -46,6 +47,8 @@ pub(crate) struct Observer {
     applied: RefCell<BTreeMap<u64, LogId>>,
     /// Those of them that contain a membership.
     memberships: RefCell<Vec<Entry>>,
+    /// The first entry of each node that has one, which `Raft::initialize` has written.
+    first_entries: RefCell<BTreeMap<NodeId, Entry>>,
     model: RefCell<Option<Box<dyn Model>>>,
     /// The last entry for which a client has received a response.
     answered: Cell<u64>,
@@ -71,6 +74,7 @@ impl Observer {
             checked_until: Cell::default(),
             applied: RefCell::default(),
             memberships: RefCell::default(),
+            first_entries: RefCell::default(),
             model: RefCell::new(model),
             answered: Cell::default(),
             checkers: RefCell::new((Checkers::new(properties()), Vec::new())),
@@ -123,6 +127,36 @@ impl Observer {
             self.checked_until.set(self.trace.seq());
             self.check();
         }
+    }
+
+    /// A node appends the entry with the first membership of its cluster.
+    pub(crate) fn begin_cluster(&self, node: NodeId, entry: &Entry) {
+        let mut all = self.first_entries.borrow_mut();
+        all.insert(node, entry.clone());
+        if let Some((other, known)) =
+            all.iter().find(|(_, own)| own.members_digest != entry.members_digest)
+        {
+            let [theirs, own] =
+                [known, entry].map(|entry| entry.members.clone().unwrap_or_default());
+            let own = if own == theirs {
+                "the same voters at other addresses".to_owned()
+            } else {
+                own.to_string()
+            };
+            let text = format!(
+                "the nodes have formed two clusters: {other} began with {theirs}, and {node} with {own}"
+            );
+            self.report(Rule::TwoClusters, text);
+        }
+    }
+
+    /// A node has restarted without any entry.
+    pub(crate) fn forget_cluster(&self, node: NodeId) {
+        self.first_entries.borrow_mut().remove(&node);
+    }
+
+    pub(crate) fn has_cluster(&self) -> bool {
+        !self.first_entries.borrow().is_empty()
     }
 
     /// A node begins to apply an entry. `request` reads its request, if it has one.

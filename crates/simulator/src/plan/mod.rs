@@ -4,7 +4,9 @@
 //! draws its own world, uses only some kinds of faults, and aims at one [`Situation`]. A plan depends on nothing but the
 //! seed and the test's options, so that a seed can run alone.
 
+mod bootstrap;
 mod episodes;
+mod large_state;
 mod worlds;
 
 use std::time::Duration;
@@ -13,7 +15,7 @@ use shardscope_runtime::runtime::{Rng, Runtime, WakeOrder};
 
 use crate::fault::{FAULT_MAX_MS, Fault, StoreCall, TimedFault};
 use crate::situation::Situation;
-use crate::world::World;
+use crate::world::{Setting, Value, World};
 use episodes::Episodes;
 
 /// How long a fault lasts that begins after the time at which its world ends all faults.
@@ -22,6 +24,9 @@ const LATE_FAULT_MS: u64 = 2_000;
 const ELECTION_TIMEOUT_MS: u64 = 300;
 /// With this, stretched times stay within the limits of their settings.
 const STRETCH_MAX: u64 = 100;
+
+/// How many segments of a thousand reset their connection. Some seeds need connections that last.
+const RESET_PERMILLES: [Option<u64>; 4] = [None, None, Some(2), Some(20)];
 
 /// Most seeds also aim at one of these. They are seldom reached by chance, and their bugs need a crash at one step.
 const SECOND_AIMS: [Option<Situation>; 8] = {
@@ -57,6 +62,11 @@ pub(crate) struct Bounds {
     pub(crate) election_timeout_ms: u64,
     /// `None` unless the test can make requests of a given size.
     pub(crate) request_bytes_max: Option<u64>,
+    /// `None` unless the test can write a large state.
+    pub(crate) state_bytes: Option<u64>,
+    pub(crate) has_sockets: bool,
+    /// Whether the nodes form their cluster themselves.
+    pub(crate) has_own_bootstrap: bool,
     /// The settings that seeds do not draw.
     pub(crate) world: World,
     /// The faults that plans leave out.
@@ -70,12 +80,25 @@ impl Plan {
         let aims: Vec<_> = [Situation::of_seed(seed)].into_iter().chain(second).collect();
         let stretch =
             bounds.election_timeout_ms.div_ceil(ELECTION_TIMEOUT_MS).clamp(1, STRETCH_MAX);
-        let world = worlds::draw(&mut runtime.rng("world", &[]), &aims, bounds, stretch);
-        let world = world.with(&bounds.world);
+        let large = large_state::draw(seed, &mut runtime.rng("large state", &[]), bounds);
+        let (mut world, outage) = match large {
+            Some(Self { world, faults }) => (world, Some(faults)),
+            None => (worlds::draw(&mut runtime.rng("world", &[]), &aims, bounds), None),
+        };
+        if bounds.has_sockets && outage.is_none() {
+            let permille = pick(&mut runtime.rng("resets", &[]), &RESET_PERMILLES);
+            world.set(Setting::ResetPermille, permille.map(Value::Number));
+        }
+        let world = worlds::stretched(world, stretch).with(&bounds.world);
         let end_ms = world.end_ms();
-        let mut faults =
-            Episodes::draw(runtime.rng("faults", &[]), &aims, bounds, end_ms / stretch);
+        let draw = || Episodes::draw(runtime.rng("faults", &[]), &aims, bounds, end_ms / stretch);
+        let mut rng = runtime.rng("bootstrap", &[]);
+        let disturbs_bootstrap = bounds.has_own_bootstrap && outage.is_none() && rng.chance(1, 3);
+        let mut faults = outage.unwrap_or_else(draw);
         faults.iter_mut().for_each(|timed| timed.at_ms *= stretch);
+        if disturbs_bootstrap {
+            faults.extend(bootstrap::draw(&mut rng, bounds.member_count, stretch));
+        }
         faults.retain(|timed| timed.at_ms < end_ms && !bounds.leaves_out(timed.fault));
         faults.sort_by_key(|timed| timed.at_ms);
         Self { world, faults }
@@ -126,7 +149,6 @@ fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::world::{Setting, Value};
 
     fn plans(election_timeout_ms: u64, world: &str) -> Vec<Plan> {
         let bounds = Bounds {
@@ -134,6 +156,9 @@ mod tests {
             node_count: 4,
             election_timeout_ms,
             request_bytes_max: Some(4_096),
+            state_bytes: None,
+            has_sockets: false,
+            has_own_bootstrap: false,
             world: world.parse().expect("it is a world"),
             left_out: Vec::new(),
         };

@@ -77,8 +77,8 @@ fn needed_for(aim: Situation) -> Vec<Choices> {
     }
 }
 
-/// The first aim gets the settings that it needs. All times are multiplied by `stretch`.
-pub(super) fn draw(rng: &mut Rng, aims: &[Situation], bounds: &Bounds, stretch: u64) -> World {
+/// The first aim gets the settings that it needs.
+pub(super) fn draw(rng: &mut Rng, aims: &[Situation], bounds: &Bounds) -> World {
     let mut world = World::default();
     for (setting, choices) in ANY.into_iter().chain(aims.iter().rev().copied().flat_map(needed_for))
     {
@@ -93,6 +93,11 @@ pub(super) fn draw(rng: &mut Rng, aims: &[Situation], bounds: &Bounds, stretch: 
     if let Some(bytes_max) = bounds.request_bytes_max.filter(|_| rng.chance(1, 2)) {
         world.set(Setting::RequestBytes, number(bytes_max >> pick(rng, &[0, 0, 3, 6])));
     }
+    world
+}
+
+/// Multiplies all times by `stretch`.
+pub(super) fn stretched(mut world: World, stretch: u64) -> World {
     if stretch > 1 {
         world.set(Setting::PauseMs, number(world.pause_ms()));
         for setting in [Setting::BuildDelayMs, Setting::PauseMs, Setting::EndMs] {

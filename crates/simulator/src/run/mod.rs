@@ -113,8 +113,9 @@ impl Run {
     fn step(&mut self, limit: Time) -> Option<Time> {
         let Self { log, group, record, .. } = self;
         let next = record.has_reader.then(|| group.runtime().next_timer()).flatten();
-        let foreign = next.filter(|(timer, _)| group.processes().is_foreign_timer(*timer));
+        let is_foreign = next.is_some_and(|(timer, _)| group.processes().is_foreign_timer(timer));
         let fired = log.fire_and(limit, || group.settle(), || ());
+        let foreign = next.filter(|_| group.take_tcp_step() || is_foreign);
         foreign.filter(|_| fired.is_some()).inspect(|(timer, _)| log.mark_foreign_timer(*timer));
         group.observer().check_sometimes();
         fired

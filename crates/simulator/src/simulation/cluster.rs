@@ -1,6 +1,5 @@
 //! The handle with which a test's own steps control the nodes of a run.
 
-use std::any::Any;
 use std::fmt;
 use std::rc::Rc;
 use std::time::Duration;
@@ -40,13 +39,11 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     Cluster<C, D, L, S>
 {
     pub(super) fn new(group: Group) -> Self {
-        let instance =
-            (group.instance() as Rc<dyn Any>).downcast().expect("it is a run of this application");
-        Self { group, instance }
+        Self { instance: TypedInstance::of(&group), group }
     }
 
     fn number(&self, node: &C::NodeId) -> u16 {
-        let number = self.instance.names.number(node);
+        let number = self.instance.settings.names.number(node);
         assert!(number > 0, "there is no node {node}");
         number
     }
@@ -69,6 +66,14 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     /// Cuts one link in one direction: all messages from one node to the other are lost.
     pub fn cut(&self, from: C::NodeId, to: C::NodeId) {
         self.group.apply(Fault::Cut(self.number(&from), self.number(&to)));
+    }
+
+    /// Resets all connections between two nodes. Both ends get `ECONNRESET`, and what is in flight is lost.
+    ///
+    /// # Panics
+    /// Unless the test has [simulated sockets](crate#sockets).
+    pub fn reset_connections(&self, one: C::NodeId, other: C::NodeId) {
+        self.group.reset_connections(self.number(&one), self.number(&other));
     }
 
     /// Delays all messages from one node to another.
@@ -139,7 +144,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     pub async fn leader(&self) -> C::NodeId {
         loop {
             if let Some(leader) = self.group.leader() {
-                return self.instance.names.node(leader).0;
+                return self.instance.settings.names.node(leader).0;
             }
             self.sleep(POLL_INTERVAL).await;
         }

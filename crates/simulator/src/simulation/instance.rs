@@ -1,5 +1,6 @@
 //! Hides the types of an application from the rest of the simulator.
 
+use std::any::Any;
 use std::cell::OnceCell;
 use std::panic::{AssertUnwindSafe, resume_unwind};
 use std::rc::Rc;
@@ -11,12 +12,14 @@ use openraft::{Config, SnapshotPolicy};
 use shardscope_engine::cluster::ElectionSettings;
 use shardscope_runtime::runtime::Rng;
 
-use super::{MakeClient, Simulation, config};
+use super::config::{self, Snapshots};
+use super::{MakeClient, Nodes, Open, Simulation, whole_nodes};
 use crate::adapter::version::{self, SimulatedTypes};
-use crate::adapter::{self, Names, Stores};
+use crate::adapter::{self, Names, StateChecks, Stores};
 use crate::application::{
     Application, ElectionChanges, Instance, NodeStart, OwnClient, Setup, TestOption,
 };
+use crate::cluster::Group;
 use crate::links::Links;
 use crate::message::Replica;
 use crate::observer::{Model, Terms};
@@ -29,12 +32,39 @@ use crate::world::{Setting, Value, World};
 /// The application in one run.
 pub(super) struct TypedInstance<C: SimulatedTypes, D, L: 'static, S: RaftStateMachine<C>> {
     simulation: Arc<Simulation<C, D, L, S>>,
-    config: Arc<Config>,
-    pub(super) names: Rc<Names<C>>,
+    pub(super) settings: Rc<NodeSettings<C, S>>,
     disks: Vec<OnceCell<D>>,
-    /// The maximum size of requests, if the world has one.
-    request_bytes: Option<u64>,
-    compares_on_restart: bool,
+}
+
+/// What a node needs besides its stores. It does not depend on their types, because a whole node chooses its log store.
+pub(super) struct NodeSettings<C: SimulatedTypes, S> {
+    pub(super) names: Rc<Names<C>>,
+    /// The configuration with which the first node has started.
+    pub(super) first_own: OnceCell<Config>,
+    world: World,
+    snapshots: Snapshots,
+    changes: ElectionChanges,
+    checks: StateChecks<S>,
+    power_loss: bool,
+}
+
+impl<C: SimulatedTypes, S> NodeSettings<C, S> {
+    /// `own` is the application's configuration. If it is invalid, OpenRaft says so.
+    pub(super) fn stores<L>(&self, log: L, machine: S, own: &Config) -> Stores<C, L, S> {
+        self.first_own.get_or_init(|| own.clone());
+        let config = config::in_world(own, &self.world, self.snapshots);
+        let config =
+            config::with_elections(&config, self.changes).map_or(config, |(config, _)| config);
+        Stores {
+            log,
+            machine,
+            names: Rc::clone(&self.names),
+            config: Arc::new(config),
+            checks: self.checks.clone(),
+            power_loss: self.power_loss,
+            compares_on_restart: self.world.get(Setting::CompareOnRestart).is_some(),
+        }
+    }
 }
 
 impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>> Application
@@ -42,15 +72,21 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
 {
     fn setup(&self) -> Setup {
         let nodes = self.nodes();
-        let addresses =
-            self.network.iter().flat_map(|own| nodes.iter().map(|(_, node)| (own.address)(node)));
+        let address = match &self.nodes {
+            Nodes::Whole { address, .. } => Some(address),
+            Nodes::Stores(_) => self.network.as_ref().map(|own| &own.address),
+        };
+        let addresses = address.into_iter().flat_map(|of| nodes.iter().map(|(_, node)| of(node)));
         let count = |count: usize| u16::try_from(count).expect("a cluster has few nodes");
         let options = [
             (TestOption::SameState, self.checks.compares_states()),
             (TestOption::Invariant, self.checks.has_invariants()),
             (TestOption::Model, self.model.is_some()),
             (TestOption::Joining, !self.joining.is_empty()),
-            (TestOption::Network, self.network.is_some()),
+            (TestOption::Network, self.network.is_some() && !self.has_sockets()),
+            (TestOption::Sockets, self.network.is_some() && self.has_sockets()),
+            (TestOption::WholeNodes, self.has_whole_nodes()),
+            (TestOption::LargeState, self.large_state.is_some()),
             (TestOption::Client, self.client.is_some()),
             (TestOption::SizedRequests, self.sized_request.is_some()),
         ];
@@ -62,9 +98,14 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
                 node_count: count(nodes.len()),
                 election_timeout_ms: self.config.election_timeout_max,
                 request_bytes_max: self.sized_request.as_ref().map(|(bytes_max, _)| *bytes_max),
+                state_bytes: self.large_state.as_ref().map(|(bytes, _)| *bytes),
+                has_sockets: self.has_sockets(),
+                has_own_bootstrap: !self.initializes,
                 world: self.world.clone(),
                 left_out: self.left_out.clone(),
             },
+            initializes: self.initializes,
+            date: self.date,
             power_loss: self.power_loss,
             options: options
                 .into_iter()
@@ -93,22 +134,18 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         world: &World,
         terms: Rc<Terms>,
     ) -> Rc<dyn Instance> {
-        let config = config::in_world(&self.config, world, self.snapshots);
-        let (config, _) =
-            config::with_elections(&config, changes).expect("the options were validated");
         let nodes = self.nodes();
         let disks = nodes.iter().map(|_| OnceCell::new()).collect();
-        let (config, names) = (Arc::new(config), Rc::new(Names::new(nodes, terms)));
-        let request_bytes = world.number(Setting::RequestBytes);
-        let compares_on_restart = world.get(Setting::CompareOnRestart).is_some();
-        Rc::new(TypedInstance {
-            simulation: self,
-            config,
-            names,
-            disks,
-            request_bytes,
-            compares_on_restart,
-        })
+        let settings = Rc::new(NodeSettings {
+            names: Rc::new(Names::new(nodes, self.has_whole_nodes(), terms)),
+            first_own: OnceCell::new(),
+            world: world.clone(),
+            snapshots: self.snapshots,
+            changes,
+            checks: self.checks.clone(),
+            power_loss: self.power_loss.is_some(),
+        });
+        Rc::new(TypedInstance { simulation: self, settings, disks })
     }
 
     fn with_reference_stores(&self) -> Option<Arc<dyn Application>> {
@@ -119,15 +156,18 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     }
 }
 
-impl<C: SimulatedTypes, D, L, S: RaftStateMachine<C>> TypedInstance<C, D, L, S> {
+impl<C: SimulatedTypes, D: 'static, L, S: RaftStateMachine<C>> TypedInstance<C, D, L, S> {
+    pub(super) fn of(group: &Group) -> Rc<Self> {
+        (group.instance() as Rc<dyn Any>).downcast().expect("it is a run of this application")
+    }
+
     pub(super) fn disk(&self, node: u16) -> &D {
         self.disks[usize::from(node) - 1].get().expect("all disks are made before the run starts")
     }
 
-    async fn open(&self, stores: &NodeStores) -> (L, S) {
-        let (id, disk) = (self.names.node(stores.node.0).0, self.disk(stores.node.0));
-        let open =
-            || stores.run(Call::OPEN, async { (self.simulation.open)(id.clone(), disk).await });
+    async fn open(&self, open: &Open<C::NodeId, D, (L, S)>, stores: &NodeStores) -> (L, S) {
+        let (id, disk) = (self.settings.names.id_in_test(stores.node.0), self.disk(stores.node.0));
+        let open = || stores.run(Call::OPEN, async { open(id.clone(), disk).await });
         stores.host.files.begin_opening();
         let opened = match AssertUnwindSafe(open()).catch_unwind().await {
             Ok(opened) => opened,
@@ -148,7 +188,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
 {
     fn make_disk(&self, node: u16) {
         self.disks[usize::from(node) - 1]
-            .get_or_init(|| (self.simulation.make_disk)(&self.names.node(node).0));
+            .get_or_init(|| (self.simulation.make_disk)(&self.settings.names.id_in_test(node)));
     }
 
     fn start(
@@ -156,29 +196,41 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         node: NodeStart,
     ) -> LocalBoxFuture<'static, Result<Rc<dyn Replica>, String>> {
         Box::pin(async move {
-            let (log, machine) = self.open(&node.stores).await;
-            let Simulation { checks, network, power_loss, .. } = &*self.simulation;
-            let stores = Stores {
-                log,
-                machine,
-                checks: checks.clone(),
-                network: network.clone(),
-                power_loss: power_loss.is_some(),
-                compares_on_restart: self.compares_on_restart,
-            };
-            adapter::start(node, Rc::clone(&self.names), Arc::clone(&self.config), stores).await
+            let Simulation { nodes, config, network, .. } = &*self.simulation;
+            match nodes {
+                Nodes::Stores(open) => {
+                    let (log, machine) = self.open(open, &node.stores).await;
+                    let stores = self.settings.stores(log, machine, config);
+                    adapter::start(node, stores, network.clone()).await
+                }
+                Nodes::Whole { start, .. } => {
+                    let (own, start, number) =
+                        (Rc::clone(&self), Arc::clone(start), node.stores.node.0);
+                    let id = self.settings.names.id_in_test(number);
+                    let program = Box::pin(async move { start(id, own.disk(number)).await });
+                    whole_nodes::start(node, Rc::clone(&self.settings), program).await
+                }
+            }
         })
     }
 
-    fn random_request(&self, rng: &mut Rng) -> Request {
-        Names::<C>::request(match self.simulation.sized_request.as_ref().zip(self.request_bytes) {
+    fn random_request(&self, rng: &mut Rng) -> (Request, u64) {
+        let bytes_max = self.settings.world.number(Setting::RequestBytes);
+        let (request, bytes) = match self.simulation.sized_request.as_ref().zip(bytes_max) {
             Some(((_, request), bytes_max)) => {
                 // Half of them have the full size, because limits are found at the extremes.
                 let bytes = if rng.chance(1, 2) { bytes_max } else { rng.below(bytes_max + 1) };
-                request(rng, bytes as usize)
+                (request(rng, bytes as usize), bytes)
             }
-            None => (self.simulation.request)(rng),
-        })
+            None => ((self.simulation.request)(rng), 0),
+        };
+        (Names::<C>::request(request), bytes)
+    }
+
+    fn state_request(&self, number: u64, bytes: u64) -> Request {
+        let (_, request) =
+            self.simulation.large_state.as_ref().expect("the test has checked its world");
+        Names::<C>::request(request(number, bytes as usize))
     }
 
     fn client(&self, links: Links) -> Option<OwnClient> {

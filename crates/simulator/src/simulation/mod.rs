@@ -3,8 +3,10 @@
 mod cluster;
 mod config;
 mod instance;
+mod network;
 #[cfg(not(feature = "single-threaded"))]
 mod reference;
+mod whole_nodes;
 
 use std::fmt::Debug;
 use std::hash::Hash;
@@ -18,9 +20,9 @@ use openraft::storage::{RaftLogStorage, RaftStateMachine};
 use shardscope_engine::script::Script;
 use shardscope_runtime::runtime::Rng;
 
-use crate::adapter::version::{self, NetworkFor, SimulatedRaft, SimulatedTypes};
-use crate::adapter::{OwnNetwork, StateChecks};
-use crate::application::{Application, OwnClient};
+use crate::adapter::version::{self, SimulatedTypes};
+use crate::adapter::{AddressOf, OwnNetwork, Server, StateChecks};
+use crate::application::{Application, Ended, OwnClient};
 use crate::check::{Seeds, Test, Trial};
 use crate::failure::{Failure, SavedFailure};
 use crate::fault::{FAULT_MAX_MS, Fault, TimedFault};
@@ -29,11 +31,13 @@ use crate::links::Links;
 use crate::observer::{Model, Replay};
 use crate::plan::Plan;
 use crate::rule::DefectId;
-use crate::system::{PowerLoss, SIMULATES_TOKIO};
+use crate::system::{DATE, PowerLoss, SIMULATES_TOKIO};
+use crate::tcp::Addresses;
 use crate::world::{REQUEST_BYTES_MAX, Setting, World};
 use config::Snapshots;
 
 pub use cluster::{Cluster, WriteError};
+pub use whole_nodes::new_raft;
 
 /// More nodes would only make runs slow.
 const NODES_MAX: usize = 64;
@@ -44,7 +48,7 @@ const NODES_MAX: usize = 64;
 /// the state machine.
 ///
 /// * Create a simulation with [`with_folders`](Self::with_folders) if the stores keep files, or with [`new`](Self::new)
-///   if they are in memory.
+///   if they are in memory. [`whole_nodes`](Self::whole_nodes) runs your start-up, bootstrap and server too.
 /// * Check your data with [`same_state`](Self::same_state), [`invariant`](Self::invariant) and [`model`](Self::model).
 /// * Run it with random faults ([`check`](Self::check)), with given faults ([`repeat`](Self::repeat),
 ///   [`follow`](Self::follow)), or with your own steps ([`run`](Self::run)).
@@ -59,11 +63,17 @@ pub struct Simulation<C: SimulatedTypes, D, L: 'static, S: RaftStateMachine<C>> 
     members: Vec<(C::NodeId, C::Node)>,
     joining: Vec<(C::NodeId, C::Node)>,
     make_disk: MakeDisk<C::NodeId, D>,
-    open: Open<C::NodeId, D, (L, S)>,
+    nodes: Nodes<C, D, L, S>,
+    initializes: bool,
     request: MakeRequest<C::D>,
     /// With the maximum size.
     sized_request: Option<(u64, MakeSizedRequest<C::D>)>,
+    /// With its size.
+    large_state: Option<(u64, MakeStateRequest<C::D>)>,
+    date: Duration,
     config: Arc<Config>,
+    /// Whether the test has set it.
+    has_config: bool,
     snapshots: Snapshots,
     world: World,
     power_loss: Option<PowerLoss>,
@@ -78,11 +88,18 @@ pub struct Simulation<C: SimulatedTypes, D, L: 'static, S: RaftStateMachine<C>> 
     client: Option<MakeClient>,
 }
 
+/// What the application does when a node starts.
+enum Nodes<C: SimulatedTypes, D, L, S> {
+    Stores(Open<C::NodeId, D, (L, S)>),
+    Whole { address: AddressOf<C::Node>, start: Open<C::NodeId, D, Ended> },
+}
+
 type MakeDisk<I, D> = Arc<dyn Fn(&I) -> D + Send + Sync>;
-/// Opens the stores of a node on its disk.
+/// Opens the stores of a node on its disk, or starts the whole node.
 type Open<I, D, T> = Arc<dyn for<'a> Fn(I, &'a D) -> LocalBoxFuture<'a, T> + Send + Sync>;
 type MakeRequest<D> = Arc<dyn Fn(&mut Rng) -> D + Send + Sync>;
 type MakeSizedRequest<D> = Arc<dyn Fn(&mut Rng, usize) -> D + Send + Sync>;
+type MakeStateRequest<D> = Arc<dyn Fn(u64, usize) -> D + Send + Sync>;
 type MakeModel = Arc<dyn Fn() -> Box<dyn Model> + Send + Sync>;
 /// Creates a client that sends through these links.
 type MakeClient = Arc<dyn Fn(Links) -> OwnClient + Send + Sync>;
@@ -111,7 +128,7 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C>> Simulation
         Self::of(
             members.into_iter().collect(),
             Arc::new(|_| Folder::create()),
-            open,
+            Nodes::Stores(open),
             Arc::new(request),
         )
     }
@@ -148,21 +165,30 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         request: impl Fn(&mut Rng) -> C::D + Send + Sync + 'static,
     ) -> Self {
         let open: Open<_, D, _> = Arc::new(move |_, disk| Box::pin(ready(open(disk))));
-        Self::of(members.into_iter().collect(), Arc::new(disk), open, Arc::new(request))
+        Self::of(
+            members.into_iter().collect(),
+            Arc::new(disk),
+            Nodes::Stores(open),
+            Arc::new(request),
+        )
     }
 
     fn of(
         members: Vec<(C::NodeId, C::Node)>,
         make_disk: MakeDisk<C::NodeId, D>,
-        open: Open<C::NodeId, D, (L, S)>,
+        nodes: Nodes<C, D, L, S>,
         request: MakeRequest<C::D>,
     ) -> Self {
         Self {
             members,
             joining: Vec::new(),
             make_disk,
-            open,
+            nodes,
+            initializes: true,
             request,
+            large_state: None,
+            date: DATE,
+            has_config: false,
             config: Arc::default(),
             sized_request: None,
             snapshots: Snapshots::UNDER_LOAD,
@@ -207,7 +233,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     /// `docs/findings/leader-restore.md` in the repository.
     #[must_use]
     pub fn config(self, config: Config) -> Self {
-        Self { config: Arc::new(config), ..self }
+        Self { config: Arc::new(config), has_config: true, ..self }
     }
 
     /// Fixes settings of the runs' world, such as `"snapshot_every=never clients=1"`.
@@ -229,6 +255,9 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     /// | `errors_in` | The call for which [`Fault::FailFile`] waits: `open`, `save_vote`, `append`, `truncate`, `purge`, `apply`, `build_snapshot` or `install_snapshot`. | none |
     /// | `compare_on_restart` | With `on`, as in all seeds of `check`, [`same_state`](Self::same_state) also compares a node that has just restarted. | off |
     /// | `end_ms` | When all faults end. | 8000 |
+    /// | `recovery_ms` | How long the cluster has to [recover](crate#recovery) after that. | 30000 |
+    /// | `state_bytes` | The size that [`large_state`](Self::large_state) writes, after a quarter of `end_ms`. | not used |
+    /// | `reset_permille` | With [sockets](crate#sockets), how many segments of a thousand reset their connection until the faults end. | 0 |
     ///
     /// # Panics
     /// If a setting does not exist, or cannot have its value.
@@ -403,73 +432,6 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
         );
         let make = move || -> Box<dyn Model> { Box::new(Replay::new(apply.clone())) };
         Self { model: Some(Arc::new(make)), ..self }
-    }
-
-    /// Uses the application's own network layer, instead of the simulator's.
-    ///
-    /// * `address` returns the address of a node. Each node needs its own.
-    /// * `factory` creates a node's `RaftNetworkFactory`, which must send through the given [`Links`] instead of
-    ///   sockets.
-    /// * `serve` handles a request on the receiving node. It gets that node's [`SimulatedRaft`], the path and the body,
-    ///   and returns the body of the response.
-    ///
-    /// A run then fails if a request goes to the wrong node. It also fails if the network layer returns
-    /// `StreamingError::Closed` for a snapshot that was not cancelled, because OpenRaft does not resend that snapshot.
-    /// The check that data is durable before a node acknowledges it is turned off.
-    #[must_use]
-    pub fn network<N: NetworkFor<C, S>>(
-        self,
-        address: impl Fn(&C::Node) -> String + Send + Sync + 'static,
-        factory: impl Fn(Links) -> N + Send + Sync + 'static,
-        serve: impl AsyncFn(SimulatedRaft<C, S>, String, Vec<u8>) -> Vec<u8> + Send + Sync + 'static,
-    ) -> Self {
-        Self { network: Some(OwnNetwork::new(address, factory, serve)), ..self }
-    }
-
-    /// Sends the requests of [`check`](Self::check) through the application's own client.
-    ///
-    /// `client` creates a client that reaches the nodes of [`network`](Self::network) through the given [`Links`].
-    /// `write` sends one request with it, and returns the response if there is one.
-    ///
-    /// # With a model
-    ///
-    /// Responses are checked only if there is a [`model`](Self::model), and each request must then take effect only
-    /// once. The simulator finds requests in the log by their `Debug` text. If the log has a text more often than the
-    /// test made that request, the extra entries count as retries, and the model skips them. If the log has the text at
-    /// all, one of its entries must explain the response.
-    ///
-    /// A correct application can fail unless it follows these rules:
-    ///
-    /// * The `Debug` text shows the whole request.
-    /// * Each request has a unique id, drawn from the [`Rng`]. It can do without one only if it always goes through the
-    ///   log, and is either a read or never retried.
-    /// * The client and the server put a request into the log unchanged. Either all of its attempts go through the log,
-    ///   or none does.
-    /// * Writes that the server makes by itself, such as an expiry, differ from all requests of the test.
-    /// * A retried write changes nothing, and gets the same response as the first time. If the state machine responds
-    ///   with "duplicate" instead, `write` returns `None`.
-    ///
-    /// The model assumes that the first entry of a retried request takes effect. If that does not explain a response,
-    /// it tries up to 1,000 other choices, such as a later entry of the same request. It does not try every
-    /// linearizable choice.
-    ///
-    /// A response is compared only if a node has already applied an equal request. So if requests have ids, the model
-    /// cannot find a stale read that bypasses the log, or a write that is acknowledged too early or lost. The test
-    /// prints how many responses were not compared, and `check` fails if none was compared.
-    ///
-    /// # Panics
-    /// If [`network`](Self::network) has not been called.
-    #[must_use]
-    pub fn client<K: 'static>(
-        self,
-        client: impl Fn(Links) -> K + Send + Sync + 'static,
-        write: impl AsyncFn(&K, C::D) -> Option<C::R> + Send + Sync + 'static,
-    ) -> Self {
-        assert!(
-            self.network.is_some(),
-            "call `network` before `client`: its nodes answer the client"
-        );
-        Self { client: Some(instance::make_client::<C, K>(client, write)), ..self }
     }
 
     /// Makes a defect of OpenRaft itself fail the test.
@@ -674,7 +636,38 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
             self.sized_request.is_some() || self.world.get(Setting::RequestBytes).is_none(),
             "a world with `request_bytes` needs `sized_requests`"
         );
-        Test::new(Arc::new(self.duplicate()))
+        assert!(
+            self.large_state.is_some() || self.world.get(Setting::StateBytes).is_none(),
+            "a world with `state_bytes` needs `large_state`"
+        );
+        assert!(
+            !self.has_whole_nodes() || self.network.is_none() && !self.has_config,
+            "whole nodes have their own configuration and network layer, so remove `config`, `sockets` and `network`"
+        );
+        assert!(
+            SIMULATES_TOKIO || !self.has_sockets(),
+            "sockets can be simulated only on 64-bit Linux with glibc"
+        );
+        assert!(
+            self.has_sockets() || self.world.get(Setting::ResetPermille).is_none(),
+            "a world with `reset_permille` needs `sockets` or `whole_nodes`"
+        );
+        if self.has_sockets()
+            && let Err(error) = Addresses::parse(&self.setup().addresses)
+        {
+            panic!("{error}");
+        }
+        let own = self.duplicate();
+        Test::new(Arc::new(if self.has_whole_nodes() { own.with_own_config() } else { own }))
+    }
+
+    fn has_whole_nodes(&self) -> bool {
+        matches!(self.nodes, Nodes::Whole { .. })
+    }
+
+    fn has_sockets(&self) -> bool {
+        let has_server = |own: &OwnNetwork<C, L, S>| matches!(own.server, Server::Sockets(_));
+        self.has_whole_nodes() || self.network.as_ref().is_some_and(has_server)
     }
 
     fn duplicate(&self) -> Self {
@@ -682,7 +675,13 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
             members: self.members.clone(),
             joining: self.joining.clone(),
             make_disk: Arc::clone(&self.make_disk),
-            open: Arc::clone(&self.open),
+            nodes: match &self.nodes {
+                Nodes::Stores(open) => Nodes::Stores(Arc::clone(open)),
+                Nodes::Whole { address, start } => {
+                    Nodes::Whole { address: Arc::clone(address), start: Arc::clone(start) }
+                }
+            },
+            large_state: self.large_state.clone(),
             request: Arc::clone(&self.request),
             sized_request: self.sized_request.clone(),
             config: Arc::clone(&self.config),

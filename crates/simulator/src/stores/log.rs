@@ -52,6 +52,9 @@ impl NodeStores {
             );
             self.observer.report(Rule::Guarantee.at("no-gap"), text);
         }
+        if let Some(first) = entries.first().filter(|first| first.id.index == 0) {
+            self.observer.begin_cluster(self.node, first);
+        }
         let rows = entries.iter().map(|entry| self.row(entry)).collect();
         let end = next_index(entries.last().map(|entry| entry.id));
         let has_membership = entries.iter().any(|entry| entry.members.is_some());

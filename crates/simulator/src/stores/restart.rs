@@ -61,6 +61,9 @@ impl NodeStores {
         self.check_applied(Call::APPLIED_STATE, &found.machine);
         self.check_restarted_state(found.machine.last, state);
         self.log.borrow_mut().restart(&found.log);
+        if found.log.purged.is_none() && found.log.entries.is_empty() {
+            self.observer.forget_cluster(self.node);
+        }
         self.write_durably(self.rows_of(found));
         self.newest_snapshot.set(None);
         self.has_snapshot(found.snapshot.as_ref());

@@ -1,10 +1,10 @@
-//! What the application gets from the operating system: files, threads, the clock and random numbers.
+//! What the application gets from the operating system: files, sockets, threads, the clock and random numbers.
 //!
 //! This module redefines some functions of the C library. The linker prefers these definitions, so the whole test
 //! program calls them. Each forwards to the library's own function, unless the call concerns a simulation.
 //!
-//! The folders `linux` and `portable` have the same interface. Only `linux` can simulate tokio, the clock and random
-//! numbers.
+//! The folders `linux` and `portable` have the same interface. Only `linux` can simulate tokio, sockets, the clock
+//! and random numbers.
 
 #[cfg(any(all(target_os = "linux", target_env = "gnu"), target_os = "macos"))]
 #[macro_use]
@@ -33,9 +33,13 @@ mod platform;
 mod platform;
 
 use std::cell::Cell;
+use std::rc::Rc;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use shardscope_runtime::runtime::Time;
+
+use crate::tcp::Tcp;
 
 pub(crate) use files::PowerLoss;
 pub(crate) use host::Host;
@@ -44,6 +48,29 @@ pub(crate) use platform::{
     Processes, RunThread, SIMULATES_TOKIO, complete, in_call, isolated, with_real_names,
 };
 pub(crate) use watchdog::STEP_MAX;
+
+/// The default wall clock at the start of a run, since 1970: 2027-01-01 00:00:00 UTC.
+pub(crate) const DATE: Duration = Duration::from_secs(1_798_761_600);
+
+/// What all processes of a run share.
+#[allow(dead_code, reason = "only Linux simulates these")]
+pub(crate) struct Environment {
+    /// The wall clock at the start of the run, since 1970.
+    pub(crate) date: Duration,
+    /// `None` unless the run simulates sockets.
+    pub(crate) tcp: Option<Rc<Tcp>>,
+}
+
+impl Default for Environment {
+    fn default() -> Self {
+        Self { date: DATE, tcp: None }
+    }
+}
+
+/// Whether the code of a node runs on this thread.
+pub(crate) fn is_in_node() -> bool {
+    platform::current_node().is_some()
+}
 
 thread_local! {
     static IS_BYPASSED: Cell<bool> = const { Cell::new(false) };

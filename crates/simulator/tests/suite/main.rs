@@ -22,6 +22,8 @@ mod reports;
 mod stores;
 #[cfg(target_os = "linux")]
 mod stores_with_files;
+#[cfg(all(target_os = "linux", not(feature = "alpha-25")))]
+mod whole_nodes_0_9;
 #[cfg(target_os = "linux")]
 mod worlds;
 

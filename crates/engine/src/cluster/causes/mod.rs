@@ -105,7 +105,7 @@ impl StepStarts {
     /// Marks the timer that has just fired as a stand-in for a timer of another runtime.
     pub(super) fn mark_foreign(&mut self, timer: u64) {
         if let Some(last) = self.0.back_mut()
-            && matches!(last.trigger, Trigger::Sleep(fired) if fired == timer)
+            && matches!(last.trigger, Trigger::Sleep(fired) | Trigger::Work(fired) if fired == timer)
         {
             last.trigger = Trigger::Foreign;
         }

@@ -1,11 +1,14 @@
 //! OpenRaft 0.10, from alpha.25 on.
 
+mod append_stream;
 mod network;
+mod node_machine;
 mod own_network;
 mod stores;
 
 use std::any::{Any, TypeId};
 use std::io;
+use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver;
@@ -16,10 +19,10 @@ use openraft::type_config::alias::{self, DefaultEntryOf};
 use openraft::vote::{RaftLeaderId, RaftTerm, RaftVote};
 use openraft::{Config, Instant, Membership, Raft, RaftLogReader, RaftMetrics, RaftTypeConfig};
 
-use super::machine::SimulatedMachine;
 use super::replica::Parts;
 use crate::rule::Call;
 use crate::stores::Repairs;
+use node_machine::{Either, NodeMachine};
 
 pub(crate) use alias::{
     CommittedLeaderIdOf as LeaderOf, EntryPayloadOf as PayloadOf, LogIdOf,
@@ -53,6 +56,9 @@ std::cfg_select! {
         use openraft::ChangeMembers;
         pub(super) use openraft::raft::{AppendResult as AppendResponse, AppendResult as StreamAppendResult};
 
+        /// The error of `Raft::new`.
+        pub(crate) type StartError<C> = openraft::errors::RaftError<C, openraft::ConfigError>;
+
         /// Types with OpenRaft's default membership. The checkers support only majority quorums.
         pub trait MajorityTypes:
             RaftTypeConfig<
@@ -77,6 +83,9 @@ std::cfg_select! {
     _ => {
         use openraft::RaftTypeConfig as MajorityTypes;
         pub(super) use openraft::raft::{AppendEntriesResponse as AppendResponse, StreamAppendResult};
+
+        /// The error of `Raft::new`.
+        pub(crate) type StartError<C> = openraft::errors::Fatal<C>;
 
         pub(super) fn is_success<C: SimulatedTypes>(response: &AppendResponse<C>) -> bool {
             response.is_success()
@@ -110,8 +119,8 @@ pub trait SimulatedConfig:
 impl<C: SimulatedTypes<AsyncRuntime = crate::RaftRuntime, Node: Default>> SimulatedConfig for C {}
 
 /// The `Raft` of a simulated node. The simulator wraps the state machine `S` to observe it, so code that takes this
-/// type must be generic over the state machine.
-pub type SimulatedRaft<C, S> = Raft<C, SimulatedMachine<C, S>>;
+/// type must be generic over the state machine, or name it through an alias.
+pub type SimulatedRaft<C, S> = Raft<C, NodeMachine<C, S>>;
 
 // Before alpha.29, the type configuration says what a snapshot contains.
 std::cfg_select! {
@@ -223,9 +232,19 @@ pub(super) async fn read_vote<C: SimulatedTypes, L: RaftLogStorage<C>>(
 
 pub(super) async fn new_raft<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C>>(
     Parts { id, config, log, machine }: Parts<C, L, S>,
-    network: impl NetworkFor<C, SimulatedMachine<C, S>>,
-) -> Result<SimulatedRaft<C, S>, String> {
-    Raft::new(id, config, network, log, machine).await.map_err(|fatal| fatal.to_string())
+    network: impl NetworkFor<C, S>,
+) -> Result<SimulatedRaft<C, S>, StartError<C>> {
+    Raft::new(id, config, network, log, NodeMachine(Either::Simulated(machine))).await
+}
+
+pub(crate) async fn new_real_raft<C: SimulatedTypes, S: RaftStateMachine<C>>(
+    id: C::NodeId,
+    config: Arc<Config>,
+    network: impl NetworkFor<C, S>,
+    log: impl RaftLogStorage<C>,
+    machine: S,
+) -> Result<SimulatedRaft<C, S>, StartError<C>> {
+    Raft::new(id, config, network, log, NodeMachine(Either::Real(machine))).await
 }
 
 /// `read` also gets the time since a quorum last acknowledged the leader.

@@ -1,6 +1,6 @@
 //! OpenRaft's traits for networks, on the application's own network layer.
 
-use futures::stream::{self, Stream, StreamExt};
+use futures::Stream;
 use openraft::OptionalSend;
 use openraft::base::{BoxFuture, BoxStream};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError};
@@ -12,11 +12,13 @@ use openraft::raft::{SnapshotResponse, TransferLeaderRequest, TransferLeaderResp
 use openraft::type_config::alias::SnapshotOf;
 use shardscope_runtime::traffic::MessageKind;
 
+use super::append_stream::AppendStream;
 use super::{
     AppendRequest, AppendResponse, SimulatedTypes, StreamAppendResult, VoteOf, VoteRequest,
     VoteResponse,
 };
 use crate::adapter::own_network::{Calls, CheckedConnection, CheckedFactory, watched};
+use crate::message::Content;
 
 type Reply<T, C> = Result<T, RPCError<C>>;
 
@@ -68,13 +70,9 @@ where
         let Self { connection, calls } = self;
         let calls: &'s Calls<C> = calls;
         Box::pin(async move {
-            let mut answers = calls
-                .complete(MessageKind::Append, connection.stream_append(input, option))
-                .await?;
-            let answers = stream::poll_fn(move |context| {
-                calls.during(MessageKind::Append, || answers.poll_next_unpin(context))
-            });
-            Ok(Box::pin(answers) as BoxStream<'s, _>)
+            let (mut stream, input) = AppendStream::new(calls, input);
+            let responses = stream.open(connection.stream_append(input, option)).await?;
+            Ok(Box::pin(stream.responses(responses)) as BoxStream<'s, _>)
         })
     }
 
@@ -83,7 +81,13 @@ where
         request: VoteRequest<C>,
         option: RPCOption,
     ) -> Reply<VoteResponse<C>, C> {
-        self.calls.complete(MessageKind::Vote, self.connection.vote(request, option)).await
+        self.calls
+            .complete(
+                "vote",
+                Content::Other(MessageKind::Vote),
+                self.connection.vote(request, option),
+            )
+            .await
     }
 
     async fn pre_vote(
@@ -91,7 +95,13 @@ where
         request: VoteRequest<C>,
         option: RPCOption,
     ) -> Reply<VoteResponse<C>, C> {
-        self.calls.complete(MessageKind::PreVote, self.connection.pre_vote(request, option)).await
+        self.calls
+            .complete(
+                "pre_vote",
+                Content::Other(MessageKind::PreVote),
+                self.connection.pre_vote(request, option),
+            )
+            .await
     }
 
     async fn full_snapshot(
@@ -104,7 +114,8 @@ where
     ) -> Result<SnapshotResponse<C>, StreamingError<C>> {
         let (cancel, was_cancelled) = watched(cancel);
         let sent = self.connection.full_snapshot(vote, snapshot, cancel, option);
-        let result = self.calls.complete(MessageKind::Snapshot, sent).await;
+        let result =
+            self.calls.complete("full_snapshot", Content::Other(MessageKind::Snapshot), sent).await;
         if matches!(result, Err(StreamingError::Closed(_))) {
             self.calls.check_closed(&was_cancelled);
         }
@@ -117,7 +128,11 @@ where
         option: RPCOption,
     ) -> Reply<TransferLeaderResponse<C>, C> {
         self.calls
-            .complete(MessageKind::Transfer, self.connection.transfer_leader(request, option))
+            .complete(
+                "transfer_leader",
+                Content::Other(MessageKind::Transfer),
+                self.connection.transfer_leader(request, option),
+            )
             .await
     }
 

@@ -10,6 +10,7 @@ mod stores;
 
 use std::any::{Any, TypeId};
 use std::fmt::Debug;
+use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::entry::RaftPayload;
@@ -153,13 +154,26 @@ pub(super) async fn read_vote<C: SimulatedTypes, L: RaftLogStorage<C>>(
     store.read_vote().await
 }
 
+/// The error of `Raft::new`.
+pub(crate) type StartError<C> = openraft::error::Fatal<IdOf<C>>;
+
+pub(crate) async fn new_real_raft<C: SimulatedTypes>(
+    id: C::NodeId,
+    config: Arc<Config>,
+    network: impl RaftNetworkFactory<C>,
+    log: impl RaftLogStorage<C>,
+    machine: impl RaftStateMachine<C>,
+) -> Result<Raft<C>, StartError<C>> {
+    Raft::new(id, config, network, log, machine).await
+}
+
 pub(super) async fn new_raft<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C>>(
     Parts { id, config, log, machine }: Parts<C, L, S>,
     network: impl RaftNetworkFactory<C>,
-) -> Result<Raft<C>, String> {
+) -> Result<Raft<C>, StartError<C>> {
     #[cfg(not(feature = "storage-v2"))]
     let (log, machine) = split(log, machine);
-    Raft::new(id, config, network, log, machine).await.map_err(|fatal| fatal.to_string())
+    Raft::new(id, config, network, log, machine).await
 }
 
 /// `read` also gets the time since a quorum last acknowledged the leader, as of the last update of the metrics.

@@ -11,6 +11,8 @@ use super::{
     AppendRequest, AppendResponse, IdOf, SimulatedTypes, VoteOf, VoteRequest, VoteResponse,
 };
 use crate::adapter::own_network::{CheckedConnection, CheckedFactory, watched};
+use crate::adapter::transport::indices_in;
+use crate::message::Content;
 
 pub(super) type Streamed<C> = Result<SnapshotResponse<IdOf<C>>, StreamingError<C, Fatal<IdOf<C>>>>;
 
@@ -29,9 +31,10 @@ impl<C: SimulatedTypes, N: RaftNetwork<C>> RaftNetwork<C> for CheckedConnection<
         request: AppendRequest<C>,
         option: RPCOption,
     ) -> Reply<AppendResponse<C>, C> {
-        let kind =
-            if request.entries.is_empty() { MessageKind::Heartbeat } else { MessageKind::Append };
-        self.calls.complete(kind, self.connection.append_entries(request, option)).await
+        let content = Content::of_append(indices_in::<C>(&request));
+        self.calls
+            .complete("append_entries", content, self.connection.append_entries(request, option))
+            .await
     }
 
     async fn vote(
@@ -39,7 +42,13 @@ impl<C: SimulatedTypes, N: RaftNetwork<C>> RaftNetwork<C> for CheckedConnection<
         request: VoteRequest<C>,
         option: RPCOption,
     ) -> Reply<VoteResponse<C>, C> {
-        self.calls.complete(MessageKind::Vote, self.connection.vote(request, option)).await
+        self.calls
+            .complete(
+                "vote",
+                Content::Other(MessageKind::Vote),
+                self.connection.vote(request, option),
+            )
+            .await
     }
 
     async fn install_snapshot(
@@ -59,7 +68,8 @@ impl<C: SimulatedTypes, N: RaftNetwork<C>> RaftNetwork<C> for CheckedConnection<
     ) -> Streamed<C> {
         let (cancel, was_cancelled) = watched(cancel);
         let sent = self.connection.full_snapshot(vote, snapshot, cancel, option);
-        let result = self.calls.complete(MessageKind::Snapshot, sent).await;
+        let result =
+            self.calls.complete("full_snapshot", Content::Other(MessageKind::Snapshot), sent).await;
         if matches!(result, Err(StreamingError::Closed(_))) {
             self.calls.check_closed(&was_cancelled);
         }

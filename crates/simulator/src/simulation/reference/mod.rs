@@ -37,6 +37,8 @@ pub(super) fn application(setup: &Setup, config: &Config) -> Option<Arc<dyn Appl
         Simulation::new(members, |store: &Store| version::open(store.clone()), Rng::next_u64)
             .joining((setup.member_count() + 1..=setup.node_count()).map(node))
             .config(config.clone());
+    simulation.large_state =
+        setup.bounds.state_bytes.map(|bytes| (bytes, Arc::new(|part, _| part) as _));
     simulation.power_loss = setup.power_loss;
     SIMULATES_TOKIO.then_some(Arc::new(simulation))
 }

@@ -63,6 +63,11 @@ impl Context {
         }))
     }
 
+    /// Whether the process has ended, or is about to.
+    pub(super) fn has_crashed(&self) -> bool {
+        self.has_ended.get() || self.host.borrow().as_ref().is_some_and(|host| host.is_stopping())
+    }
+
     pub(super) fn now_ns(&self) -> u64 {
         self.clock_ns.get() + self.ahead_ns.get()
     }

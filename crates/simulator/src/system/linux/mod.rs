@@ -7,16 +7,22 @@
 //! scheduler   the threads that stores start take turns with that thread
 //! context     each node has a clock and random numbers
 //! generators  seeds the random numbers of `select!`
+//! descriptors the application's sockets, if the run simulates them
+//! offline     … and then the kernel refuses real ones
 //! c_library   connects all this to the application
 //! ```
 
 mod c_library;
 mod context;
+mod descriptors;
 mod generators;
 mod isolation;
+mod offline;
 mod processes;
 mod run_thread;
 mod scheduler;
+#[cfg(test)]
+mod socket_tests;
 #[cfg(test)]
 mod tests;
 
@@ -25,6 +31,7 @@ use std::sync::Arc;
 use super::Host;
 use scheduler::{Key, Simulated};
 
+pub(super) use c_library::sockets::transfer::{receive, transmit};
 pub(crate) use isolation::{in_call, isolated};
 pub(crate) use processes::Processes;
 pub(crate) use run_thread::RunThread;
@@ -47,7 +54,11 @@ pub(super) fn current_node() -> Option<Option<Arc<Host>>> {
 
 /// A write may make something ready for a runtime that the application has built itself.
 pub(super) fn wake_pollers() {
-    Simulated::with(|own| own.wake(Key::Readiness, usize::MAX));
+    Simulated::with(|own| match own.scheduler.descriptors.borrow().is_some() {
+        // The threads of other nodes' servers must not begin to work for this node.
+        true => own.scheduler.wake_pollers_of(own.context()),
+        false => _ = own.wake(Key::Readiness, usize::MAX),
+    });
 }
 
 pub(super) fn wait_for_flush() {

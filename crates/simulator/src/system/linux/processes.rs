@@ -12,9 +12,10 @@ use std::time::Duration;
 use shardscope_runtime::runtime::{Owner, Runtime, Sleep};
 
 use super::context::{Context, RuntimeTurn, TurnEnd};
+use super::descriptors::Descriptors;
 use super::scheduler::Simulated;
-use super::{generators, isolation};
-use crate::system::{Host, bypass};
+use super::{generators, isolation, offline};
+use crate::system::{Environment, Host, bypass};
 
 const MILLISECOND_NS: u64 = 1_000_000;
 /// How much virtual time passes while the tasks of a runtime keep waking each other.
@@ -48,8 +49,13 @@ struct Process {
 
 impl Processes {
     /// From now on, each task of `runtime` runs in the process of its node. It must be called on the run's thread.
-    pub(crate) fn new(runtime: &Runtime) -> Rc<Self> {
+    pub(crate) fn new(runtime: &Runtime, Environment { date, tcp }: Environment) -> Rc<Self> {
         let own = Simulated::even_if_bypassed().expect("a run has its own thread");
+        own.scheduler.date.set(date);
+        if let Some(tcp) = tcp {
+            offline::forbid_real_sockets();
+            own.scheduler.descriptors.replace(Some(Descriptors::new(tcp, own.scheduler)));
+        }
         let (running, contexts) = Default::default();
         let processes = Rc::new(Self { runtime: runtime.clone(), own, running, contexts });
         let weak = Rc::downgrade(&processes);
@@ -75,7 +81,18 @@ impl Processes {
         if !process.was_driven.take() {
             self.look_for_timers(node);
         }
+        self.with_sockets(|all| all.tcp.transmit());
+        self.with_sockets(Descriptors::notify_changed);
         self.wake_runtimes_with_tasks();
+    }
+
+    fn with_sockets(&self, run: impl FnOnce(&Descriptors)) {
+        self.own.scheduler.descriptors.borrow().as_ref().map(run);
+    }
+
+    /// Whether the run has opened a socket that is not simulated.
+    pub(crate) fn has_real_sockets(&self) -> bool {
+        self.own.scheduler.has_real_sockets.get()
     }
 
     /// Code of this node has run outside its tokio runtime, and may have set a timer. Only a turn of the runtime
@@ -218,8 +235,10 @@ impl Processes {
 
     /// Runs everything that is ready at this instant.
     pub(crate) fn settle(&self) {
+        self.with_sockets(Descriptors::notify_changed);
         self.wake_runtimes_with_tasks();
         self.runtime.run_ready();
+        self.with_sockets(|all| all.tcp.transmit());
     }
 }
 

@@ -8,8 +8,9 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
 
 use super::context::Context;
+use super::descriptors::Descriptors;
 use super::isolation;
-use crate::system::{IS_BYPASSED, bypass};
+use crate::system::{DATE, IS_BYPASSED, bypass};
 
 /// How long the main thread may stay blocked while other threads only sleep and wake again.
 const BLOCKED_MAX_NS: u64 = 60_000_000_000;
@@ -26,6 +27,12 @@ thread_local! {
 pub(super) struct Scheduler {
     main: &'static Thread,
     others: RefCell<Vec<&'static Thread>>,
+    /// The wall clock at the start of the run, since 1970.
+    pub(super) date: Cell<Duration>,
+    /// `None` unless the run simulates sockets.
+    pub(super) descriptors: RefCell<Option<Descriptors>>,
+    /// Whether a run without simulated sockets has opened a real one.
+    pub(super) has_real_sockets: Cell<bool>,
 }
 
 /// A thread of a run.
@@ -64,7 +71,7 @@ pub(super) enum Key {
     Object(usize),
     /// The end of a thread.
     End(libc::pthread_t),
-    /// An event for `epoll_wait`.
+    /// An event for `epoll_wait` or `poll`.
     Readiness,
     Time,
 }
@@ -80,7 +87,13 @@ impl Simulated {
     /// Makes the calling thread the main one of a new run.
     pub(super) fn start_run(seed: u64) -> Self {
         let main = Thread::new(Context::new(0, None, seed));
-        let scheduler = Box::leak(Box::new(Scheduler { main, others: RefCell::default() }));
+        let scheduler = Box::leak(Box::new(Scheduler {
+            main,
+            others: RefCell::default(),
+            date: Cell::new(DATE),
+            descriptors: RefCell::default(),
+            has_real_sockets: Cell::default(),
+        }));
         let own = Self { scheduler, thread: main };
         own.adopt_caller();
         own
@@ -216,6 +229,17 @@ impl Scheduler {
         is_it(self.main) || self.others.borrow().iter().any(|thread| is_it(thread))
     }
 
+    /// Wakes the threads of this process that wait for an event.
+    pub(super) fn wake_pollers_of(&self, context: &Context) {
+        for thread in [&self.main].into_iter().chain(self.others.borrow().iter()) {
+            let polls = thread.waits.get().is_some_and(|wait| wait.key == Key::Readiness);
+            if polls && thread.belongs_to(context) {
+                thread.waits.set(None);
+                context.wake_driver();
+            }
+        }
+    }
+
     /// Gives a turn to a thread of this process. Returns whether one could run.
     pub(super) fn run_one(&self, context: &Context) -> bool {
         self.run_any(context, |thread| thread.belongs_to(context))
@@ -304,6 +328,7 @@ impl Scheduler {
     /// Turns the remaining threads into ordinary ones, at the end of the run.
     pub(super) fn release(&self) {
         OWN.set(None);
+        self.descriptors.take();
         for thread in self.others.take() {
             thread.is_released.store(true, Ordering::Relaxed);
             give_turn(thread);

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use shardscope_runtime::runtime::{Owner, Runtime, Time, WakeOrder};
 
 use super::{Processes, RunThread};
-use crate::system::Host;
+use crate::system::{Environment, Host};
 
 const HOUR: Duration = Duration::from_secs(3_600);
 
@@ -16,7 +16,8 @@ const HOUR: Duration = Duration::from_secs(3_600);
 fn on_node<T: 'static>(seed: u64, task: impl AsyncFnOnce() -> T + 'static) -> T {
     RunThread::start(seed, true).call(|| {
         let runtime = Runtime::new(seed, WakeOrder::Fifo);
-        let (processes, result) = (Processes::new(&runtime), Rc::new(Cell::new(None)));
+        let (processes, result) =
+            (Processes::new(&runtime, Environment::default()), Rc::new(Cell::new(None)));
         processes.start(1, Some(Host::new(None, runtime.rng("power loss", &[]))));
         let slot = Rc::clone(&result);
         runtime.spawn(Owner { node: 1, scope: 0 }, async move { slot.set(Some(task().await)) });

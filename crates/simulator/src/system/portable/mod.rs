@@ -16,7 +16,7 @@ use std::thread;
 use shardscope_runtime::runtime::{Runtime, Time};
 
 use super::watchdog::Watchdog;
-use super::{Host, Isolated, panics};
+use super::{Environment, Host, Isolated, panics};
 pub(crate) use calls::complete;
 use threads::{CURRENT, Threads};
 
@@ -33,14 +33,24 @@ pub(super) fn current_node() -> Option<Option<Arc<Host>>> {
 }
 
 #[cfg(any(all(target_os = "linux", target_env = "gnu"), target_os = "macos"))]
-pub(super) use unneeded::{wait_for_flush, wake_pollers};
+pub(super) use unneeded::{receive, transmit, wait_for_flush, wake_pollers};
 
-/// The file functions call these hooks, which matter only where threads take turns.
+/// The file functions call these hooks, which matter only where threads take turns and sockets are simulated.
 #[cfg(any(all(target_os = "linux", target_env = "gnu"), target_os = "macos"))]
 mod unneeded {
     pub(in crate::system) fn wake_pollers() {}
 
     pub(in crate::system) fn wait_for_flush() {}
+
+    pub(in crate::system) fn receive(
+        _: i32,
+        _: (*const libc::iovec, usize),
+        _: i32,
+    ) -> Option<isize> {
+        None
+    }
+
+    pub(in crate::system) use receive as transmit;
 }
 
 /// The clock and random numbers are always real here.
@@ -124,7 +134,7 @@ pub(crate) struct Processes {
 
 impl Processes {
     /// From now on, each task of `runtime` runs in the process of its node.
-    pub(crate) fn new(runtime: &Runtime) -> Rc<Self> {
+    pub(crate) fn new(runtime: &Runtime, _: Environment) -> Rc<Self> {
         let processes = Rc::new(Self { runtime: runtime.clone(), running: RefCell::default() });
         let weak = Rc::downgrade(&processes);
         // The order of the tasks must not depend on the speed of the threads that wake them.
@@ -164,6 +174,11 @@ impl Processes {
 
     /// All timers are the run's own.
     pub(crate) fn look_for_timers(&self, _node: u16) {}
+
+    /// Sockets are not observed here.
+    pub(crate) fn has_real_sockets(&self) -> bool {
+        false
+    }
 
     pub(crate) fn is_foreign_timer(&self, _timer: u64) -> bool {
         false

@@ -71,7 +71,8 @@ fn a_process_ends_only_after_the_threads_have_done_what_its_destructors_asked_fo
         work();
         written.store(true, Ordering::SeqCst);
     };
-    let processes = Processes::new(&Runtime::new(1, WakeOrder::Fifo));
+    let processes =
+        Processes::new(&Runtime::new(1, WakeOrder::Fifo), crate::system::Environment::default());
     RunThread::start(1, false).call(|| processes.end(1, || drop(thread::spawn(write))));
     assert!(is_written.load(Ordering::SeqCst), "the write could survive the crash");
 }

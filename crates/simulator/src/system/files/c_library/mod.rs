@@ -1,4 +1,4 @@
-//! The C library's functions that read, change and flush files.
+//! The C library's functions that read, change and flush files. Some of them also work on sockets.
 
 #[cfg(all(target_os = "linux", target_pointer_width = "64"))]
 mod linux;
@@ -21,7 +21,8 @@ use macos::{mapped_file, path_of};
 
 replace! {
     fn read(file: c_int, buffer: *mut c_void, size: usize) -> isize, with original {
-        reading(file, || original(file, buffer, size))
+        let received = platform::receive(file, (&iovec { iov_base: buffer, iov_len: size }, 1), 0);
+        received.unwrap_or_else(|| reading(file, || original(file, buffer, size)))
     }
 
     fn pread(file: c_int, buffer: *mut c_void, size: usize, at: off_t) -> isize, with original {
@@ -29,11 +30,13 @@ replace! {
     }
 
     fn readv(file: c_int, parts: *const iovec, count: c_int) -> isize, with original {
-        reading(file, || original(file, parts, count))
+        let received = platform::receive(file, (parts, count.try_into().unwrap_or(0)), 0);
+        received.unwrap_or_else(|| reading(file, || original(file, parts, count)))
     }
 
     fn write(file: c_int, buffer: *const c_void, size: usize) -> isize, with original {
-        writing(file, WriteMode::default(), size, |size| original(file, buffer, size))
+        let sent = platform::transmit(file, (&iovec { iov_base: buffer.cast_mut(), iov_len: size }, 1), 0);
+        sent.unwrap_or_else(|| writing(file, WriteMode::default(), size, |size| original(file, buffer, size)))
     }
 
     fn pwrite(file: c_int, buffer: *const c_void, size: usize, at: off_t) -> isize, with original {
@@ -41,7 +44,8 @@ replace! {
     }
 
     fn writev(file: c_int, parts: *const iovec, count: c_int) -> isize, with original {
-        writing_parts(file, WriteMode::default(), (parts, count), |parts, count| original(file, parts, count))
+        let write = || writing_parts(file, WriteMode::default(), (parts, count), |parts, count| original(file, parts, count));
+        platform::transmit(file, (parts, count.try_into().unwrap_or(0)), 0).unwrap_or_else(write)
     }
 
     fn ftruncate(file: c_int, length: off_t) -> c_int, with original {

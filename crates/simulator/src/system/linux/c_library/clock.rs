@@ -3,6 +3,7 @@
 use std::ffi::{c_int, c_uint, c_void};
 
 use libc::{clockid_t, time_t, timespec, timeval};
+use shardscope_runtime::runtime::nanos;
 
 use super::Simulated;
 use crate::system::platform::scheduler::Key;
@@ -10,8 +11,6 @@ use crate::system::platform::scheduler::Key;
 const SECOND_NS: u64 = 1_000_000_000;
 /// The monotonic clock at the start of a run: large enough to subtract a month from it.
 const UPTIME_NS: u64 = 3_000_000 * SECOND_NS;
-/// The wall clock at the start of a run: 2027-01-01 00:00:00 UTC.
-const DATE_NS: u64 = 1_798_761_600 * SECOND_NS;
 /// A thread that reads the clock this often in one turn is busy-waiting. Each further reading takes a microsecond.
 const READINGS_MAX: u32 = 100_000;
 /// A thread that yields this often in one turn is waiting for another one, so it sleeps for `YIELD_NS`.
@@ -47,7 +46,7 @@ replace! {
     }
 
     fn clock_nanosleep(clock: clockid_t, flags: c_int, time: *const timespec, left: *mut timespec) -> c_int, with original {
-        let deadline = |own| if flags & libc::TIMER_ABSTIME == 0 { after(own, time) } else { at(time) };
+        let deadline = |own| if flags & libc::TIMER_ABSTIME == 0 { after(own, time) } else { at(own, time) };
         sleep(deadline).unwrap_or_else(|| original(clock, flags, time, left))
     }
 
@@ -67,12 +66,12 @@ replace! {
 
 /// The seconds and nanoseconds of a clock, if it is simulated.
 fn now(clock: clockid_t) -> Option<(i64, i64)> {
-    let start_ns = match clock {
-        libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE | libc::CLOCK_TAI => DATE_NS,
+    let is_wall_clock = match clock {
+        libc::CLOCK_REALTIME | libc::CLOCK_REALTIME_COARSE | libc::CLOCK_TAI => true,
         libc::CLOCK_MONOTONIC
         | libc::CLOCK_MONOTONIC_COARSE
         | libc::CLOCK_MONOTONIC_RAW
-        | libc::CLOCK_BOOTTIME => UPTIME_NS,
+        | libc::CLOCK_BOOTTIME => false,
         _ => return None,
     };
     let read = |own: Simulated| {
@@ -81,7 +80,7 @@ fn now(clock: clockid_t) -> Option<(i64, i64)> {
         if own.thread.spins.get() > READINGS_MAX {
             context.skip_to(context.now_ns() + 1_000);
         }
-        Some(start_ns + context.now_ns())
+        Some(if is_wall_clock { date_ns(own) } else { UPTIME_NS } + context.now_ns())
     };
     let now_ns = Simulated::with(read)??;
     Some(((now_ns / SECOND_NS).cast_signed(), (now_ns % SECOND_NS).cast_signed()))
@@ -106,7 +105,11 @@ pub(super) fn after(own: Simulated, duration: *const timespec) -> Option<u64> {
 
 /// Converts a reading of either clock to the time of the process. The clocks are decades apart, so the value shows
 /// which one is meant.
-pub(super) fn at(time: *const timespec) -> Option<u64> {
-    let time_ns = nanoseconds(time)?;
-    Some(time_ns.saturating_sub(if time_ns > DATE_NS / 2 { DATE_NS } else { UPTIME_NS }))
+pub(super) fn at(own: Simulated, time: *const timespec) -> Option<u64> {
+    let (time_ns, date_ns) = (nanoseconds(time)?, date_ns(own));
+    Some(time_ns.saturating_sub(if time_ns > date_ns / 2 { date_ns } else { UPTIME_NS }))
+}
+
+fn date_ns(own: Simulated) -> u64 {
+    nanos(own.scheduler.date.get())
 }

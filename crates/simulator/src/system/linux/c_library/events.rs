@@ -1,47 +1,115 @@
-//! Intercepts `epoll_wait`, whose timeout reveals when tokio's next timer is due. Tokio has no API for that.
+//! Waiting for descriptors. The timeout of `epoll_wait` also reveals when tokio's next timer is due, for which tokio has
+//! no API.
 
-use std::ffi::{c_int, c_void};
+use std::ffi::c_int;
 
-use super::Simulated;
+use libc::{epoll_event, nfds_t, pollfd};
+
+use super::{Simulated, sockets};
 use crate::system::platform::context::{Context, TurnEnd};
+use crate::system::platform::descriptors::{self, flags_of};
 use crate::system::platform::scheduler::Key;
+use crate::system::replace::fail;
+use crate::tcp::Unsupported;
 
 /// A runtime that polls for events this often without sleeping is busy. It polls up to 61 tasks in each round.
 const ROUNDS_MAX: u32 = 32;
 
 replace! {
-    fn epoll_wait(poll: c_int, events: *mut c_void, most: c_int, timeout_ms: c_int) -> c_int, with original {
-        let limit_ms = u64::try_from(timeout_ms).ok();
+    fn epoll_wait(poll: c_int, events: *mut epoll_event, most: c_int, timeout_ms: c_int) -> c_int, with original {
         let is_node = |own: Simulated| own.is_main() && own.context().turn.borrow().is_some();
         if let Some(context) = Simulated::with(|own| is_node(own).then(|| own.context())).flatten() {
-            end_round(context, limit_ms);
-            return 0;
+            return end_round(context, timeout_ms, || take_socket_events(poll, events, most));
         }
         // The application has built this runtime itself.
-        let Some(now_ns) = Simulated::with(|own| own.context().now_ns()) else {
-            return original(poll, events, most, timeout_ms);
+        let look = || match original(poll, events, most, 0) {
+            ready @ 0.. => ready + take_socket_events(poll, events.wrapping_add(ready as usize), most - ready),
+            error => error,
         };
-        let deadline_ns = limit_ms.map(|ms| now_ns + ms * 1_000_000);
-        loop {
-            let ready = original(poll, events, most, 0);
-            let wait = |own: Simulated| own.wait(Key::Readiness, deadline_ns);
-            if ready != 0 || timeout_ms == 0 || Simulated::with(wait) != Some(true) {
-                return ready;
-            }
+        wait(timeout_ms, look).unwrap_or_else(|| original(poll, events, most, timeout_ms))
+    }
+
+    fn epoll_ctl(poll: c_int, operation: c_int, file: c_int, event: *mut epoll_event) -> c_int, with original {
+        let watched = descriptors::with(|all, _| {
+            let id = all.socket(file)?;
+            // SAFETY: the other operations have an event.
+            let event = (operation != libc::EPOLL_CTL_DEL).then(|| unsafe { event.read_unaligned() });
+            all.watch(poll, file, id, event.map(|event| (event.events, event.u64)));
+            Some(0)
+        });
+        watched.flatten().unwrap_or_else(|| original(poll, operation, file, event))
+    }
+
+    fn poll(first: *mut pollfd, count: nfds_t, timeout_ms: c_int) -> c_int, with original {
+        // SAFETY: the caller passes this many descriptors.
+        let files = || (0..count as usize).map(|at| unsafe { &mut *first.add(at) });
+        if descriptors::with(|all, _| files().any(|file| all.socket(file.fd).is_some())) != Some(true) {
+            return original(first, count, timeout_ms);
+        }
+        let look = || match original(first, count, 0) {
+            0.. => count_ready(files()),
+            error => error,
+        };
+        // No segment can arrive while the run's own thread waits.
+        if Simulated::with(Simulated::is_main) == Some(true) && timeout_ms != 0 && look() == 0 {
+            let refused = descriptors::with(|all, process| sockets::refuse(all, process, Unsupported::Blocking("poll")));
+            return fail(refused.unwrap_or_default());
+        }
+        wait(timeout_ms, look).unwrap_or_default()
+    }
+}
+
+/// Calls `look` until it finds an event or the timeout ends. `None` unless the calling thread is simulated.
+fn wait(timeout_ms: c_int, look: impl Fn() -> c_int) -> Option<c_int> {
+    let now_ns = Simulated::with(|own| own.context().now_ns())?;
+    let deadline_ns = u64::try_from(timeout_ms).ok().map(|ms| now_ns + ms * 1_000_000);
+    loop {
+        let ready = look();
+        let wait = |own: Simulated| own.wait(Key::Readiness, deadline_ns);
+        if ready != 0 || timeout_ms == 0 || Simulated::with(wait) != Some(true) {
+            return Some(ready);
         }
     }
 }
 
-/// The runtime of a node would sleep for at most this long.
-fn end_round(context: &Context, limit_ms: Option<u64>) {
+/// Writes at most `most` events of simulated sockets, and returns their number.
+fn take_socket_events(poll: c_int, events: *mut epoll_event, most: c_int) -> c_int {
+    let taken = descriptors::with(|all, _| all.take_events(poll, most.try_into().unwrap_or(0)));
+    let taken = taken.unwrap_or_default();
+    for (at, &(flags, token)) in taken.iter().enumerate() {
+        // SAFETY: the caller's buffer has room for this many.
+        unsafe { events.add(at).write_unaligned(epoll_event { events: flags, u64: token }) };
+    }
+    taken.len() as c_int
+}
+
+/// Replaces what the kernel has said about simulated sockets. Returns the number of descriptors that are ready.
+fn count_ready<'a>(files: impl Iterator<Item = &'a mut pollfd>) -> c_int {
+    let ready = descriptors::with(|all, _| {
+        let is_ready = |file: &'a mut pollfd| {
+            if let Some(id) = all.socket(file.fd) {
+                file.revents = flags_of(all.tcp.readiness(id), file.events as u32) as i16;
+            }
+            c_int::from(file.revents != 0)
+        };
+        files.map(is_ready).sum()
+    });
+    ready.unwrap_or_default()
+}
+
+/// The runtime of a node would sleep for at most this long, unless `take_events` finds some. Returns their number.
+fn end_round(context: &Context, timeout_ms: c_int, take_events: impl FnOnce() -> c_int) -> c_int {
     let mut turn = context.turn.borrow_mut();
-    let Some(turn) = turn.as_mut().filter(|turn| turn.end.is_none()) else { return };
+    // After the end of a turn, events would wake tasks that nobody runs.
+    let Some(turn) = turn.as_mut().filter(|turn| turn.end.is_none()) else { return 0 };
+    let ready = take_events();
     turn.rounds += 1;
-    turn.end = match limit_ms {
-        Some(0) => (turn.rounds == ROUNDS_MAX).then_some(TurnEnd::Busy),
-        _ => Some(TurnEnd::Idle(limit_ms)),
+    turn.end = match ready > 0 || timeout_ms == 0 {
+        true => (turn.rounds == ROUNDS_MAX).then_some(TurnEnd::Busy),
+        false => Some(TurnEnd::Idle(u64::try_from(timeout_ms).ok())),
     };
     if turn.end.is_some() {
         turn.waker.wake_by_ref();
     }
+    ready
 }

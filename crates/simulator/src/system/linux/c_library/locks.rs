@@ -27,7 +27,7 @@ pub(super) fn futex(
         let key = Key::Futex(address, value);
         let deadline_ns = match operation & libc::FUTEX_CMD_MASK {
             libc::FUTEX_WAIT => clock::after(own, time),
-            libc::FUTEX_WAIT_BITSET => clock::at(time),
+            libc::FUTEX_WAIT_BITSET => clock::at(own, time),
             // If no thread of the run is waiting, a thread outside the run may be.
             libc::FUTEX_WAKE | libc::FUTEX_WAKE_BITSET => {
                 return Some(own.wake(key, value as usize).cast_signed())
@@ -153,7 +153,8 @@ fn wait_for(
     Simulated::with(drop)?;
     // SAFETY: the caller holds this mutex. No other thread of the run can signal before this one waits.
     unsafe { libc::pthread_mutex_unlock(mutex) };
-    let is_woken = Simulated::with(|own| own.wait(Key::Object(condition.addr()), clock::at(until)));
+    let is_woken =
+        Simulated::with(|own| own.wait(Key::Object(condition.addr()), clock::at(own, until)));
     // SAFETY: the caller's mutex.
     unsafe { libc::pthread_mutex_lock(mutex) };
     Some(if is_woken == Some(false) { libc::ETIMEDOUT } else { 0 })

@@ -1,9 +1,10 @@
-//! The C library's functions for time, random numbers, threads and waiting. They behave differently only on the threads
-//! of a run.
+//! The C library's functions for time, random numbers, threads, sockets and waiting. They behave differently only on
+//! the threads of a run.
 
 mod clock;
 mod events;
 mod locks;
+pub(super) mod sockets;
 mod threads;
 
 use std::ffi::{c_long, c_uint, c_void};

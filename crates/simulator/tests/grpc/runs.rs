@@ -1,0 +1,243 @@
+//! Single runs of the example: how nodes start and exit, and what the simulator says about them.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use openraft::{BasicNode, Config};
+use openraft_simulator::{Fault, Simulation, StoreCall, new_raft};
+
+use crate::network::Network;
+use crate::store::Store;
+use crate::{ADDRESSES, Bug, Request, TypeConfig, kv, node, seeds};
+
+type Kv = Simulation<TypeConfig, Store, Store, Store>;
+
+const SECOND: Duration = Duration::from_secs(1);
+
+fn members() -> impl Iterator<Item = (u64, BasicNode)> {
+    (1..).zip(ADDRESSES.map(BasicNode::new))
+}
+
+fn request(id: u64) -> Request {
+    Request { id, key: id % 8, value: "small".into() }
+}
+
+/// The stores alone, with the simulator's own network.
+fn stores() -> Kv {
+    Kv::new(members(), |disk| (disk.clone(), disk.clone()), |rng| request(rng.next_u64()))
+}
+
+fn with_sockets() -> Kv {
+    stores().sockets(
+        |node| node.addr.clone(),
+        |_id| Network::default(),
+        async |raft, _id, _address| node::serve(raft).await,
+    )
+}
+
+/// Nodes that form no cluster themselves. `prepare` runs first, and returns the id and the configuration of a node.
+fn nodes(
+    prepare: impl AsyncFn(u64) -> Result<(u64, Config), String> + Send + Sync + 'static,
+) -> Kv {
+    let start = async move |id, disk: &Store| {
+        let (id, config) = prepare(id).await?;
+        let raft =
+            new_raft(id, Arc::new(config), Network::default(), disk.clone(), disk.clone()).await;
+        node::serve(raft.expect("it starts")).await.map_err(|error| error.to_string())
+    };
+    Kv::whole_nodes(members(), |node| node.addr.clone(), start, |rng| request(rng.next_u64()))
+}
+
+#[track_caller]
+fn assert_fails(simulation: &Kv, faults: &[(u64, Fault)], text: &str) {
+    let problem = simulation.repeat(1, faults).expect_err(text).problem;
+    assert!(problem.contains(text), "{problem}");
+}
+
+#[track_caller]
+fn assert_refused(run: impl FnOnce(), text: &str) {
+    let panic = catch_unwind(AssertUnwindSafe(run)).expect_err(text);
+    let found = panic
+        .downcast_ref::<String>()
+        .map(String::as_str)
+        .or(panic.downcast_ref::<&str>().copied());
+    assert!(found.is_some_and(|found| found.contains(text)), "{found:?}");
+}
+
+#[test]
+fn the_server_runs_without_a_change_to_the_application() {
+    with_sockets().joining([(4, BasicNode::new("node-4:4000"))]).check(seeds());
+}
+
+/// `docs/figures.md` compares these two.
+#[test]
+#[ignore = "a measurement"]
+fn the_cost_of_sockets() {
+    stores().check(seeds());
+    with_sockets().check(seeds());
+}
+
+#[test]
+fn keepalive_ends_a_transfer_without_a_timeout() {
+    let faults = [
+        (500, Fault::Crash(3)),
+        (2_000, Fault::CrashIn(StoreCall::InstallSnapshot, 0)),
+        (2_000, Fault::Restart(3)),
+    ];
+    let with = |keepalive| {
+        kv(Network { keepalive, bug: Some(Bug::NoSnapshotTimeout) })
+            .world("end_ms=3000")
+            .power_loss()
+    };
+    assert_fails(&with(None), &faults, "`full_snapshot` to n3 has not returned since 2.");
+    // That is longer than the usual time to recover.
+    with(Some(45 * SECOND)).repeat(1, &faults).expect("the probe finds the broken connection");
+}
+
+#[test]
+fn a_reset_breaks_a_connection() {
+    let writes = |bug| {
+        kv(Network { bug, keepalive: None }).run(1, async |cluster| {
+            cluster.write(request(1), 5 * SECOND).await.expect("the cluster has formed");
+            let leader = cluster.leader().await;
+            let first = cluster.write(request(2), SECOND);
+            let reset = async {
+                cluster.sleep(Duration::from_micros(1_500)).await;
+                (1..=3).for_each(|other| cluster.reset_connections(leader, other));
+            };
+            futures::join!(first, reset).0.is_ok()
+        })
+    };
+    assert_eq!(
+        [None, Some(Bug::NeverReconnects)].map(|bug| writes(bug).ok()),
+        [Some(true), Some(false)]
+    );
+}
+
+#[test]
+fn nodes_can_choose_their_ids_and_their_timeouts() {
+    let slow = Config {
+        heartbeat_interval: 300,
+        election_timeout_min: 900,
+        election_timeout_max: 1_800,
+        ..Config::default()
+    };
+    let own = nodes(async move |id| Ok((1_000 - id, slow.clone())));
+    let own = own.initialize().joining([(4, BasicNode::new("node-4:4000"))]);
+    own.check(seeds());
+    let leader = own.run(1, async |cluster| cluster.leader().await).expect("no check fails");
+    assert!((997..=999).contains(&leader), "{leader}");
+}
+
+#[test]
+fn a_node_must_keep_an_id_of_its_own() {
+    let restart = [(100, Fault::Crash(2)), (200, Fault::Restart(2))];
+    let random = nodes(async |_| Ok((rand::random(), Config::default()))).initialize();
+    assert_fails(&random, &restart, "n2 restarts with the id ");
+    assert_fails(
+        &nodes(async |_| Ok((7, Config::default()))),
+        &[],
+        "n2 starts with the id 7, which n1 has too",
+    );
+}
+
+#[test]
+fn a_cluster_that_nobody_forms_is_reported() {
+    let text =
+        "the nodes have not formed a cluster: none of them has an entry from `Raft::initialize`";
+    assert_fails(&nodes(async |id| Ok((id, Config::default()))), &[], text);
+    assert_fails(
+        &nodes(async |_| std::future::pending().await),
+        &[],
+        "n1 has not called `new_raft`",
+    );
+}
+
+#[test]
+fn a_node_that_exits_is_restarted() {
+    let date = SystemTime::UNIX_EPOCH + 2_000_000_000 * SECOND;
+    let fails_until = |until: SystemTime| {
+        let prepare = async move |id| match id == 2 && SystemTime::now() < until {
+            true => Err("the certificate is not valid yet".to_owned()),
+            false => Ok((id, Config::default())),
+        };
+        nodes(prepare).initialize().world("end_ms=1000")
+    };
+    fails_until(date + 3 * SECOND).date(date).repeat(1, &[]).expect("its fourth start succeeds");
+    let text = "n2 keeps exiting, because the function that starts it returns an error: the certificate is not valid yet";
+    assert_fails(&fails_until(date), &[], text);
+}
+
+#[test]
+fn a_report_names_an_address_that_no_node_has() {
+    let connect = async |_| {
+        Err(tokio::net::TcpStream::connect("registry.invalid:80")
+            .await
+            .expect_err("it is unknown")
+            .to_string())
+    };
+    assert_fails(&nodes(connect), &[], "tried to reach \"registry.invalid\"");
+}
+
+#[test]
+fn other_sockets_are_refused() {
+    let with = |open: fn() -> std::io::Result<()>| {
+        nodes(async move |_| Err(open().expect_err("it is refused").to_string()))
+    };
+    assert_fails(
+        &with(|| std::net::UdpSocket::bind("127.0.0.1:0").map(drop)),
+        &[],
+        "n1 opened a UDP socket",
+    );
+    assert_fails(
+        &with(|| std::os::unix::net::UnixDatagram::unbound().map(drop)),
+        &[],
+        "such as a Unix socket",
+    );
+    let blocking = with(|| std::net::TcpStream::connect(ADDRESSES[1]).map(drop));
+    assert_fails(&blocking, &[], "n1 would block in `connect`");
+}
+
+#[test]
+fn wrong_setups_are_refused_at_once() {
+    let run = |simulation: Kv| drop(simulation.repeat(1, &[]));
+    let at = |address: &'static str| {
+        stores().sockets(
+            move |_| address.into(),
+            |_| Network::default(),
+            async |raft, _, _| node::serve(raft).await,
+        )
+    };
+    assert_refused(|| run(at("")), "the address of node 1 is \"\", but it needs a host and a port");
+    assert_refused(|| run(at("node:4000")), "two nodes have the address \"node:4000\"");
+    assert_refused(
+        || run(kv(Network::default()).config(Config::default())),
+        "whole nodes have their own configuration",
+    );
+    assert_refused(|| run(stores().world("reset_permille=5")), "needs `sockets` or `whole_nodes`");
+    assert_refused(
+        || drop(with_sockets().follow(1, "at 1 s cut n1 n2 kind=append")),
+        "a socket carries only bytes",
+    );
+}
+
+#[test]
+fn new_raft_starts_a_real_node_outside_a_simulation() {
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()
+        .expect("it can be built");
+    let response = runtime.block_on(async {
+        let store = Store::default();
+        let raft = new_raft(1, Arc::default(), Network::default(), store.clone(), store)
+            .await
+            .expect("it starts");
+        raft.initialize(members().take(1).collect::<std::collections::BTreeMap<_, _>>())
+            .await
+            .expect("it is new");
+        raft.wait(None).applied_index_at_least(Some(1), "it leads").await.expect("it runs");
+        raft.client_write(request(1)).await.expect("it leads").data
+    });
+    assert_eq!(response, 1);
+}
