@@ -196,8 +196,8 @@
 //!
 //! * Two nodes begin their logs with different memberships, or a whole node changes its id.
 //! * A call of the network layer fails 1,000 times within 100 ms.
-//! * While no fault affects its nodes, a large call fails 20 times in a row. The same goes for one that has sent 32 MiB
-//!   more than eight times the size of all requests so far.
+//! * While no fault affects its nodes, the server rejects a call of 32 KiB or more 20 times in a row, or any call 500
+//!   times and for 2 s. The same goes for a call that has sent 32 MiB more than eight times the data written so far.
 //!
 //! # What your code sees
 //!

@@ -74,7 +74,6 @@ impl Group {
                 "a socket carries only bytes, so a fault cannot pick messages: name a whole link";
             return Err(CommandError::NotNow(text.into()));
         }
-        self.excuse_calls();
         match *command {
             Command::Crash { node } => match self.known(node)?.is_up.get() {
                 true => self.apply(Fault::Crash(node.0)),

@@ -61,7 +61,6 @@ impl Group {
     fn carry_out(&self, fault: Fault) {
         let (wire, call_faults) = (&self.0.wire, &self.0.call_faults);
         let (runtime, trace) = (self.runtime(), &self.observer().trace);
-        self.excuse_calls();
         let count = self.setup().node_count();
         let pairs = (1..=count).flat_map(|a| (1..=count).map(move |b| (a, b)));
         let pairs = pairs.filter(|(a, b)| a != b);

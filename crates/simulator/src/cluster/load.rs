@@ -180,13 +180,15 @@ impl Load {
     fn obstacle(&self) -> Option<(DefectId, String)> {
         let group = &self.group;
         let no_cluster = || {
-            let text = match group.nodes().find(|(_, node)| node.is_up.get() && node.replica().is_none()) {
+            let reason = match group.nodes().find(|(_, node)| node.is_up.get() && node.replica().is_none()) {
                 _ if group.observer().has_cluster() => return None,
-                Some((node, _)) => format!("the nodes have not formed a cluster, and n{node} has not called `new_raft`"),
-                None => "the nodes have not formed a cluster: none of them has an entry from `Raft::initialize`. If an operator \
-                         makes that call, add `.initialize()` to the test".to_owned(),
+                Some((node, _)) => format!("n{node} has not called `new_raft`"),
+                None if group.nodes().any(|(_, node)| node.starts.get() > 1) => {
+                    "none of them has called `Raft::initialize` since it last started".to_owned()
+                }
+                None => "none of them has called `Raft::initialize`. If an operator does that, add `.initialize()` to the test".to_owned(),
             };
-            Some((Rule::NoCluster.into(), text))
+            Some((Rule::NoCluster.into(), format!("the nodes have not formed a cluster: {reason}")))
         };
         let is_whole = group.setup().has(TestOption::WholeNodes);
         group.0.sockets.as_ref()?.obstacle().or_else(|| is_whole.then(no_cluster)?)

@@ -41,7 +41,6 @@ impl Group {
         trace.record(EventKind::NodeStarted { node: id, replicas });
         trace.record(EventKind::ReplicaStarted { node: id, shard, replica, origin, range, epoch });
         self.0.sockets.iter().for_each(|sockets| sockets.tcp.power_on(node));
-        self.excuse_calls();
         self.0.processes.start(node, Some(Arc::clone(&state.stores.host)));
         let group = self.clone();
         self.runtime().spawn(state.stores.owner(), async move {

@@ -157,7 +157,7 @@ impl Links for SocketLinks {
 
     fn on_reset(&self, from: u16, to: u16) {
         self.resets.update(|resets| resets + 1);
-        self.calls.excuse();
+        self.calls.on_reset(from, to);
         let text = format!("a connection between {} and {} is reset", name_of(from), name_of(to));
         self.observer.trace.record(EventKind::Noted { text });
     }
@@ -208,11 +208,6 @@ impl Group {
                 || !self.0.wire.is_healthy(NodeId(from), NodeId(to))
         };
         [(one, other), (other, one)].into_iter().any(is_affected)
-    }
-
-    /// Something has changed that can explain the failed calls so far.
-    pub(super) fn excuse_calls(&self) {
-        self.0.sockets.iter().for_each(|sockets| sockets.calls.excuse());
     }
 
     /// The function that starts a node or its server has returned an error. That ends the process, as in `main`.

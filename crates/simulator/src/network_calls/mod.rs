@@ -18,7 +18,7 @@ use shardscope_runtime::wire::MessageView;
 
 use crate::message::Content;
 use crate::rule::{Call, DefectId, Rule};
-use failures::Failures;
+use failures::{Failures, Waste};
 use messages::Messages;
 pub(crate) use messages::latency;
 
@@ -36,8 +36,8 @@ pub(crate) struct NetworkCalls {
     begun: Cell<u64>,
     /// What has happened since the last success.
     failures: RefCell<BTreeMap<Channel, Failures>>,
-    /// A channel whose attempts may never succeed.
-    suspect: Cell<Option<Channel>>,
+    /// The channels whose failures have changed since they were last judged.
+    changed: RefCell<BTreeSet<Channel>>,
     /// The bytes of all appends that each node has acknowledged. For node 0, the size of the test's requests, if known.
     written: RefCell<BTreeMap<u16, u64>>,
     /// The most bytes that a node has sent to another during a call that succeeded.
@@ -57,6 +57,8 @@ struct Open {
     channel: Channel,
     began: Time,
     bytes: u64,
+    /// Whether a connection between its nodes was reset meanwhile.
+    has_met_reset: bool,
     /// The message of its request, while that is in flight.
     request: Option<u64>,
 }
@@ -70,15 +72,16 @@ pub(crate) struct OpenCall {
 impl NetworkCalls {
     pub(crate) fn new(runtime: Runtime, trace: Trace) -> Rc<Self> {
         let messages = Messages::new(runtime.clone(), trace);
-        let (open, begun, failures, suspect, written, largest_bytes) = Default::default();
-        Rc::new(Self { runtime, messages, open, begun, failures, suspect, written, largest_bytes })
+        let (open, begun, failures, changed, written, largest_bytes) = Default::default();
+        Rc::new(Self { runtime, messages, open, begun, failures, changed, written, largest_bytes })
     }
 
     /// A call without content only opens a stream, and is no message.
     pub(crate) fn begin(self: &Rc<Self>, channel: Channel, content: Option<Content>) -> OpenCall {
         let id = self.begun.replace(self.begun.get() + 1);
         let request = content.map(|content| self.messages.send(channel, content, false));
-        let open = Open { channel, began: self.runtime.now(), bytes: 0, request };
+        let open =
+            Open { channel, began: self.runtime.now(), bytes: 0, has_met_reset: false, request };
         self.open.borrow_mut().insert(id, open);
         OpenCall { calls: Rc::clone(self), id }
     }
@@ -103,7 +106,7 @@ impl NetworkCalls {
             }
         }
         for channel in transfers {
-            self.update_failures(channel, |failures| failures.bytes += bytes);
+            self.update_failures(channel, |failures| failures.waste.bytes += bytes);
         }
     }
 
@@ -119,29 +122,37 @@ impl NetworkCalls {
         let mut all = self.failures.borrow_mut();
         let failures = all.entry(channel).or_insert_with(|| Failures::new(self.runtime.now()));
         update(failures);
-        if failures.is_spinning() || failures.is_futile(self.data_bytes()) {
-            self.suspect.set(Some(channel));
+        self.changed.borrow_mut().insert(channel);
+    }
+
+    /// A reset explains why the open calls between these nodes fail, and why they send their bytes again.
+    pub(crate) fn on_reset(&self, one: u16, other: u16) {
+        for call in self.open.borrow_mut().values_mut() {
+            if call.is_between(one, other) || call.is_between(other, one) {
+                call.has_met_reset = true;
+                self.failures
+                    .borrow_mut()
+                    .entry(call.channel)
+                    .and_modify(|own| own.waste.bytes = 0);
+            }
         }
     }
 
-    /// A fault explains the attempts so far.
-    pub(crate) fn excuse(&self) {
-        self.failures.borrow_mut().values_mut().for_each(Failures::excuse);
-    }
-
-    /// Finds calls whose retries would make the run very slow. `has_fault` says whether a fault affects their nodes.
+    /// Finds calls whose retries would make the run very slow. It must be called after each step. `has_fault` says
+    /// whether a fault affects two nodes.
     pub(crate) fn futile(
         &self,
         has_fault: impl Fn(u16, u16) -> bool,
     ) -> Option<(DefectId, String)> {
-        let channel = self.suspect.take()?;
         let mut all = self.failures.borrow_mut();
-        let failures = all.get_mut(&channel)?;
-        if has_fault(channel.from, channel.to) {
-            failures.excuse();
-        }
-        let text = failures.describe_if_futile(self.data_bytes())?;
-        Some((Rule::CallFails.at(channel.method), format!("{channel} {text}")))
+        self.changed.take().into_iter().find_map(|channel| {
+            let failures = all.get_mut(&channel)?;
+            if has_fault(channel.from, channel.to) {
+                failures.waste = Waste::default();
+            }
+            let text = failures.describe_if_futile(self.runtime.now(), self.data_bytes())?;
+            Some((Rule::CallFails.at(channel.method), format!("{channel} {text}")))
+        })
     }
 
     /// Names the calls that hang or keep failing, the most telling one first.
@@ -152,7 +163,7 @@ impl NetworkCalls {
             (call.channel, Rule::CallHangs, format!("has not returned since {}", call.began))
         });
         let failing = failures.iter().filter_map(|(channel, failures)| {
-            Some((*channel, Rule::CallFails, failures.describe_if_recent(now, PATIENCE)?))
+            Some((*channel, Rule::CallFails, failures.describe_if_lasting(now, PATIENCE)?))
         });
         let mut all: Vec<_> = hanging.chain(failing).collect();
         all.sort_by_key(|(channel, ..)| {
@@ -220,11 +231,10 @@ impl OpenCall {
     }
 
     fn end_without_reply(&self, error: Option<&dyn Display>) {
-        let (calls, Some(Open { channel, request, .. })) = (&self.calls, self.close()) else {
-            return;
-        };
-        request.inspect(|id| calls.messages.drop(*id));
-        calls.update_failures(channel, |failures| failures.add(calls.runtime.now(), error));
+        let (calls, Some(open)) = (&self.calls, self.close()) else { return };
+        open.request.inspect(|id| calls.messages.drop(*id));
+        let (now, bytes) = (calls.runtime.now(), if open.has_met_reset { 0 } else { open.bytes });
+        calls.update_failures(open.channel, |failures| failures.add(now, error, bytes));
     }
 }
 

@@ -144,8 +144,7 @@ fn a_node_must_keep_an_id_of_its_own() {
 
 #[test]
 fn a_cluster_that_nobody_forms_is_reported() {
-    let text =
-        "the nodes have not formed a cluster: none of them has an entry from `Raft::initialize`";
+    let text = "the nodes have not formed a cluster: none of them has called `Raft::initialize`";
     assert_fails(&nodes(async |id| Ok((id, Config::default()))), &[], text);
     assert_fails(
         &nodes(async |_| std::future::pending().await),

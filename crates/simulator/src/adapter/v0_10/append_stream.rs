@@ -79,6 +79,9 @@ impl<'s, C: SimulatedTypes> AppendStream<'s, C> {
                 let Some(response) =
                     ready!(self.poll(context, |own| responses.poll_next_unpin(own)))
                 else {
+                    let unanswered = self.open.pop_front();
+                    unanswered
+                        .and_then(|call| call.end(Some(&"the stream ended without a response")));
                     return Poll::Ready(None);
                 };
                 let error = response.as_ref().err();
