@@ -1,8 +1,8 @@
 //! The two files of a store: the database, and the journal in front of it.
 //!
 //! A change is durable once it is in the journal. A *checkpoint* later writes all changes so far to the database, in one
-//! transaction that also records up to where the journal is no longer needed. Appends do not wait for a checkpoint, so
-//! neither a snapshot nor a purge of the log delays a write.
+//! transaction that also records up to where the journal is no longer needed. An append waits for a checkpoint only if
+//! its record is too large for the journal, or if the journal is full.
 
 use std::sync::{Mutex, MutexGuard};
 
