@@ -109,7 +109,7 @@ impl Coverage {
             (setup.has(TestOption::Model), "responses against your model"),
         ];
         checks.extend(own.iter().filter(|(is_on, _)| *is_on).map(|(_, text)| (*text).to_owned()));
-        if let Some(largest) = self.sockets.values().map(|own| own.largest_call_bytes).max() {
+        if let Some(largest) = self.largest_call_bytes() {
             let resets =
                 count_of(self.sockets.values().map(|own| own.resets).sum(), "connection reset");
             checks.push(format!(
@@ -152,11 +152,17 @@ impl Coverage {
         lines
     }
 
+    /// `None` without sockets.
+    fn largest_call_bytes(&self) -> Option<u64> {
+        self.sockets.values().map(|own| own.largest_call_bytes).max()
+    }
+
     /// What the test's options keep it from finding.
     fn gaps(&self, setup: &Setup) -> impl Iterator<Item = &'static str> {
         let (has_files, compares) =
             (self.has_files == Some(true), setup.has(TestOption::SameState));
         let power_loss = setup.power_loss.filter(|_| has_files);
+        let sizes = self.largest_call_bytes().zip(setup.bounds.state_bytes);
         let gaps = [
             (!compares, "Your data were not compared: add `.same_state`."),
             (
@@ -183,6 +189,11 @@ impl Coverage {
             (
                 setup.bounds.has_sockets && !setup.has(TestOption::LargeState),
                 "The size limits of your server were not tested: add `.large_state`.",
+            ),
+            (
+                sizes.is_some_and(|(call, state)| call < state / 2),
+                "The size limits of your server were not tested: no call carried even half of the large state. It needs seed 2, \
+                 snapshots, distinct keys, and data that your application cannot compress.",
             ),
             (
                 setup.bounds.has_sockets && setup.power_loss.is_none(),

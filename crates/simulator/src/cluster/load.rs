@@ -169,10 +169,10 @@ impl Load {
         let call = group.nodes().find_map(|(_, state)| state.stores.hanging_call());
         let (id, text) = match (call, self.obstacle()) {
             (Some(call), _) => (Rule::Hang.at(call.0), text),
-            (None, Some((id, reason))) => (id, format!("{reason}. {text}")),
+            (None, Some((id, reason))) => (id, format!("{reason}. Now, {text}")),
             (None, None) => (Rule::NoRecovery.into(), text),
         };
-        let hint = group.0.sockets.as_ref().map(Sockets::unreachable_hint);
+        let hint = group.0.sockets.as_ref().map(Sockets::address_hints);
         group.observer().report(id, text + &hint.unwrap_or_default());
     }
 

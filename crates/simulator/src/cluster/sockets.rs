@@ -2,6 +2,7 @@
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -18,12 +19,12 @@ use crate::network_calls::{NetworkCalls, latency};
 use crate::observer::Observer;
 use crate::rule::{Call, DefectId, Rule};
 use crate::stores::FLUSH;
-use crate::tcp::{Addresses, Link, Links, Tcp, Unsupported};
+use crate::tcp::{Addresses, Link, Tcp, Underlay, Unsupported};
 use crate::world::{Setting, World};
 
 /// A cluster gets the time until TCP's next attempt on top of its time to recover, up to this much.
 const TCP_WAIT_MAX: Duration = Duration::from_secs(300);
-/// A node that has exited within this time keeps exiting.
+/// What has happened within this time before a cluster fails to recover is no effect of the faults.
 const RECENT: Duration = Duration::from_secs(10);
 
 /// The sockets of a run.
@@ -52,6 +53,8 @@ struct SocketLinks {
     calls: Rc<NetworkCalls>,
     reset_permille: Cell<u16>,
     resets: Cell<u64>,
+    /// The last connection that no socket has accepted: when, from whom, and to where.
+    refused: Cell<Option<(Time, u16, SocketAddr)>>,
     /// Other threads set these two, and may not report problems.
     unreachable: RefCell<Option<(u16, String)>>,
     unsupported: Cell<Option<(u16, Unsupported)>>,
@@ -71,10 +74,12 @@ impl Sockets {
             calls: Rc::clone(&calls),
             reset_permille: Cell::new(world.number(Setting::ResetPermille).unwrap_or(0) as u16),
             resets: Cell::default(),
+            refused: Cell::default(),
             unreachable: RefCell::default(),
             unsupported: Cell::default(),
         });
-        let tcp = Tcp::new(observer.runtime.clone(), addresses, Rc::clone(&links) as Rc<dyn Links>);
+        let tcp =
+            Tcp::new(observer.runtime.clone(), addresses, Rc::clone(&links) as Rc<dyn Underlay>);
         Self { tcp, calls, links, exits: RefCell::default(), first_exit: RefCell::default() }
     }
 
@@ -109,8 +114,8 @@ impl Sockets {
         exit.or_else(|| self.calls.stuck())
     }
 
-    /// A sentence about an address that does not exist in the run, or nothing.
-    pub(super) fn unreachable_hint(&self) -> String {
+    /// Sentences about addresses at which nothing answers, each preceded by a full stop.
+    pub(super) fn address_hints(&self) -> String {
         let unreachable = self.links.unreachable.borrow();
         let hint = |(node, to): &(u16, String)| {
             format!(
@@ -118,11 +123,16 @@ impl Sockets {
                 name_of(*node)
             )
         };
-        unreachable.as_ref().map(hint).unwrap_or_default()
+        let now = self.links.observer.runtime.now();
+        let refused = self.links.refused.get().filter(|(time, ..)| now.since(*time) < RECENT);
+        let refused = refused.map(|(_, node, to)| {
+            format!(". Nothing listened at {to} when {} last tried it", name_of(node))
+        });
+        refused.into_iter().chain(unreachable.as_ref().map(hint)).collect()
     }
 }
 
-impl Links for SocketLinks {
+impl Underlay for SocketLinks {
     fn get(&self, from: u16, to: u16) -> Link {
         let latency = latency(&self.observer.runtime, from, to);
         let link = Link { latency, reset_permille: self.reset_permille.get(), ..Link::default() };
@@ -162,6 +172,10 @@ impl Links for SocketLinks {
         self.observer.trace.record(EventKind::Noted { text });
     }
 
+    fn on_refused(&self, from: u16, to: SocketAddr) {
+        self.refused.set(Some((self.observer.runtime.now(), from, to)));
+    }
+
     fn on_unreachable(&self, from: u16, destination: &str) {
         self.unreachable.replace(Some((from, destination.to_owned())));
     }
@@ -189,7 +203,7 @@ impl Group {
                 .report(Rule::Unsupported.at(place), format!("{} {text}", name_of(node)));
         }
         if let Some((id, text)) = sockets.calls.futile(|one, other| self.has_fault(one, other)) {
-            self.observer().report(id, text + &sockets.unreachable_hint());
+            self.observer().report(id, text);
         }
     }
 
@@ -216,6 +230,10 @@ impl Group {
         if host.is_stopping() {
             return;
         }
+        let error = match host.files.is_opening() {
+            true => error + &host.files.hint_for_error(Call::OPEN.0, "it"),
+            false => error,
+        };
         let text = format!("n{node} exits, because {call} returns an error: {error}");
         if !host.files.has_failed() {
             sockets.first_exit.borrow_mut().get_or_insert_with(|| text.clone());

@@ -249,3 +249,36 @@ impl Display for Channel {
         write!(f, "n{}'s {} to n{}", self.from, Call(self.method), self.to)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use shardscope_runtime::event::{Event, EventKind};
+    use shardscope_runtime::runtime::WakeOrder;
+
+    use super::*;
+
+    #[test]
+    fn a_call_is_one_request_and_one_reply_however_many_segments_it_takes() {
+        let (runtime, trace) = (Runtime::new(1, WakeOrder::Fifo), Trace::default());
+        let calls = NetworkCalls::new(runtime.clone(), trace.clone());
+        let channel = Channel { from: 1, to: 2, kind: MessageKind::Vote, method: "vote" };
+        let begin = || calls.begin(channel, Some(Content::Other(MessageKind::Vote)));
+
+        let answered = begin();
+        (0..3).for_each(|_| calls.on_delivered(1, 2, runtime.now()));
+        let _reply = answered.end(None::<&String>);
+        while runtime.fire_next(Time::ZERO + PATIENCE).is_some() {}
+        begin().end(Some(&"refused"));
+
+        let describe = |event: Event| match event.kind {
+            EventKind::MessageSent { from, reply, .. } => format!("{from} sends, reply: {reply}"),
+            EventKind::MessageDelivered { to, .. } => format!("{to} gets it"),
+            EventKind::MessageDropped { .. } => "it is lost".to_owned(),
+            other => other.to_string(),
+        };
+        let events: Vec<_> = trace.since(0, usize::MAX).into_iter().map(describe).collect();
+        let [request, reply] = ["n1 sends, reply: false", "n2 sends, reply: true"];
+        assert_eq!(events, [request, "n2 gets it", reply, "n1 gets it", request, "it is lost"]);
+        assert!(calls.message_views().is_empty());
+    }
+}

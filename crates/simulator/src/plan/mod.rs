@@ -80,23 +80,23 @@ impl Plan {
         let aims: Vec<_> = [Situation::of_seed(seed)].into_iter().chain(second).collect();
         let stretch =
             bounds.election_timeout_ms.div_ceil(ELECTION_TIMEOUT_MS).clamp(1, STRETCH_MAX);
-        let large = large_state::draw(seed, &mut runtime.rng("large state", &[]), bounds);
-        let (mut world, outage) = match large {
-            Some(Self { world, faults }) => (world, Some(faults)),
-            None => (worlds::draw(&mut runtime.rng("world", &[]), &aims, bounds), None),
-        };
-        if bounds.has_sockets && outage.is_none() {
+        let large = large_state::world(seed, bounds);
+        let is_large = large.is_some();
+        let mut world =
+            large.unwrap_or_else(|| worlds::draw(&mut runtime.rng("world", &[]), &aims, bounds));
+        if bounds.has_sockets && !is_large {
             let permille = pick(&mut runtime.rng("resets", &[]), &RESET_PERMILLES);
             world.set(Setting::ResetPermille, permille.map(Value::Number));
         }
         let world = worlds::stretched(world, stretch).with(&bounds.world);
-        let end_ms = world.end_ms();
-        let draw = || Episodes::draw(runtime.rng("faults", &[]), &aims, bounds, end_ms / stretch);
-        let mut rng = runtime.rng("bootstrap", &[]);
-        let disturbs_bootstrap = bounds.has_own_bootstrap && outage.is_none() && rng.chance(1, 3);
-        let mut faults = outage.unwrap_or_else(draw);
+        let (end_ms, mut rng) = (world.end_ms(), runtime.rng("faults", &[]));
+        if is_large {
+            return Self { world, faults: large_state::outage(&mut rng, bounds, end_ms) };
+        }
+        let mut faults = Episodes::draw(rng, &aims, bounds, end_ms / stretch);
         faults.iter_mut().for_each(|timed| timed.at_ms *= stretch);
-        if disturbs_bootstrap {
+        let mut rng = runtime.rng("bootstrap", &[]);
+        if bounds.has_own_bootstrap && rng.chance(1, 3) {
             faults.extend(bootstrap::draw(&mut rng, bounds.member_count, stretch));
         }
         faults.retain(|timed| timed.at_ms < end_ms && !bounds.leaves_out(timed.fault));
@@ -150,8 +150,8 @@ fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
 mod tests {
     use super::*;
 
-    fn plans(election_timeout_ms: u64, world: &str) -> Vec<Plan> {
-        let bounds = Bounds {
+    fn bounds(election_timeout_ms: u64, world: &str) -> Bounds {
+        Bounds {
             member_count: 3,
             node_count: 4,
             election_timeout_ms,
@@ -161,7 +161,11 @@ mod tests {
             has_own_bootstrap: false,
             world: world.parse().expect("it is a world"),
             left_out: Vec::new(),
-        };
+        }
+    }
+
+    fn plans(election_timeout_ms: u64, world: &str) -> Vec<Plan> {
+        let bounds = bounds(election_timeout_ms, world);
         (1..=200).map(|seed| Plan::of_seed(seed, &bounds)).collect()
     }
 
@@ -200,6 +204,18 @@ mod tests {
         assert_eq!(plan.repeat_call(2), call);
         plan.world.set(Setting::SnapshotEvery, Some(Value::Never));
         assert_eq!(plan.repeat_call(2), format!("world(\"snapshot_every=never\").{call}"));
+    }
+
+    #[test]
+    fn a_node_is_down_before_the_large_state_is_written_however_short_the_run() {
+        for (timeout_ms, world) in [(300, ""), (3_000, ""), (3_000, "end_ms=12000")] {
+            let bounds = Bounds { state_bytes: Some(1 << 20), ..bounds(timeout_ms, world) };
+            let Plan { world, faults } = Plan::of_seed(2, &bounds);
+            assert_eq!(world.number(Setting::StateBytes), Some(1 << 20));
+            assert!(
+                matches!(faults[..], [TimedFault { at_ms, fault: Fault::Crash(_) }] if at_ms < world.end_ms() / 4)
+            );
+        }
     }
 
     #[test]

@@ -50,7 +50,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     /// needs a large snapshot, or large batches of entries, which finds the size limits of servers and clients.
     ///
     /// `request` gets a number and a size, and returns a request that stores that many bytes under a key with that
-    /// number. It is called 64 times.
+    /// number. It is called 64 times. If your application compresses data, make it random.
     ///
     /// # Panics
     /// If `bytes` is less than 64, or more than 256 MiB.

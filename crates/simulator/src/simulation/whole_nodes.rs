@@ -124,7 +124,7 @@ pub(super) async fn start<C: SimulatedTypes, S: 'static>(
         }
     }
     let (number, (started, replica)) = (node.stores.node.0, oneshot::channel());
-    node.stores.host.files.begin_opening();
+    node.stores.begin_own_opening();
     (node.spawn)(Call::START, program);
     STARTING
         .with_borrow_mut(|all| all.insert(number, Box::new(Starting { node, settings, started })));
@@ -160,7 +160,7 @@ pub async fn new_raft<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachi
     on_thread(async move {
         let Starting::<C, S> { node, settings, started } = take_starting();
         let stores = Rc::clone(&node.stores);
-        stores.host.files.end_opening();
+        stores.end_own_opening();
         if let Err(problem) = settings.names.adopt(stores.node.0, id) {
             stores.observer.report(Rule::WrongId, format!("{} {problem}", stores.node));
         }

@@ -79,6 +79,21 @@ impl NodeStores {
         }
     }
 
+    /// A whole node starts. Whatever it does until it creates Raft counts as opening its stores.
+    pub(crate) fn begin_own_opening(&self) {
+        let files = &self.host.files;
+        files.begin_opening();
+        if self.has_reader() {
+            files.begin_call(Call::OPEN.0);
+            files.set_reader(Some(Call::OPEN.0));
+        }
+    }
+
+    pub(crate) fn end_own_opening(&self) {
+        self.host.files.set_reader(None);
+        self.host.files.end_opening();
+    }
+
     fn failed(&self, call: Call<'_>, error: &dyn Display) {
         let files = &self.host.files;
         if !files.has_failed() {

@@ -33,7 +33,7 @@ use transit::Route;
 const EPHEMERAL_PORTS: std::ops::Range<u64> = 32_768..61_000;
 
 /// The network below TCP.
-pub(crate) trait Links {
+pub(crate) trait Underlay {
     /// The current state of the link in this direction.
     fn get(&self, from: u16, to: u16) -> Link;
 
@@ -45,6 +45,9 @@ pub(crate) trait Links {
 
     /// The link has reset a connection.
     fn on_reset(&self, from: u16, to: u16);
+
+    /// A node has tried to connect to an address at which nothing listens.
+    fn on_refused(&self, from: u16, to: SocketAddr);
 
     /// A node has tried to reach a name or an address that no node has.
     fn on_unreachable(&self, from: u16, destination: &str);
@@ -146,7 +149,7 @@ impl SocketId {
 pub(crate) struct Tcp {
     runtime: Runtime,
     addresses: Addresses,
-    pub(crate) links: Rc<dyn Links>,
+    pub(crate) underlay: Rc<dyn Underlay>,
     state: RefCell<State>,
     has_fired: Cell<bool>,
 }
@@ -189,14 +192,18 @@ enum Kind {
 }
 
 impl Tcp {
-    pub(crate) fn new(runtime: Runtime, addresses: Addresses, links: Rc<dyn Links>) -> Rc<Self> {
+    pub(crate) fn new(
+        runtime: Runtime,
+        addresses: Addresses,
+        underlay: Rc<dyn Underlay>,
+    ) -> Rc<Self> {
         let (state, has_fired) = Default::default();
-        Rc::new(Self { runtime, addresses, links, state, has_fired })
+        Rc::new(Self { runtime, addresses, underlay, state, has_fired })
     }
 
     pub(crate) fn resolve(&self, node: u16, name: &str) -> Option<IpAddr> {
         let found = self.addresses.resolve(name);
-        found.is_none().then(|| self.links.on_unreachable(node, name));
+        found.is_none().then(|| self.underlay.on_unreachable(node, name));
         found
     }
 
@@ -266,7 +273,7 @@ impl Tcp {
         };
         let from = socket.node;
         let Some(node) = self.node_at(state, from, to) else {
-            self.links.on_unreachable(from, &to.to_string());
+            self.underlay.on_unreachable(from, &to.to_string());
             return Err(Error::Unreachable);
         };
         let source = SocketAddr::new(self.addresses.source(from, to.ip()), address.port());
@@ -395,7 +402,7 @@ impl Tcp {
             |route: &Route| [(one, other), (other, one)].contains(&(route.from.0, route.to.0));
         let ends = state.connections().filter(|(_, _, route)| links(route));
         for (id, route) in ends.map(|(id, _, route)| (id, route)).collect::<Vec<_>>() {
-            state.reset(id).then(|| self.links.on_reset(route.from.0, route.to.0));
+            state.reset(id).then(|| self.underlay.on_reset(route.from.0, route.to.0));
         }
     }
 

@@ -11,13 +11,14 @@ const SECOND: Duration = Duration::from_secs(1);
 #[derive(Default)]
 struct TwoLinks([Cell<Link>; 2]);
 
-impl Links for TwoLinks {
+impl Underlay for TwoLinks {
     fn get(&self, from: u16, _: u16) -> Link {
         Link { latency: Duration::from_millis(1), ..self.0[usize::from(from) - 1].get() }
     }
     fn on_sent(&self, _: u16, _: u16, _: usize) {}
     fn on_delivered(&self, _: u16, _: u16, _: Time) {}
     fn on_reset(&self, _: u16, _: u16) {}
+    fn on_refused(&self, _: u16, _: SocketAddr) {}
     fn on_unreachable(&self, _: u16, _: &str) {}
     fn on_unsupported(&self, _: u16, _: Unsupported) {}
 }

@@ -56,7 +56,7 @@ impl Tcp {
                 state.sockets.remove(&id);
             }
             if new_bytes > 0 && id.is_caller() {
-                self.links.on_sent(route.from.0, route.to.0, new_bytes);
+                self.underlay.on_sent(route.from.0, route.to.0, new_bytes);
             }
             for segment in segments {
                 self.carry(state, Packet { sender: id, route, sent: now, segment });
@@ -88,7 +88,7 @@ impl Tcp {
     /// Segments keep their order on a link. Their numbers would hide duplicates and another order from the application.
     fn carry(self: &Rc<Self>, state: &mut State, packet: Packet) {
         let (from, to) = (packet.route.from.0, packet.route.to.0);
-        let link = self.links.get(from, to);
+        let link = self.underlay.get(from, to);
         let (count, busy_until) = state.traffic.entry((from, to)).or_default();
         *count += 1;
         let mut rng = self.runtime.rng("segment", &[from.into(), to.into(), *count]);
@@ -101,8 +101,8 @@ impl Tcp {
         let resets = size > 0 && rng.chance(link.reset_permille.into(), 1_000);
         self.at(*busy_until, move |tcp, state| {
             if resets && state.reset(packet.sender) {
-                tcp.links.on_reset(from, to);
-            } else if !tcp.links.get(from, to).is_cut && !state.powered_off.contains(&to) {
+                tcp.underlay.on_reset(from, to);
+            } else if !tcp.underlay.get(from, to).is_cut && !state.powered_off.contains(&to) {
                 tcp.arrive(state, packet);
             }
         });
@@ -111,8 +111,11 @@ impl Tcp {
     fn arrive(self: &Rc<Self>, state: &mut State, packet: Packet) {
         let Packet { sender, route, sent, segment } = packet;
         let (id, now, back) = (sender.peer(), self.runtime.now(), route.reversed());
-        if matches!(segment.body, Body::Open) && sender.is_caller() {
-            state.begin_accepting(id, back);
+        if matches!(segment.body, Body::Open)
+            && sender.is_caller()
+            && !state.begin_accepting(id, back)
+        {
+            self.underlay.on_refused(route.from.0, route.to.1);
         }
         let (is_data, is_reset) = (segment.body.size() > 0, matches!(segment.body, Body::Reset));
         let receive = |connection: &mut Connection| {
@@ -126,7 +129,7 @@ impl Tcp {
                     state.finish_accepting(id, back, now);
                 }
                 if is_data && is_new {
-                    self.links.on_delivered(route.from.0, route.to.0, sent);
+                    self.underlay.on_delivered(route.from.0, route.to.0, sent);
                 }
             }
             None if !is_reset => {
@@ -139,13 +142,15 @@ impl Tcp {
 }
 
 impl State {
-    /// Creates the server's end of a connection, if a socket listens for it.
-    fn begin_accepting(&mut self, id: SocketId, route: Route) {
+    /// Creates the server's end of a connection, and returns whether a socket listens for it.
+    fn begin_accepting(&mut self, id: SocketId, route: Route) -> bool {
         let listener = self.listener_for(route.from).and_then(|id| self.sockets.get(&id));
-        if let Some(Socket { kind: Kind::Listening { options, .. }, .. }) = listener {
-            let kind = Kind::Connected(Box::new(Connection::new(*options)), route);
-            self.sockets.entry(id).or_insert(Socket { node: route.from.0, kind, timer: None });
-        }
+        let Some(Socket { kind: Kind::Listening { options, .. }, .. }) = listener else {
+            return false;
+        };
+        let kind = Kind::Connected(Box::new(Connection::new(*options)), route);
+        self.sockets.entry(id).or_insert(Socket { node: route.from.0, kind, timer: None });
+        true
     }
 
     /// Hands a connection to its listener, after the handshake.

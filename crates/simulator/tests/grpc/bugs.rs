@@ -59,8 +59,9 @@ fn a_peer_that_never_reconnects_stays_behind() {
 
 #[test]
 #[ignore = "long: runs with `cargo xtask test --all`"]
-fn an_assumed_delivery_confuses_the_leader() {
-    assert_found(Bug::AssumesDelivery, &["follower log reversion"]);
+fn an_assumed_delivery_is_found() {
+    // It breaks a guarantee, or first one of OpenRaft's assertions if the build has them.
+    assert_found(Bug::AssumesDelivery, &[]);
 }
 
 #[test]

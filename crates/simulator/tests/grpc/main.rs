@@ -46,7 +46,7 @@ fn kv(network: Network) -> Simulation<TypeConfig, Store, Store, Store> {
         (1..).zip(ADDRESSES.map(BasicNode::new)),
         |node: &BasicNode| node.addr.clone(),
         // Runs a node: at the start and after each crash.
-        async move |id, disk: &Store| node::start(id, disk.clone(), network).await,
+        async move |id: u64, disk: &Store| node::start(id, disk.clone(), network).await,
         // Generates a random request.
         |rng| Request { id: rng.next_u64(), key: rng.below(8), value: "small".into() },
     )

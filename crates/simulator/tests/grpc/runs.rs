@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use openraft::{BasicNode, Config};
-use openraft_simulator::{Fault, Simulation, StoreCall, new_raft};
+use openraft_simulator::{Fault, Folder, Simulation, StoreCall, new_raft};
 
 use crate::network::Network;
 use crate::store::Store;
@@ -70,15 +70,16 @@ fn the_server_runs_without_a_change_to_the_application() {
     with_sockets().joining([(4, BasicNode::new("node-4:4000"))]).check(seeds());
 }
 
-/// `docs/figures.md` compares these two.
+/// `docs/figures.md` compares the times of these two checks.
 #[test]
-#[ignore = "a measurement"]
-fn the_cost_of_sockets() {
+#[ignore = "long: runs with `cargo xtask test --all`"]
+fn the_same_stores_pass_with_and_without_sockets() {
     stores().check(seeds());
     with_sockets().check(seeds());
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --all`"]
 fn keepalive_ends_a_transfer_without_a_timeout() {
     let faults = [
         (500, Fault::Crash(3)),
@@ -116,6 +117,7 @@ fn a_reset_breaks_a_connection() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --all`"]
 fn nodes_can_choose_their_ids_and_their_timeouts() {
     let slow = Config {
         heartbeat_interval: 300,
@@ -143,6 +145,7 @@ fn a_node_must_keep_an_id_of_its_own() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --all`"]
 fn a_cluster_that_nobody_forms_is_reported() {
     let text = "the nodes have not formed a cluster: none of them has called `Raft::initialize`";
     assert_fails(&nodes(async |id| Ok((id, Config::default()))), &[], text);
@@ -154,6 +157,7 @@ fn a_cluster_that_nobody_forms_is_reported() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --all`"]
 fn a_node_that_exits_is_restarted() {
     let date = SystemTime::UNIX_EPOCH + 2_000_000_000 * SECOND;
     let fails_until = |until: SystemTime| {
@@ -169,6 +173,7 @@ fn a_node_that_exits_is_restarted() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --all`"]
 fn a_report_names_an_address_that_no_node_has() {
     let connect = async |_| {
         Err(tokio::net::TcpStream::connect("registry.invalid:80")
@@ -177,6 +182,30 @@ fn a_report_names_an_address_that_no_node_has() {
             .to_string())
     };
     assert_fails(&nodes(connect), &[], "tried to reach \"registry.invalid\"");
+}
+
+#[test]
+fn a_report_names_the_file_that_a_starting_node_has_lost() {
+    let start = async |id: u64, folder: &Folder| {
+        let (file, store) = (folder.join("cluster-name"), Store::default());
+        match std::fs::read(&file) {
+            Ok(name) => assert_eq!(name, b"kv"),
+            Err(_) => std::fs::write(&file, b"kv")?,
+        }
+        node::start(id, store, Network::default()).await
+    };
+    let nodes = Simulation::<TypeConfig, Folder, Store, Store>::whole_nodes(
+        members(),
+        |node| node.addr.clone(),
+        start,
+        |_| request(1),
+    );
+    let failure = nodes.power_loss().repeat(1, &[(10, Fault::Crash(2)), (20, Fault::Restart(2))]);
+    let problem = failure.expect_err("the file was not flushed").problem;
+    assert!(
+        problem.contains("A power loss had discarded unflushed changes to `cluster-name`"),
+        "{problem}"
+    );
 }
 
 #[test]

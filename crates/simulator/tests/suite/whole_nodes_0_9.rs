@@ -126,5 +126,8 @@ fn whole_nodes_pass() {
 #[test]
 fn a_server_on_the_loopback_address_is_found() {
     let report = crate::found_in!(nodes("127.0.0.1:4000"));
-    assert!(report.contains("'s `vote` to n") && report.contains("Connection refused"), "{report}");
+    assert!(
+        report.contains("'s `vote` to n") && report.contains("Nothing listened at 10.0.0."),
+        "{report}"
+    );
 }

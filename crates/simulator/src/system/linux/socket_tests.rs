@@ -11,19 +11,20 @@ use shardscope_runtime::runtime::{Owner, Runtime, Time, WakeOrder};
 
 use super::{Processes, RunThread};
 use crate::system::{Environment, Host};
-use crate::tcp::{Addresses, Link, Links, Tcp, Unsupported};
+use crate::tcp::{Addresses, Link, Tcp, Underlay, Unsupported};
 
 const WAIT: Duration = Duration::from_secs(60);
 
 struct Loopback;
 
-impl Links for Loopback {
+impl Underlay for Loopback {
     fn get(&self, _: u16, _: u16) -> Link {
         Link::default()
     }
     fn on_sent(&self, _: u16, _: u16, _: usize) {}
     fn on_delivered(&self, _: u16, _: u16, _: Time) {}
     fn on_reset(&self, _: u16, _: u16) {}
+    fn on_refused(&self, _: u16, _: SocketAddr) {}
     fn on_unreachable(&self, _: u16, _: &str) {}
     fn on_unsupported(&self, _: u16, _: Unsupported) {}
 }

@@ -136,7 +136,7 @@ impl Socket<'_> {
 /// Fails the run. Returns the `errno` for the application.
 pub(super) fn refuse(all: &Descriptors, process: &Context, what: Unsupported) -> c_int {
     if !process.has_crashed() {
-        all.tcp.links.on_unsupported(process.node, what);
+        all.tcp.underlay.on_unsupported(process.node, what);
     }
     libc::EOPNOTSUPP
 }
