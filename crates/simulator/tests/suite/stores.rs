@@ -257,6 +257,7 @@ fn a_batch_with_the_id_of_its_first_entry_is_found() {
 }
 
 #[test]
+#[ignore = "longest: runs with `cargo xtask test --all`"]
 fn an_old_snapshot_that_replaces_a_newer_one_is_found() {
     is_found(Variant::SlowBuildOverwrites, &["But now `get_current_snapshot` returns a snapshot"]);
 }

@@ -73,6 +73,7 @@ fn a_write_that_fails_on_a_full_disk_and_counts_as_done_is_found() {
 // OpenRaft 0.9 treats a dropped callback as an error.
 #[cfg(feature = "alpha-25")]
 #[test]
+#[ignore = "longest: runs with `cargo xtask test --all`"]
 fn a_callback_that_is_dropped_after_a_failed_flush_is_found() {
     let only_errors = counters_in_files(Files::FlushErrorsIgnored)
         .without(|fault| !matches!(fault, Fault::FailFile(_)));
@@ -134,6 +135,7 @@ fn a_rename_without_a_flush_of_its_directory_is_found() {
 }
 
 #[test]
+#[ignore = "longest: runs with `cargo xtask test --all`"]
 fn a_log_that_cannot_end_in_a_torn_write_is_found() {
     let report = found_in!(counters_in_files(Files::PartialLineIsError).torn_writes());
     let hint = "The last file that it read is `log`";

@@ -57,6 +57,7 @@ fn a_world_without_clients_has_no_requests_until_its_faults_end() {
 
 /// Given a bug that needs a long log without a purge: then the report has that setting, and says how to repeat it.
 #[test]
+#[ignore = "longest: runs with `cargo xtask test --all`"]
 fn a_report_has_the_world_that_its_failure_needs() {
     let simulation = || counters(Variant::LongLogLost);
     let report =
