@@ -172,7 +172,7 @@ impl Load {
             (None, Some((id, reason))) => (id, format!("{reason}. Now, {text}")),
             (None, None) => (Rule::NoRecovery.into(), text),
         };
-        let hint = group.0.sockets.as_ref().map(Sockets::address_hints);
+        let hint = group.0.sockets.as_ref().map(Sockets::hints);
         group.observer().report(id, text + &hint.unwrap_or_default());
     }
 

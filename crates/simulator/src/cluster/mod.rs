@@ -6,6 +6,7 @@ mod faults;
 mod load;
 mod nodes;
 mod requests;
+mod socket_links;
 mod sockets;
 mod view;
 

@@ -1,8 +1,7 @@
-//! Connects simulated sockets to the links and faults of a run, and reports what goes wrong with them.
+//! The simulated sockets of a run, and the reports about nodes that use them.
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -10,22 +9,20 @@ use serde::{Deserialize, Serialize};
 use shardscope_runtime::event::EventKind;
 use shardscope_runtime::id::NodeId;
 use shardscope_runtime::runtime::Time;
-use shardscope_runtime::traffic::ExternalPeer;
-use shardscope_runtime::wire::{LinkFault, SimulatedWire};
+use shardscope_runtime::wire::SimulatedWire;
 
 use super::Group;
+use super::socket_links::{RECENT, SocketLinks, name_of};
 use crate::message::Message;
-use crate::network_calls::{NetworkCalls, latency};
+use crate::network_calls::NetworkCalls;
 use crate::observer::Observer;
 use crate::rule::{Call, DefectId, Rule};
 use crate::stores::FLUSH;
-use crate::tcp::{Addresses, Link, Tcp, Underlay, Unsupported};
+use crate::tcp::{Addresses, Tcp, Underlay, Unsupported};
 use crate::world::{Setting, World};
 
 /// A cluster gets the time until TCP's next attempt on top of its time to recover, up to this much.
 const TCP_WAIT_MAX: Duration = Duration::from_secs(300);
-/// What has happened within this time before a cluster fails to recover is no effect of the faults.
-const RECENT: Duration = Duration::from_secs(10);
 
 /// The sockets of a run.
 pub(super) struct Sockets {
@@ -47,19 +44,6 @@ pub(crate) struct SocketsTested {
     pub(crate) exit: Option<String>,
 }
 
-struct SocketLinks {
-    observer: Rc<Observer>,
-    wire: SimulatedWire<Message>,
-    calls: Rc<NetworkCalls>,
-    reset_permille: Cell<u16>,
-    resets: Cell<u64>,
-    /// The last connection that no socket has accepted: when, from whom, and to where.
-    refused: Cell<Option<(Time, u16, SocketAddr)>>,
-    /// Other threads set these two, and may not report problems.
-    unreachable: RefCell<Option<(u16, String)>>,
-    unsupported: Cell<Option<(u16, Unsupported)>>,
-}
-
 impl Sockets {
     pub(super) fn new(
         addresses: Addresses,
@@ -68,16 +52,8 @@ impl Sockets {
         wire: &SimulatedWire<Message>,
     ) -> Self {
         let calls = NetworkCalls::new(observer.runtime.clone(), observer.trace.clone());
-        let links = Rc::new(SocketLinks {
-            observer: Rc::clone(observer),
-            wire: wire.clone(),
-            calls: Rc::clone(&calls),
-            reset_permille: Cell::new(world.number(Setting::ResetPermille).unwrap_or(0) as u16),
-            resets: Cell::default(),
-            refused: Cell::default(),
-            unreachable: RefCell::default(),
-            unsupported: Cell::default(),
-        });
+        let links =
+            Rc::new(SocketLinks::new(world, Rc::clone(observer), wire.clone(), Rc::clone(&calls)));
         let tcp =
             Tcp::new(observer.runtime.clone(), addresses, Rc::clone(&links) as Rc<dyn Underlay>);
         Self { tcp, calls, links, exits: RefCell::default(), first_exit: RefCell::default() }
@@ -114,74 +90,13 @@ impl Sockets {
         exit.or_else(|| self.calls.stuck())
     }
 
-    /// Sentences about addresses at which nothing answers, each preceded by a full stop.
-    pub(super) fn address_hints(&self) -> String {
-        let unreachable = self.links.unreachable.borrow();
-        let hint = |(node, to): &(u16, String)| {
-            format!(
-                ". A run has only the addresses of its nodes, but {} tried to reach {to:?}",
-                name_of(*node)
-            )
-        };
-        let now = self.links.observer.runtime.now();
-        let refused = self.links.refused.get().filter(|(time, ..)| now.since(*time) < RECENT);
-        let refused = refused.map(|(_, node, to)| {
-            format!(". Nothing listened at {to} when {} last tried it", name_of(node))
-        });
-        refused.into_iter().chain(unreachable.as_ref().map(hint)).collect()
-    }
-}
-
-impl Underlay for SocketLinks {
-    fn get(&self, from: u16, to: u16) -> Link {
-        let latency = latency(&self.observer.runtime, from, to);
-        let link = Link { latency, reset_permille: self.reset_permille.get(), ..Link::default() };
-        if from == to {
-            return Link { latency, ..Link::default() };
-        }
-        if from == 0 || to == 0 {
-            return Link {
-                is_cut: !self.wire.is_connected(NodeId(from + to), ExternalPeer::Clients),
-                ..link
-            };
-        }
-        // The traffic of the one group is that of the whole link.
-        let faults = self.wire.link_faults().into_iter();
-        let own = faults.filter(|fault| (fault.traffic.from.0, fault.traffic.to.0) == (from, to));
-        own.fold(link, |link, LinkFault { cut, held, slow_ns, lossy, .. }| Link {
-            latency: link.latency + Duration::from_nanos(slow_ns + lossy.reorder_ns / 2),
-            // TCP sends again what a link holds back, so that is the same as losing it.
-            is_cut: link.is_cut || cut || held,
-            loss_permille: link.loss_permille.max(lossy.loss_permille),
-            ..link
-        })
-    }
-
-    fn on_sent(&self, from: u16, to: u16, bytes: usize) {
-        self.calls.on_sent(from, to, bytes as u64);
-    }
-
-    fn on_delivered(&self, from: u16, to: u16, sent: Time) {
-        self.calls.on_delivered(from, to, sent);
-    }
-
-    fn on_reset(&self, from: u16, to: u16) {
-        self.resets.update(|resets| resets + 1);
-        self.calls.on_reset(from, to);
-        let text = format!("a connection between {} and {} is reset", name_of(from), name_of(to));
-        self.observer.trace.record(EventKind::Noted { text });
-    }
-
-    fn on_refused(&self, from: u16, to: SocketAddr) {
-        self.refused.set(Some((self.observer.runtime.now(), from, to)));
-    }
-
-    fn on_unreachable(&self, from: u16, destination: &str) {
-        self.unreachable.replace(Some((from, destination.to_owned())));
-    }
-
-    fn on_unsupported(&self, node: u16, what: Unsupported) {
-        self.unsupported.update(|first| first.or(Some((node, what))));
+    /// Sentences about what may keep the nodes from reaching each other, each preceded by a full stop.
+    pub(super) fn hints(&self) -> String {
+        let tls = ". The nodes use TLS, and no call between them has succeeded. If their certificates are not valid at the \
+                   simulated date, set that with `.date`";
+        let has_no_success = self.calls.largest_bytes.get() == 0;
+        self.links.address_hints()
+            + if self.tcp.has_seen_tls() && has_no_success { tls } else { "" }
     }
 }
 
@@ -234,9 +149,10 @@ impl Group {
             true => error + &host.files.hint_for_error(Call::OPEN.0, "it"),
             false => error,
         };
-        let text = format!("n{node} exits, because {call} returns an error: {error}");
+        // The error may name a folder, which differs between two runs of a seed. Their events must not.
+        let text = format!("n{node} exits, because {call} returns an error");
         if !host.files.has_failed() {
-            sockets.first_exit.borrow_mut().get_or_insert_with(|| text.clone());
+            sockets.first_exit.borrow_mut().get_or_insert_with(|| format!("{text}: {error}"));
         }
         self.observer().trace.record(EventKind::Noted { text });
         sockets.exits.borrow_mut().insert(node, (self.runtime().now(), call, error));
@@ -265,8 +181,4 @@ impl Group {
             exit: sockets.first_exit.borrow().clone(),
         })
     }
-}
-
-fn name_of(node: u16) -> String {
-    if node == 0 { "a client".to_owned() } else { NodeId(node).to_string() }
 }

@@ -158,6 +158,7 @@ pub(crate) struct Tcp {
 struct State {
     sockets: BTreeMap<SocketId, Socket>,
     opened: u64,
+    has_seen_tls: bool,
     /// The connections that may have something to send.
     touched: BTreeSet<SocketId>,
     /// The sockets with news for their applications.
@@ -319,7 +320,14 @@ impl Tcp {
     }
 
     pub(crate) fn write(&self, id: SocketId, parts: &[&[u8]]) -> Result<usize, Error> {
+        let is_hello = parts.first().is_some_and(|part| matches!(part, [0x16, 3, _, _, _, 1, ..]));
+        self.state.borrow_mut().has_seen_tls |= is_hello;
         self.with_connection(id, |connection| connection.write(parts))?
+    }
+
+    /// Whether a socket has sent what looks like the first message of TLS.
+    pub(crate) fn has_seen_tls(&self) -> bool {
+        self.state.borrow().has_seen_tls
     }
 
     pub(crate) fn read(

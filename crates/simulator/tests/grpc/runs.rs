@@ -6,6 +6,7 @@ use std::time::{Duration, SystemTime};
 
 use openraft::{BasicNode, Config};
 use openraft_simulator::{Fault, Folder, Simulation, StoreCall, new_raft};
+use tokio::io::AsyncWriteExt;
 
 use crate::network::Network;
 use crate::store::Store;
@@ -206,6 +207,18 @@ fn a_report_names_the_file_that_a_starting_node_has_lost() {
         problem.contains("A power loss had discarded unflushed changes to `cluster-name`"),
         "{problem}"
     );
+}
+
+#[test]
+#[ignore = "long: runs with `cargo xtask test --all`"]
+fn a_report_suggests_the_date_if_tls_never_works() {
+    let greet = async |_| {
+        let _listener = tokio::net::TcpListener::bind("0.0.0.0:443").await.expect("it is free");
+        let mut stream = tokio::net::TcpStream::connect("localhost:443").await.expect("it listens");
+        stream.write_all(&[0x16, 3, 1, 0, 4, 1, 0, 0, 0]).await.expect("it is open");
+        std::future::pending().await
+    };
+    assert_fails(&nodes(greet).world("end_ms=100"), &[], "set that with `.date`");
 }
 
 #[test]
