@@ -114,7 +114,7 @@ fn nodes(listen_at: &'static str) -> Simulation<Types, Disk, Opened, Opened> {
             tokio::spawn(answer(raft.clone(), listener.accept().await?.0));
         }
     };
-    Simulation::whole_nodes(members(), |node| node.addr.clone(), start, Add::random)
+    Simulation::whole_nodes(members(), |node: &BasicNode| node.addr.clone(), start, Add::random)
         .same_state(values)
 }
 
