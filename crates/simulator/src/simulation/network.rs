@@ -127,8 +127,8 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     /// A correct application can fail unless it follows these rules:
     ///
     /// * The `Debug` text shows the whole request.
-    /// * Each request has a unique id, drawn from the [`Rng`]. It can do without one only if it always goes through the
-    ///   log, and is either a read or never retried.
+    /// * Each request has a unique id, drawn from the [`Rng`](crate::Rng). It can do without one only if it always goes
+    ///   through the log, and is either a read or never retried.
     /// * The client and the server put a request into the log unchanged. Either all of its attempts go through the log,
     ///   or none does.
     /// * Writes that the server makes by itself, such as an expiry, differ from all requests of the test.
