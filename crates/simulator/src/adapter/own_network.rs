@@ -140,7 +140,7 @@ impl<C: SimulatedTypes> Calls<C> {
         self.carrier.links.during(Purpose { kind, to: self.to() }, run)
     }
 
-    /// Records the begin of a call, if the network layer uses sockets. A call without content opens a stream.
+    /// Records the start of a call, if the network layer uses sockets. A call without content opens a stream.
     pub(super) fn begin(
         &self,
         method: &'static str,

@@ -29,7 +29,7 @@ use crate::record::Record;
 use crate::situation::Situation;
 use crate::stores::{CallFaults, NodeStores};
 use crate::system::{Environment, Host, Processes, catch_panic, with_real_names};
-use crate::tcp::Addresses;
+use crate::tcp::{self, Addresses};
 use crate::world::World;
 use sockets::Sockets;
 
@@ -101,8 +101,8 @@ impl Group {
         let links = LinkOptions {
             seed,
             latency_ns: LATENCY_NS,
-            jitter_ns: 200_000,
-            ns_per_byte: 1,
+            jitter_ns: tcp::JITTER_NS,
+            ns_per_byte: tcp::BYTE_NS,
             places: Locations::default(),
         };
         let wire = SimulatedWire::new(

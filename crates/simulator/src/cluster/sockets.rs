@@ -63,7 +63,7 @@ impl Sockets {
         self.links.reset_permille.set(0);
     }
 
-    /// How long it takes until all connections have tried their links again.
+    /// The longest wait until a connection retransmits, rounded up to seconds. Ignores waits above `TCP_WAIT_MAX`.
     pub(super) fn time_to_reconnect(&self) -> Duration {
         let now = self.links.observer.runtime.now();
         let waits = self.tcp.next_attempts().into_iter().map(|attempt| attempt.since(now));

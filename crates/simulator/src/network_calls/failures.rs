@@ -100,7 +100,7 @@ impl Failures {
 mod tests {
     use super::*;
 
-    /// How many errors it takes until such calls are futile, if 5,000 do.
+    /// Returns the number of errors after which the calls count as futile, or `None` if 5,000 are too few.
     fn errors_until_futile(interval: Duration, bytes: u64) -> Option<u32> {
         let mut failures = Failures::new(Time::ZERO);
         (1..=5_000).find(|count| {

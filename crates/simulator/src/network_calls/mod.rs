@@ -22,7 +22,7 @@ use failures::{Failures, Waste};
 use messages::Messages;
 pub(crate) use messages::latency;
 
-/// A call hangs if it takes longer than this, and it keeps failing if it has not succeeded for this long.
+/// How long a call can run, or fail without one success, before a report names it.
 const PATIENCE: Duration = Duration::from_secs(10);
 /// How many calls a report names.
 const NAMED_MAX: usize = 3;

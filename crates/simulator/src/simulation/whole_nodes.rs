@@ -146,7 +146,7 @@ pub(super) async fn start<C: SimulatedTypes, S: 'static>(
 /// Those of `Raft::new`.
 ///
 /// # Panics
-/// If a simulated node calls it twice, on a thread of its own, or with other types than those of the simulation.
+/// Panics if a simulated node calls it twice, from another thread, or with types that differ from the simulation's.
 pub async fn new_raft<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C>>(
     id: C::NodeId,
     config: Arc<Config>,
@@ -174,6 +174,7 @@ pub async fn new_raft<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachi
 }
 
 fn take_starting<C: SimulatedTypes, S: 'static>() -> Starting<C, S> {
+    // The map is empty on other threads, where `Owner::current` must not be called.
     let starting = STARTING.with_borrow_mut(|all| match all.is_empty() {
         true => None,
         false => all.remove(&Owner::current().node),

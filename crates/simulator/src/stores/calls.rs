@@ -79,7 +79,7 @@ impl NodeStores {
         }
     }
 
-    /// A whole node starts. Whatever it does until it creates Raft counts as opening its stores.
+    /// Marks the start of a whole node. Its file operations count as opening the stores until it creates Raft.
     pub(crate) fn begin_own_opening(&self) {
         let files = &self.host.files;
         files.begin_opening();

@@ -28,6 +28,7 @@ use shardscope_runtime::runtime::{Runtime, Time};
 pub(crate) use addresses::Addresses;
 use connection::Connection;
 use transit::Route;
+pub(crate) use transit::{BYTE_NS, JITTER_NS};
 
 /// The ports that Linux gives to sockets that do not choose one.
 const EPHEMERAL_PORTS: std::ops::Range<u64> = 32_768..61_000;

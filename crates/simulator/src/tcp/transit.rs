@@ -11,9 +11,10 @@ use super::{Error, Kind, Socket, SocketId, State, Tcp};
 
 /// `somaxconn`: how many connections can wait for `accept`.
 const BACKLOG_MAX: usize = 4_096;
-const JITTER_NS: u64 = 200_000;
+/// The most by which a delivery takes longer than the latency of its link.
+pub(crate) const JITTER_NS: u64 = 200_000;
 /// A link carries 8 Gbit/s.
-const BYTE_NS: u64 = 1;
+pub(crate) const BYTE_NS: u64 = 1;
 
 /// Where the segments of one end go.
 #[derive(Clone, Copy)]
@@ -37,7 +38,7 @@ impl Route {
 }
 
 impl Tcp {
-    /// Sends whatever the connections have to send. Only the run's own thread may call it.
+    /// Sends the pending segments of all connections. Only the run's own thread may call it.
     pub(crate) fn transmit(self: &Rc<Self>) {
         let (state, now) = (&mut *self.state.borrow_mut(), self.runtime.now());
         while let Some(id) = state.touched.pop_first() {

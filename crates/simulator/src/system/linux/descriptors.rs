@@ -86,7 +86,7 @@ impl Descriptors {
         }
     }
 
-    /// Whether the process that has this socket has crashed. Whatever it still does with the socket has no effect.
+    /// Whether the socket's process has crashed. If so, its calls on the socket have no effect.
     pub(super) fn has_crashed(&self, id: SocketId) -> bool {
         self.state.borrow().sockets.get(&id).is_none_or(|socket| socket.process.has_crashed())
     }

@@ -53,7 +53,7 @@ fn on_node<T: Send + 'static>(simulates_sockets: bool, run: fn() -> T) -> (T, bo
     })
 }
 
-/// Waits for one of these flags, and returns those that are set.
+/// Waits until `poll` reports one of the events, and returns its `revents`.
 fn poll(socket: &impl AsRawFd, events: i16) -> i16 {
     let mut file = libc::pollfd { fd: socket.as_raw_fd(), events, revents: 0 };
     // SAFETY: it gets one descriptor.

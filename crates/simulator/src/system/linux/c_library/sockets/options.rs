@@ -1,4 +1,4 @@
-//! Socket options. Those that `tcp::Options` lacks can be set and read, but have no effect.
+//! Socket options. A node can set and read an option that is not in `tcp::Options`, but it has no effect.
 
 use std::ffi::{c_int, c_void};
 use std::time::Duration;
