@@ -67,7 +67,8 @@ pub struct Options {
     /// behind need no snapshot.
     pub log_kept: u64,
     /// Maximum number of client operations that a node serves in a second, one after the other; 0 means no
-    /// limit. Messages between nodes are not limited.
+    /// limit. Each write that it replicates for another leader counts as a part of an operation. Messages between nodes
+    /// never wait.
     pub node_capacity: u32,
     /// Mean pause of a client between two operations.
     pub think_ns: u64,
@@ -91,7 +92,7 @@ pub struct Options {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub client_homes: Vec<NodeId>,
     /// First and last key that each client uses, in the order of client ids. Clients without an
-    /// entry use all keys.
+    /// entry use all keys; in the four phases, they use the two halves alternately.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub client_keys: Vec<(Key, Key)>,
     /// Nodes that are far from the others and near each other.
@@ -150,7 +151,7 @@ impl Default for Options {
             snapshot_every: 64,
             log_kept: 16,
             node_capacity: 150,
-            think_ns: 8_000_000,
+            think_ns: 2_000_000,
             write_percent: 60,
             delete_percent: 0,
             update_percent: 0,
@@ -230,8 +231,8 @@ impl Options {
         let hop = latency + Duration::from_nanos(self.flush_latency_ns);
         let timeouts = Timeouts::of(hop, operation);
         // A client must wait longer than the queue, two rounds of replication and its own round trip. Otherwise it
-        // would consider a busy leader down, and lose its turn.
-        let queued = timeouts.serve.min(operation * self.clients.into());
+        // would consider a busy leader down, and lose its turn. Following can halve the speed of the queue.
+        let queued = timeouts.serve.min(operation * 2 * self.clients.into());
         let replication = hop * 2;
         let longest = queued + timeouts.serve.min(replication * 2) + latency * 2;
         Timeouts { answer: timeouts.answer.max(longest), ..timeouts }

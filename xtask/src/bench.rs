@@ -18,7 +18,7 @@ use xtask::project::Project;
 const IN_A_BROWSER: [&str; 4] = ["frames", "moments", "futures", "links"];
 
 /// The benchmarks that start real processes.
-const ON_PROCESSES: [&str; 4] = ["etcd", "large", "processes", "split"];
+const ON_PROCESSES: [&str; 5] = ["etcd", "following", "large", "processes", "split"];
 
 /// Runs the bench program with `args`.
 pub(crate) fn run(project: &Project, args: &[String]) -> Result<()> {

@@ -31,7 +31,7 @@ use round_trips::RoundTrips;
 
 use crate::event::{EventKind, OperationOutcome};
 use crate::id::{ClientId, NodeId, ShardId};
-use crate::key::Key;
+use crate::key::{Key, KeyRange};
 use crate::message::{Message, ShardLocation};
 use crate::network::Network;
 use crate::operation::{Answer, Change, Operation};
@@ -81,6 +81,8 @@ struct State {
     /// When the client last asked for the members of each shard.
     refreshed: LiteMap<ShardId, Time>,
     generates_load: bool,
+    /// The part of its key space to which the background load is limited.
+    load_keys: Option<KeyRange>,
     activity: ClientActivity,
 }
 
@@ -215,6 +217,17 @@ impl Client {
         self.wake();
     }
 
+    /// Limits the background load to the lower half of its keys if `position` is even, and otherwise to the upper half.
+    /// The keys keep their relative popularity.
+    ///
+    /// A client waits for each reply. So one that uses two shards stops using the healthy one when the other fails.
+    #[doc(hidden)]
+    pub fn use_half_of_keys(&self, position: usize) {
+        let space = self.0.load.key_space;
+        let halves = space.split_at(Key(space.start.0 + space.width() / 2));
+        self.0.state.borrow_mut().load_keys = halves.map(|(low, high)| [low, high][position % 2]);
+    }
+
     fn wake(&self) {
         // Fails if a wake-up is already pending or the client is gone.
         drop(self.0.wake.borrow_mut().try_send(()));
@@ -275,7 +288,12 @@ impl Client {
         let mut rng = self.0.runtime.rng("own task", &[self.0.id.0, state.background_tasks]);
         let LoadOptions { think_ns, .. } = self.0.load;
         let think_ns = think_ns / 2 + rng.below(think_ns + 1);
-        (self.0.load.draw(&mut rng), Some(Duration::from_nanos(think_ns)))
+        loop {
+            let task = self.0.load.draw(&mut rng);
+            if state.load_keys.is_none_or(|keys| keys.contains(task.key)) {
+                return (task, Some(Duration::from_nanos(think_ns)));
+            }
+        }
     }
 
     async fn run_task(&self, ClientTask { key, kind }: ClientTask) {

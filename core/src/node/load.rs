@@ -9,20 +9,15 @@ use std::time::Duration;
 
 use litemap::LiteMap;
 
+use super::last_second::LastSecond;
 use crate::id::{NodeId, ShardId};
 use crate::key::KeyRange;
 use crate::message::{SAMPLES_MAX, ShardLoad};
 use crate::runtime::{Rng, Runtime, Time};
 
-/// The last second is counted in this many slices. The count can miss up to one slice.
-const SLICES: u64 = 20;
-const SLICE_NS: u64 = 1_000_000_000 / SLICES;
-
 /// Counts the client operations of a node.
 pub(super) struct OperationCounter {
-    /// Number of operations in each slice. The newest slice is at `slice % SLICES`.
-    slices: [u32; SLICES as usize],
-    slice: u64,
+    all: LastSecond,
     /// The operations of each shard since the last report.
     shards: LiteMap<ShardId, ShardOperations>,
     reported: Time,
@@ -37,16 +32,11 @@ struct ShardOperations {
     rng: Rng,
 }
 
-fn slice_of(now: Time) -> u64 {
-    now.as_nanos() / SLICE_NS
-}
-
 impl OperationCounter {
     pub(super) fn new(runtime: Runtime, node: NodeId) -> Self {
         let now = runtime.now();
         Self {
-            slices: [0; SLICES as usize],
-            slice: slice_of(now),
+            all: LastSecond::default(),
             shards: LiteMap::default(),
             reported: now,
             runtime,
@@ -56,12 +46,7 @@ impl OperationCounter {
 
     /// Records an operation on `keys` of `shard`.
     pub(super) fn record(&mut self, now: Time, shard: ShardId, keys: KeyRange) {
-        let slice = slice_of(now);
-        for passed in (self.slice + 1..=slice).take(self.slices.len()) {
-            self.slices[slice_index(passed)] = 0;
-        }
-        self.slice = slice;
-        self.slices[slice_index(slice)] += 1;
+        self.all.add(now, 1);
         let counted = self.shards.entry(shard).or_insert_with(|| {
             let which = [self.node.0.into(), shard.0, self.reported.as_nanos()];
             let rng = self.runtime.rng("samples", &which);
@@ -80,8 +65,7 @@ impl OperationCounter {
     }
 
     pub(super) fn operations_per_second(&self, now: Time) -> u32 {
-        let oldest = slice_of(now).saturating_sub(SLICES - 1);
-        (oldest..=self.slice).map(|slice| self.slices[slice_index(slice)]).sum()
+        self.all.sum(now)
     }
 
     /// The load of each shard since the last report.
@@ -96,11 +80,6 @@ impl OperationCounter {
         }
         loads
     }
-}
-
-/// The index of a slice in [`OperationCounter::slices`].
-fn slice_index(slice: u64) -> usize {
-    usize::try_from(slice % SLICES).unwrap_or(0)
 }
 
 #[cfg(test)]

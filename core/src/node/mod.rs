@@ -6,9 +6,11 @@
 mod catalog;
 mod damage;
 mod disk_check;
+mod following;
 mod health;
 mod heartbeat;
 mod join;
+mod last_second;
 mod load;
 mod merge;
 mod neighbours;

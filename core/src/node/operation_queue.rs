@@ -2,17 +2,23 @@
 //!
 //! A node with a limit serves one operation after another, in the order of their arrival, and each takes the
 //! same time. Only client operations wait. Raft messages and placement's orders do not, because a real
-//! database runs them on threads of their own (TiKV: the read pool and the scheduler beside raftstore).
+//! database runs them on threads of their own (TiKV: the read pool and the scheduler beside raftstore). But the
+//! writes that the node replicates for other leaders use up some of its capacity: see `following`.
 
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::time::Duration;
 
 use super::Node;
+use super::following::Following;
+use super::last_second::per_whole_second;
 use super::turns::{Turn, Turns};
+use crate::event::EntryKind;
 use crate::id::ShardId;
 use crate::message::{Message, Reply, Request};
 use crate::network::ReplyTo;
+use crate::raft::entry::entry_kind;
+use crate::raft::types::Entry;
 use crate::runtime::Time;
 use crate::traffic::Endpoint;
 
@@ -36,6 +42,7 @@ pub(super) struct OperationQueue {
     wait_max: Duration,
     queue: RefCell<VecDeque<Queued>>,
     turns: RefCell<Turns>,
+    following: RefCell<Following>,
     /// Whether the task that serves the queue is running.
     serving: Cell<bool>,
     /// Number of operations that are being served.
@@ -71,9 +78,10 @@ impl OperationQueue {
     /// Limits the node to `per_second` operations; 0 means no limit. No operation waits longer than
     /// `wait_max`.
     pub(super) fn new(per_second: u32, wait_max: Duration) -> Self {
-        let service_time = 1_000_000_000_u64.checked_div(per_second.into()).unwrap_or(0);
+        let service_time = Duration::from_secs(1).checked_div(per_second).unwrap_or_default();
         Self {
-            service_time: Duration::from_nanos(service_time),
+            service_time,
+            following: RefCell::new(Following::new(service_time)),
             wait_max,
             queue: RefCell::default(),
             turns: RefCell::default(),
@@ -84,16 +92,18 @@ impl OperationQueue {
 
     /// Maximum number of operations that may wait; at least one. Their wait includes the operation that is being
     /// served.
-    fn queue_limit(&self) -> usize {
-        let turns = self.wait_max.as_nanos().checked_div(self.service_time.as_nanos()).unwrap_or(0);
+    fn queue_limit(&self, now: Time) -> usize {
+        let each = self.following.borrow().expected_operation_time(now);
+        let turns = self.wait_max.as_nanos().checked_div(each.as_nanos()).unwrap_or(0);
         usize::try_from(turns.saturating_sub(1)).unwrap_or(QUEUE_MAX).clamp(1, QUEUE_MAX)
     }
 
-    /// Whether an operation of this age could be rejected, or would be older than half of the longest wait when it is
+    /// Whether an operation that began at `since` could be rejected, or would be older than half of the longest wait when it is
     /// served.
-    fn would_delay(&self, age: Duration) -> bool {
+    fn would_delay(&self, since: Time, now: Time) -> bool {
         let turns = u32::try_from(self.queued() + 1).unwrap_or(u32::MAX);
-        self.service_time.saturating_mul(turns) >= (self.wait_max / 2).saturating_sub(age)
+        let each = self.following.borrow().expected_operation_time(now);
+        each.saturating_mul(turns) >= (self.wait_max / 2).saturating_sub(now.since(since))
             || !self.turns.borrow().is_empty()
     }
 
@@ -105,6 +115,7 @@ impl OperationQueue {
     pub(super) fn clear(&self) {
         self.queue.borrow_mut().clear();
         self.turns.take();
+        self.following.replace(Following::new(self.service_time));
         self.serving.set(false);
     }
 
@@ -118,7 +129,7 @@ impl OperationQueue {
             return false;
         }
         let (free, is_idle) =
-            (self.queue_limit().saturating_sub(self.queued()), !self.serving.get());
+            (self.queue_limit(now).saturating_sub(self.queued()), !self.serving.get());
         self.service_time.is_zero() || self.turns.borrow_mut().admit(turn, free, is_idle, now)
     }
 }
@@ -134,7 +145,7 @@ impl Node {
         };
         operations.expire_turns(context.runtime.now());
         // The clients of a busy leader also try its followers. If they waited there, they would lose their turns.
-        if operations.would_delay(context.runtime.now().since(turn.since))
+        if operations.would_delay(turn.since, context.runtime.now())
             && let Some(leader) =
                 self.replica(shard).and_then(|replica| replica.redirection(&request))
         {
@@ -159,7 +170,9 @@ impl Node {
                 operations.serving.set(false);
                 return;
             };
-            self.0.context.runtime.serve_for(operations.service_time).await;
+            let runtime = &self.0.context.runtime;
+            let time = operations.following.borrow_mut().begin_operation(runtime.now());
+            runtime.serve_for(time).await;
             self.start_serving(next);
         }
     }
@@ -173,6 +186,24 @@ impl Node {
             served.await;
             drop(in_progress);
         });
+    }
+
+    /// Charges the node for the writes among the entries that a leader has sent.
+    pub(super) fn charge_for_following(&self, entries: &[Entry]) {
+        let writes = entries.iter().map(|entry| u32::from(entry_kind(entry) == EntryKind::Data));
+        self.0.operations.following.borrow_mut().charge(self.0.context.runtime.now(), writes.sum());
+    }
+
+    /// How much of the last second the node has spent on its own clients, and how much on following. Both are zero
+    /// without a limit.
+    #[doc(hidden)]
+    pub fn busy_times(&self) -> (Duration, Duration) {
+        let (operations, second) = (&self.0.operations, Duration::from_secs(1));
+        let now = self.0.context.runtime.now();
+        let serving = per_whole_second(operations.service_time * self.operations_per_second(), now)
+            .min(second);
+        let following = per_whole_second(operations.following.borrow().busy_time(now), now);
+        (serving, following.min(second - serving))
     }
 
     /// Number of client operations in the queue.

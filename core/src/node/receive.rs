@@ -126,6 +126,7 @@ impl Node {
                     return refuse(RaftReply::NotNow { kind });
                 }
             }
+            Rpc::Append(request) => self.charge_for_following(&request.entries),
             Rpc::Offer { .. } => {
                 return context.spawn(self.clone().answer_offer(shard, envelope));
             }

@@ -156,14 +156,17 @@ fn shift_leader(
     })
 }
 
-/// Moves a follower from the node with the most replicas to the one with the fewest.
+/// Moves a follower from the node with the most replicas to the one with the fewest. Of several such nodes it relieves
+/// the busiest leader, because following takes capacity from its clients.
 fn shift_replica(
     nodes: &[NodeId],
     rights: &dyn Fn(NodeId) -> Rights,
     shards: &[ShardPlacement],
 ) -> Option<Move> {
     let counts = counts(nodes, shards);
-    let &(most, from) = counts.iter().max()?;
+    let loads = Measure::Load.sums(nodes, shards);
+    let busy = counts.iter().zip(loads).map(|((count, _), (load, node))| (*count, load, node));
+    let (most, _, from) = busy.max()?;
     let &(fewest, to) =
         counts.iter().filter(|(_, node)| rights(*node).gets_replicas == Allowed::Yes).min()?;
     if most < fewest + 2 {

@@ -239,6 +239,11 @@ impl Phases {
                                   at least one client";
                     return Err(CommandError::NotNow(reason.into()));
                 }
+                let Cluster { clients, options, .. } = cluster;
+                let free = clients.iter().enumerate().skip(options.client_keys.len());
+                for (position, client) in free.filter(|_| clients.len() > 1) {
+                    client.use_half_of_keys(position);
+                }
                 cluster.write_all_keys();
                 cluster.set_load(true);
                 Ok(())

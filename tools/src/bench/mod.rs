@@ -7,6 +7,7 @@ mod checkers;
 mod cluster;
 mod etcd;
 mod faults;
+mod following;
 mod frames;
 mod futures;
 mod group;
@@ -66,6 +67,7 @@ fn measure(section: Section, runs: u32, page: &mut page::Page) -> Measured {
         Section::Writes => Measured::all([writes::measure(runs), cluster::measure(runs)]),
         Section::Idle => Measured::all([idle::measure(runs)]),
         Section::Processes => Measured::default().and(processes::measure(runs)),
+        Section::Following => Measured::default().and(following::measure(runs)),
         Section::Etcd => Measured::default().and(etcd::measure(runs)),
         Section::Recorder => Measured::default().and(recorder::measure(runs)),
         Section::Checkers => Measured::all([checkers::measure(runs)]),

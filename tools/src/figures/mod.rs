@@ -18,6 +18,8 @@ pub enum Section {
     Idle,
     /// CPU time of a thousand sleeping shards on real processes
     Processes,
+    /// CPU time of a follower on real processes, compared with its leader
+    Following,
     /// Operations per second on real processes, compared with etcd
     Etcd,
     /// Writes per second with a flight recorder, compared with those without one
@@ -50,10 +52,11 @@ pub enum Section {
 
 impl Section {
     /// All sections, in the order in which they are measured.
-    pub const ALL: [Section; 17] = [
+    pub const ALL: [Section; 18] = [
         Section::Writes,
         Section::Idle,
         Section::Processes,
+        Section::Following,
         Section::Etcd,
         Section::Recorder,
         Section::Checkers,

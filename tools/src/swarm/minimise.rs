@@ -138,7 +138,7 @@ impl Search<'_> {
     fn cut_options(&mut self) {
         type Simpler = fn(&mut RunScript);
         let simpler: [Simpler; 7] = [
-            |s| s.options.clients = 1,
+            |s| (s.options.clients, s.options.client_keys) = (1, Vec::new()),
             |s| s.options.initial_shards = 1,
             |s| s.options.last_key = s.options.first_key + 3,
             |s| s.options.nodes = s.options.nodes.saturating_sub(1).max(s.options.voters),

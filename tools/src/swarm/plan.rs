@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
-use shardscope_sim::{AutoSplit, NodeId, Options, Plant, ReadFrom, ReadPolicy, WakeOrder};
+use shardscope_sim::{Key, AutoSplit, NodeId, Options, Plant, ReadFrom, ReadPolicy, WakeOrder};
 
 use super::fault::FaultKind;
 use super::rng::SwarmRng;
@@ -178,6 +178,15 @@ impl RunPlan {
         }
         plan.draw_drains(seed);
         plan
+    }
+
+    /// Lets every client use all keys. The four phases would give each one half of them.
+    pub(super) fn with_competing_clients(mut self) -> Self {
+        let Options { first_key, last_key, clients, .. } = self.options;
+        if self.phases {
+            self.options.client_keys = vec![(Key(first_key), Key(last_key)); clients.into()];
+        }
+        self
     }
 
     /// Sometimes gives the run many more clients than a node can queue.

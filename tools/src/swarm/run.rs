@@ -81,6 +81,7 @@ pub fn run(seed: u64, settings: &RunSettings) -> SwarmRun {
     if settings.mode.drains {
         plan.drain_nodes(seed);
     }
+    let plan = plan.with_competing_clients();
     let options = plan.options.clone();
     let (sender, report) = std::sync::mpsc::channel();
     let (verdict, recording) = catch_panics(move |recording| {
