@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use shardscope_sim::view::OperationStatus;
 use shardscope_sim::{
-    Command, NodeId, Options, Recording, Run, SeekTarget, Session, TestAssertions,
+    Command, NodeId, Options, Recording, Run, Script, SeekTarget, Session, Simulation,
+    TestAssertions,
 };
 
 use crate::branches::{advance_to, rerun_branch_to};
@@ -54,6 +55,19 @@ fn a_recording_of_another_build_replays_up_to_the_first_difference() {
     assert!(other.diverged_after_ns().is_some_and(|at| at <= odd.commands[2].time_ns));
     odd.build = Recording::this_build();
     assert!(Run::replay(&odd).is_err(), "of this build, it is damaged");
+}
+
+/// Here the phases take longer than in the recording, and more timers fire.
+#[test]
+fn a_recording_of_another_build_runs_all_its_commands_to_its_end() {
+    let mut run = Simulation::new(&Options::seeded(7)).expect("valid");
+    let script = Script::parse("phase 4\nafter 1 s crash n5").expect("valid");
+    script.run(&mut run, Duration::from_secs(10)).expect("accepted");
+    let mut theirs = by_another_build(&run.recording());
+    (theirs.options.flush_latency_ns, theirs.options.heartbeat_ms) = (2 * MS, 15);
+    let replayed = Run::replay(&theirs).expect("it opens").into_simulation();
+    assert_eq!((replayed.phase(), replayed.time()), (4, run.time()));
+    assert!(!replayed.view().nodes[4].is_up());
 }
 
 #[test]

@@ -319,6 +319,15 @@ fn replays_of_a_fault_at_the_end_of_a_phase_count() {
     assert_eq!((summary.counted, summary.refused), (10, 0));
 }
 
+#[test]
+fn a_replay_that_does_not_count_names_the_refused_command() {
+    let plan = ReplayPlan::from_run(&run(7, "phase 1; crash n5; wait 100 ms"));
+    let plan = ReplayPlan::from_text(&plan.to_text().replace("crash", "restart")).expect("valid");
+    let outcome = plan.replay(8).expect("valid options");
+    let last = &outcome.happened.last().expect("there are events").text;
+    assert!(outcome.is_refused && last.contains("restart n5"), "{last}");
+}
+
 /// If the leader crashes at the moment of a split, the outage that follows is blamed on the crash.
 #[test]
 fn a_crash_during_a_split_has_an_outage() {

@@ -276,7 +276,7 @@ export class Futures {
     const hasReplays = study.replays.length > 0;
     const views = {
       replays: () => ({
-        text: describeReplays(study.tally, own, study.statistics, replays),
+        text: describeReplays(study.tally, own, study.statistics, study.replays),
         picture: drawReplays(replays, own, size, (seed) => this.#open(seed)),
         done: study.replays.length,
       }),

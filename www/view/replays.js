@@ -76,9 +76,10 @@ export function longestFirst(a, b) {
  */
 export function describeReplays(tally, own, about, replays) {
   if (!tally) return '';
+  const refusal = replays.find(({ isRefused }) => isRefused)?.events.at(-1)?.text;
   if (tally.summary.counted === 0)
     return tally.summary.refused > 0
-      ? `None of ${tally.summary.refused} reruns counts: a command of your run was refused in each of them.`
+      ? `None of ${tally.summary.refused} reruns counts: a command of your run was refused in each of them. In the first, ${refusal}.`
       : '';
   const { summary, slower } = tally;
   const { counted, refused, unrecovered, medianNs, longestNs, violated, failed } = summary;
@@ -92,7 +93,8 @@ export function describeReplays(tally, own, about, replays) {
     own && !own.isRecovered && unrecovered < counted
       ? `Yours did not recover within ${span(own.outageNs)}; ${counted - unrecovered} others recovered${half && ', half of all '}${half}.`
       : '',
-    refused > 0 && `${refused} do not count, because one of your commands was refused.`,
+    refused > 0 &&
+      `${refused} do not count, because one of your commands was refused. In the first, ${refusal}.`,
     violated > 0
       ? `${violated} of ${counted} violated a property${own && own.violations > 0 ? ', yours too' : ''}.`
       : all && 'None violated a property.',

@@ -31,11 +31,8 @@ pub struct MeasuredReplay {
 }
 
 impl MeasuredReplay {
-    pub(super) fn of(
-        run: &impl SimulatedCluster,
-        mut outcome: ReplayOutcome,
-        refusal: Option<ReplayEvent>,
-    ) -> Self {
+    pub(super) fn of(run: &impl SimulatedCluster, mut outcome: ReplayOutcome) -> Self {
+        let refusal = outcome.happened.pop().filter(|_| outcome.is_refused);
         outcome.happened =
             refusal.map_or_else(|| unfinished_changes(run.log()), |refusal| vec![refusal]);
         Self {

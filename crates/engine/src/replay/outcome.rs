@@ -26,7 +26,7 @@ pub struct ReplayOutcome {
     pub not_done: u64,
     /// Whether a command was refused. The replay is not comparable then.
     pub is_refused: bool,
-    /// The major events, in order.
+    /// The major events, in order. If a command was refused, one more says which, and why.
     #[serde(rename = "events")]
     pub happened: Vec<ReplayEvent>,
 }

@@ -118,6 +118,16 @@ pub(super) struct FailedLeader {
     pub(super) followers: Vec<NodeId>,
 }
 
+/// Why a replay's script has stopped, with the command that was refused.
+fn describe_refusal(error: Error, script: &Script) -> String {
+    let Error::Script(error) = error else { return error.to_string() };
+    let mut steps = script.steps.iter().filter(|step| step.line == error.line);
+    match steps.find_map(|step| step.command.as_ref()) {
+        Some(command) => format!("{} (at “{}”)", error.reason, Script::format_command(command)),
+        None => error.reason,
+    }
+}
+
 impl<O: RunOptions> ReplayPlan<O> {
     /// The plan of a run so far.
     #[must_use]
@@ -286,7 +296,7 @@ impl<O: RunOptions> ReplayPlan<O> {
     /// Those of [`RunOptions::start`]; none if this build made the plan.
     pub fn replay(&self, seed: u64) -> Result<ReplayOutcome, Error> {
         let (options, script) = self.for_seed(seed);
-        Ok(self.finish(&mut options.start()?, &script, Moment::default()).0)
+        Ok(self.finish(&mut options.start()?, &script, Moment::default()))
     }
 
     /// Like [`replay`](Self::replay), but also measures the impact on clients.
@@ -296,8 +306,8 @@ impl<O: RunOptions> ReplayPlan<O> {
     pub fn measure(&self, seed: u64) -> Result<MeasuredReplay, Error> {
         let (options, script) = self.for_seed(seed);
         let mut run = options.start()?;
-        let (outcome, refusal) = self.finish(&mut run, &script, Moment::default());
-        Ok(MeasuredReplay::of(&run, outcome, refusal))
+        let outcome = self.finish(&mut run, &script, Moment::default());
+        Ok(MeasuredReplay::of(&run, outcome))
     }
 
     /// Why a command is refused in a replay with this seed; `None` if all are accepted.
@@ -321,18 +331,12 @@ impl<O: RunOptions> ReplayPlan<O> {
         if salt > 0 {
             run.submit(Command::Luck { salt })?;
         }
-        Ok(self.finish(run, &script, from).0)
+        Ok(self.finish(run, &script, from))
     }
 
     /// Runs the script, continues for as long as the original run did, and waits for the cluster to recover. It stops
-    /// earlier once the cluster has settled. Returns the outcome since `from`, and the refusal that ended the script,
-    /// if any.
-    fn finish(
-        &self,
-        run: &mut O::Cluster,
-        script: &Script,
-        from: Moment,
-    ) -> (ReplayOutcome, Option<ReplayEvent>) {
+    /// earlier once the cluster has settled. Returns the outcome since `from`.
+    fn finish(&self, run: &mut O::Cluster, script: &Script, from: Moment) -> ReplayOutcome {
         // A lease has to end, and then a few election timeouts may pass.
         let lease_ns = self.options.elections().map_or(0, |settings| settings.lease_ns());
         let patience_ns = PATIENCE_NS.max(lease_ns.saturating_mul(4));
@@ -342,8 +346,7 @@ impl<O: RunOptions> ReplayPlan<O> {
             .run_skipping(run, limit, self.skips_repairs, self.event_patience())
             .err()
             .map(|error| {
-                let text =
-                    if let Error::Script(error) = error { error.reason } else { error.to_string() };
+                let text = describe_refusal(error, script);
                 ReplayEvent { time_ns: now_ns(run), text }
             });
         let advance = |run: &mut O::Cluster, until_ns| {
@@ -367,13 +370,10 @@ impl<O: RunOptions> ReplayPlan<O> {
         }
         let from = Moment { time_ns: from.time_ns.max(self.since_in(run)), ..from };
         let keys = self.subject.and_then(|subject| subject.keys).filter(|_| self.has_same_keys);
-        (
-            ReplayOutcome {
-                is_refused: refusal.is_some(),
-                ..ReplayOutcome::between(run, from, end_ns, keys)
-            },
-            refusal,
-        )
+        let mut outcome = ReplayOutcome::between(run, from, end_ns, keys);
+        outcome.is_refused = refusal.is_some();
+        outcome.happened.extend(refusal);
+        outcome
     }
 
     /// The time in a replay that corresponds to `since_ns`. Phases have other durations there.

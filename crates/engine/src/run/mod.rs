@@ -74,12 +74,15 @@ pub struct StopConditions {
     pub at_phase_end: bool,
     /// A violation, and the end of the script.
     pub at_findings: bool,
-    /// Every major event, and every other one that the page tells in a sentence.
+    /// Every command and major event, and every other event that the page tells in a sentence.
     pub at_events: bool,
 }
 
 /// How many timers fire between two calls of `has_time`.
 const TIMERS_PER_TIME_CHECK: u32 = 16;
+
+/// A phase can take longer than in the build that recorded it. The next one waits at most this long for its end.
+const PHASE_DELAY_MAX_NS: u64 = 5_000_000_000;
 
 impl<C: SimulatedCluster> Run<C> {
     /// A run at its start. If the options name a scenario, the run follows its script.
@@ -274,6 +277,7 @@ impl<C: SimulatedCluster> Run<C> {
     ) -> Result<StopReason, Error> {
         let violations = self.simulation.violations().len();
         let phase = self.simulation.phase();
+        let commands = self.simulation.log().commands().len();
         let mut seen = self.simulation.log().moment().event;
         let mut fired: u32 = 0;
         loop {
@@ -301,7 +305,8 @@ impl<C: SimulatedCluster> Run<C> {
             if stops.at_phase_end && self.simulation.phase() > phase {
                 return Ok(StopReason::PhaseEnd);
             }
-            let is_told = self.simulation.last_told_event() > seen;
+            let is_told = self.simulation.last_told_event() > seen
+                || self.simulation.log().commands().len() > commands;
             if stops.at_events && (is_told || self.simulation.log().has_major_event_since(seen)) {
                 return Ok(StopReason::Event);
             }
@@ -339,7 +344,12 @@ impl<C: SimulatedCluster> Run<C> {
         // A higher index means that the script gives a command first.
         let next = self.scheduled.front().filter(|(index, _)| *index == now.commands);
         if let Some((_, given)) = next {
-            let (fired, time_ns) = (given.timed.fired, given.timed.time_ns);
+            let waits = matches!(given.timed.command, Command::NextPhase | Command::Phase { .. })
+                && self.simulation.is_in_phase()
+                && self.divergence.as_ref().is_some_and(|it| !it.is_same_build);
+            let delay_ns = if waits { PHASE_DELAY_MAX_NS } else { 0 };
+            let (fired, time_ns) =
+                (given.timed.fired, given.timed.time_ns.saturating_add(delay_ns));
             let is_in_time = now.time_ns >= time_ns;
             // In another build fewer timers may have fired by then, so `fired` may never be
             // reached.
@@ -397,7 +407,12 @@ impl<C: SimulatedCluster> Run<C> {
             SeekTarget::Timers(fired) => now.fired >= *fired,
             SeekTarget::Steps(steps) => now.steps >= *steps,
             SeekTarget::Event(event) => now.event >= *event,
-            SeekTarget::Moment(moment) => now.position() >= moment.position(),
+            // In a recording of another build, the timers can be used up before the time and the commands.
+            SeekTarget::Moment(moment) => {
+                now.fired >= moment.fired
+                    && now.time_ns >= moment.time_ns
+                    && now.commands >= moment.commands
+            }
         }
     }
 }
