@@ -1,6 +1,6 @@
 // How long the run plays after a command, so that the user sees its effect.
 
-import { isCatchingUp } from './view/headline.js';
+import { isCatchingUp, lacksQuorum } from './view/headline.js';
 
 /** @import { Incident, State } from './types.d.ts' */
 
@@ -8,12 +8,14 @@ import { isCatchingUp } from './view/headline.js';
 const [EFFECT_SHOWN_NS, RECOVERY_MAX_NS] = [1e9, 12e9];
 
 /**
- * Whether a fault has stopped writes, and the cluster may still recover by itself.
+ * Whether a fault has stopped writes, and the cluster may still recover by itself. Without a quorum it cannot, and the
+ * run plays only until the figures show that.
  * @param {Incident} fault
- * @param {number} nowNs
+ * @param {State} state
  */
-export function awaitsRecovery({ atNs, affectedKeys, recoveredAfterNs }, nowNs) {
-  return affectedKeys !== null && recoveredAfterNs === null && nowNs <= atNs + RECOVERY_MAX_NS;
+export function awaitsRecovery({ atNs, affectedKeys, recoveredAfterNs }, state) {
+  const endNs = atNs + (lacksQuorum(state) ? EFFECT_SHOWN_NS : RECOVERY_MAX_NS);
+  return affectedKeys !== null && recoveredAfterNs === null && (state.view?.timeNs ?? 0) <= endNs;
 }
 
 /**
@@ -22,15 +24,18 @@ export function awaitsRecovery({ atNs, affectedKeys, recoveredAfterNs }, nowNs) 
  * @param {number} fromNs
  */
 export function hasShownEffect(state, fromNs) {
-  const { timeNs = 0, incidents = [] } = state.view ?? {};
-  const isBusy = state.commentary?.owesAnswer || isCatchingUp(state);
+  const { timeNs = 0, incidents = [], shards = [] } = state.view ?? {};
+  const { owesAnswer, awaitedNode, moveBack } = state.commentary ?? {};
+  const isInPhase = state.view?.phase.running && awaitedNode === null && !moveBack;
+  const isBusy = owesAnswer || isInPhase || isCatchingUp(state);
   const isShown = (/** @type {Incident} */ fault) =>
-    !awaitsRecovery(fault, timeNs) &&
+    !awaitsRecovery(fault, state) &&
     timeNs > fault.atNs + (fault.recoveredAfterNs ?? 0) + EFFECT_SHOWN_NS;
+  const isElecting = shards.some((it) => it.availability !== 'writable') && !lacksQuorum(state);
   return (
-    timeNs > fromNs + (isBusy ? RECOVERY_MAX_NS : EFFECT_SHOWN_NS) &&
+    timeNs > fromNs + (isBusy || isElecting ? RECOVERY_MAX_NS : EFFECT_SHOWN_NS) &&
     incidents.every(
-      (fault) => (fault.atNs < fromNs && !awaitsRecovery(fault, timeNs)) || isShown(fault),
+      (fault) => (fault.atNs < fromNs && !awaitsRecovery(fault, state)) || isShown(fault),
     )
   );
 }

@@ -61,7 +61,7 @@ export class Loop {
     const elapsed = Math.min(100, at - this.last);
     this.last = at;
     if (state.view) {
-      state.speed = this.pacing.speed(state, at / 1000);
+      state.speed = this.pacing.speed(state, at / 1000, this.session.willPause);
       state.drawnNs = drawnTime(
         state.drawnNs,
         state.view.timeNs,

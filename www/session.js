@@ -14,7 +14,7 @@ import { NEWEST_CAPTION } from './state.js';
 /** The run plays until the user pauses it. */
 const ENDLESS = Number.POSITIVE_INFINITY;
 
-/** The commands that show nothing until time passes. */
+/** The commands whose result the narrator tells. */
 /** @type {Command['type'][]} */
 const REQUESTS = [
   'split',
@@ -27,6 +27,10 @@ const REQUESTS = [
   'write',
   'delete',
 ];
+
+/** The commands on single messages. The run stays paused, because the message would be gone at once. */
+/** @type {Command['type'][]} */
+const ON_MESSAGES = ['drop_message', 'delay_message', 'duplicate_message', 'release_message'];
 
 export class Session {
   /**
@@ -212,22 +216,46 @@ export class Session {
   }
 
   /**
-   * Submits a command. If the run is paused and the command takes time, such as a split or a read, the run plays up to
-   * its result. A fault shows at once, so that the user can combine several at one moment.
+   * Submits a command. If the run is paused, it plays up to the result of a request, or through the effect of a fault.
    * @param {Command} command
    */
   submitAndAnswer(command) {
     return this.#inThisRun(async () => {
       if (!(await this.#submit(command))) return;
       const { view, commentary, playing } = this.store.state;
-      if (playing || !REQUESTS.includes(command.type)) return;
-      await (commentary ? this.#play(-1, 'answer') : this.#play(view?.timeNs ?? 0));
+      if (playing || ON_MESSAGES.includes(command.type)) return;
+      const hasAnswer = commentary && REQUESTS.includes(command.type);
+      await (hasAnswer ? this.#play(-1, 'answer') : this.#play(view?.timeNs ?? 0));
     });
   }
 
   /** Plays until the effect of the earlier commands has been shown. */
   playEffect() {
     return this.#inTurn(() => this.#play(this.store.state.view?.timeNs ?? 0));
+  }
+
+  /** Plays until the narrator has told the result of the earlier commands. */
+  playToAnswer() {
+    return this.#inTurn(() => this.#play(-1, 'answer'));
+  }
+
+  /** Whether playback ends by itself. */
+  get willPause() {
+    return this.effectFromNs !== ENDLESS;
+  }
+
+  /**
+   * Plays the next phase, the script, or the effect of the earlier commands, but only up to the next sentence.
+   * @param {'phase' | 'script' | 'effect'} what
+   */
+  playToSentence(what) {
+    return this.#inTurn(async () => {
+      await this.#pause();
+      const { phase, timeNs = 0 } = this.store.state.view ?? {};
+      if (what === 'phase' && phase?.running === 0 && !(await this.#startPhase())) return;
+      const effectFromNs = { phase: -1, script: ENDLESS, effect: timeNs }[what];
+      await this.#play(effectFromNs, undefined, true);
+    });
   }
 
   pause() {
@@ -467,12 +495,17 @@ export class Session {
   /**
    * @param {number} effectFromNs see the field
    * @param {PlaybackEnd} [end]
+   * @param {boolean} [stopsAtSentence]
    */
-  async #play(effectFromNs, end = effectFromNs < 0 ? 'phaseEnd' : 'pause') {
+  async #play(
+    effectFromNs,
+    end = effectFromNs < 0 ? 'phaseEnd' : 'pause',
+    stopsAtSentence = false,
+  ) {
     this.effectFromNs = effectFromNs;
     if (end !== 'phaseEnd') this.targetPhase = 0;
     this.store.set({ caption: NEWEST_CAPTION });
-    this.store.receive(await this.client.call('play', end));
+    this.store.receive(await this.client.call('play', end, stopsAtSentence));
   }
 
   async #pause() {

@@ -74,8 +74,10 @@ function insert(list, item) {
  */
 function withCaptions(seen, captions) {
   const all = new Map(seen.map((caption) => [caption.id, caption]));
-  for (const caption of captions)
-    if (!caption.statement || !all.has(caption.id)) all.set(caption.id, caption);
+  for (const caption of captions) {
+    const isComplete = !caption.statement && caption.holdsNs !== null;
+    if (isComplete || !all.has(caption.id)) all.set(caption.id, caption);
+  }
   return [...all.values()].sort((a, b) => (a.shownNs ?? 0) - (b.shownNs ?? 0)).slice(-CAPTIONS_MAX);
 }
 

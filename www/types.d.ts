@@ -77,7 +77,7 @@ export type Simulator = Pick<
 >;
 
 /** A caption of the view, or a step that the narrator has told. */
-export type Caption = ViewCaption & Partial<Pick<StepCaption, 'topic' | 'shard'>>;
+export type Caption = ViewCaption & Partial<StepCaption>;
 /** What ends playback: the user, the end of a phase, or the answer to a command. */
 export type PlaybackEnd = 'pause' | 'phaseEnd' | 'answer';
 

@@ -5,9 +5,10 @@
 use crate::engine::{Recording, ReplayPlan};
 use crate::error::Error;
 use crate::moment::SeekTarget;
+use crate::narrator::CaptionTimes;
 use crate::observer;
 use crate::options::Options;
-use crate::phase::{CaptionTimes, ExpectedReplica, ObservedReplica, PhasePlan, PlacementMismatch};
+use crate::phase::{ExpectedReplica, ObservedReplica, PhasePlan, PlacementMismatch};
 use crate::replay::{
     ConfidenceInterval, DecisionPoint, DecisionSearch, DistinguishingEvent, Question, ReplayEvent,
     ReplayOutcome, ReplayRequest,

@@ -47,15 +47,18 @@
 // engine         sessions, runs, recordings, replays and scripts: those of the engine, for this cluster
 // simulation     the façade: submit, step, advance, view, digest, recording
 // scenario       carries out the four phases and the built-in scenarios
+// narrator       tells a run step by step
+// close_up       the picture of what a step is about
 // observer       load, availability and the page's view
 // checker        one property a file
-// phase          what the four phases do, and their captions
+// phase          what the four phases do
 // cluster        nodes, clients, placement and network; carries out commands
 // medium         simulated disks, with their faults
 
 #![forbid(unsafe_code)]
 
 mod checker;
+mod close_up;
 mod cluster;
 mod deprecated;
 mod engine;
@@ -120,11 +123,11 @@ pub use deprecated::*;
 pub use self::{
     checker::LinearizabilityChecker,
     engine::{ReplayPlan, Session},
-    narrator::Commentary,
+    narrator::{CaptionTimes, Commentary},
     observer::{
         CheckerSummary, ClientSnapshot, ClusterHistory, ClusterSnapshot, Narration, SceneDetails,
     },
-    phase::{CaptionTimes, ExpectedReplica, ObservedReplica, PhasePlan, PlacementMismatch},
+    phase::{ExpectedReplica, ObservedReplica, PhasePlan, PlacementMismatch},
     replay::{
         CauseSearch, CauseSearchView, ChangedReplay, ChangedReplays, ConfidenceInterval,
         Countermeasure, DecisionPoint, DecisionSearch, DecisionSearchView, DistinguishingEvent,

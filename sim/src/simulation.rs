@@ -14,10 +14,10 @@ use crate::cluster::Cluster;
 use crate::command::Command;
 use crate::error::{CommandError, Error};
 use crate::moment::{Moment, RunOutcome};
-use crate::narrator::{AwaitedPhase, Commentary, Narrator};
+use crate::narrator::{Commentary, Narrator};
 use crate::observer::{Narration, Observer, SceneDetails, Violation, shard_without_quorum};
 use crate::options::Options;
-use crate::scenario::Phases;
+use crate::scenario::{Phases, Scenario};
 use crate::view::{
     AvailabilityChange, CauseView, EventView, Interruption, MessageDiagram, MessageHistoryView,
     Outage, OutcomeView, View,
@@ -121,7 +121,7 @@ impl Simulation {
         let phases = Phases::new(options).map_err(Error::Options)?;
         let observer = Observer::new(&cluster, checked);
         let log = RunLog::start(cluster.runtime.clone(), cluster.trace.clone());
-        let narrator = Narrator::new(&cluster);
+        let narrator = Narrator::new(phases.scenario.map(Scenario::outline));
         let mut simulation = Self { cluster, observer, phases, narrator, log };
         simulation.observe();
         Ok(simulation)
@@ -309,10 +309,10 @@ impl Simulation {
     #[must_use]
     #[doc(hidden)]
     pub fn view_with(&self, logs: bool) -> View {
-        let mut narration = self.phases.view(&self.cluster, &self.observer);
+        let mut narration = self.phases.view(&self.cluster, &self.observer, self.narrator.story());
         let Narration { phase, scenario, captions } = &mut narration;
         add_own_captions(phase, scenario, captions, self.log.commands());
-        self.observer.view(&self.cluster, narration, self.steps(), logs)
+        self.observer.view(&self.cluster, narration, self.phases.awaited_node(), self.steps(), logs)
     }
 
     /// What the page's scene draws besides the view.
@@ -326,18 +326,18 @@ impl Simulation {
     #[must_use]
     #[doc(hidden)]
     pub fn commentary(session: &Session<Self>) -> Commentary {
+        Self::narrated_view(session, false).1
+    }
+
+    /// The view of a session, with or without logs, and its commentary.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn narrated_view(session: &Session<Self>, logs: bool) -> (View, Commentary) {
         let (run, authored_until) = (session.run(), Time::from_nanos(session.authored_until_ns()));
-        let this = run.simulation();
-        let since = this.phases.running_since().filter(|_| run.script_awaits_phase());
-        let awaits_placement = this.phases.awaits_placement();
-        let awaited_phase = since.map(|since| AwaitedPhase { since, awaits_placement });
-        this.narrator.commentary(
-            this.time(),
-            authored_until,
-            awaited_phase,
-            this.phases.move_back(),
-            || session.view(false),
-        )
+        let (Self { cluster, narrator, phases, .. }, view) = (run.simulation(), session.view(logs));
+        let phase = phases.state(run.script_awaits_phase());
+        let commentary = narrator.commentary(cluster, &view, authored_until, phase);
+        (view, commentary)
     }
 
     /// The events after number `seq` that the trace still keeps, oldest first. Returns at most
@@ -465,19 +465,16 @@ fn observe(
     phases: &mut Phases,
     narrator: &mut Narrator,
 ) {
-    let mut read_events = |observer: &mut Observer, phases: &mut Phases| {
-        observer.observe(cluster, |event| {
-            phases.note(event);
-            narrator.note(event, cluster);
-        });
+    let mut read_events = |observer: &mut Observer| {
+        observer.observe(cluster, |event| narrator.note(event, cluster));
         narrator.update(cluster, &observer.history);
     };
     cluster.runtime.enter(Owner::WORLD, || {
-        read_events(observer, phases);
+        read_events(observer);
         let seen = cluster.trace.seq();
         phases.progress(cluster, observer);
         if cluster.trace.seq() > seen {
-            read_events(observer, phases);
+            read_events(observer);
         }
     });
 }

@@ -51,8 +51,8 @@ fn a_node_serves_its_capacity_and_rejects_requests_that_would_wait_too_long() {
     }
     assert!(busy, "no request was rejected");
     assert_eq!(longest, 19, "the longest queue");
-    let leading = nodes(&simulation).into_iter().filter(|(served, _)| *served >= 95).count();
-    assert!(leading >= 1, "{:?}", nodes(&simulation));
+    let busy_ms = simulation.scene_details().busy_ms;
+    assert!(busy_ms.iter().any(|(leading, following)| leading + following >= 950), "{busy_ms:?}");
     submit(&mut simulation, Command::Load { on: false });
     wait(&mut simulation, 3_000);
     for client in simulation.view().clients {

@@ -1,10 +1,13 @@
 //! Extracts from the sources of `core` the code that the page shows beside each caption of the four phases and the
 //! merge. Planted bugs are left out.
 
+use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
 use serde_json::json;
-use shardscope_sim::{CaptionTimes, SCENARIOS, Scenario, Simulation};
+use shardscope_sim::{
+    Options, SCENARIOS, Scenario, Script, SeekTarget, Session, Simulation, StopConditions,
+};
 
 use crate::golden::compare_with_golden;
 
@@ -32,6 +35,7 @@ const EXCERPTS: &[Excerpt] = &[
     ("add-learner", "raft/handle.rs", "add_learner", &[("/// Adds a learner", END)]),
     ("caught-up", "placement/plan.rs", "has_caught_up", &[("/// Whether a replica is close", "\n}\n")]),
     ("promote", "raft/handle.rs", "promote", &[("/// Makes learners voters", END)]),
+    ("joint", "raft/handle.rs", "change", &[("async fn change(", "self.check_epoch"), ("// Voters always", END)]),
     ("leave-joint", "raft/handle.rs", "change", &[("async fn change(", "self.check_epoch"), ("// Voters always", END)]),
     ("transfer", "replica/orders.rs", "execute_as_leader", &[("async fn execute_as_leader", "async fn execute_as_leader"), ("PlacementOrder::Transfer { to } =>", "self.start_transfer("), ("}", "}")]),
     ("remove", "raft/handle.rs", "remove", &[("pub async fn remove", ") -> Result"), ("let change = if", END)]),
@@ -43,7 +47,6 @@ const EXCERPTS: &[Excerpt] = &[
     ("merge-confirm", "placement/merge.rs", "attempt_merge", &[("/// Freezes the right shard", "wait_until_ready"), ("intent.attempt = ", END)]),
     ("merge-decide", "raft/state_machine/merge.rs", "can_apply", &[("/// Whether the step would", END)]),
     ("merge-absorb", "raft/state_machine/merge.rs", "apply_absorb", &[("/// Absorbs this node's", "disk.write(")]),
-    ("merge-route", "router/mod.rs", "repair_one", &[("fn repair_one", "fn repair_one"), ("let overlaps", "        }")]),
 ];
 
 /// The last line of a method.
@@ -94,15 +97,30 @@ fn cut(&(id, file, function, pieces): &Excerpt) -> String {
     code
 }
 
+/// The topic and the OpenRaft call of each step of a scenario, or else of the four phases.
+fn steps(scenario: Option<&Scenario>) -> Vec<(&'static str, String)> {
+    let options = scenario.map_or_else(Options::default, |it| it.options(7));
+    let mut session = Session::new(&options).expect("valid");
+    if scenario.is_none() {
+        session.run_script(Script::parse("phase 4").expect("valid")).expect("there is room");
+    }
+    let stops = StopConditions { at_findings: true, ..StopConditions::default() };
+    session.advance(SeekTarget::Time(30_000_000_000), stops, || true).expect("accepted");
+    Simulation::commentary(&session)
+        .steps
+        .into_iter()
+        .map(|it| (it.topic, it.caption.call))
+        .collect()
+}
+
 #[test]
 fn the_code_that_the_page_shows_is_up_to_date() {
-    let merge =
-        Simulation::new(&Scenario::named("merge").expect("built in").options(7)).expect("valid");
-    let captions = CaptionTimes::default().captions(4).into_iter().chain(merge.view().captions);
-    let ids: Vec<String> = captions.map(|c| c.id).collect();
-    assert!(
-        ids.iter().eq(EXCERPTS.iter().map(|excerpt| excerpt.0)),
-        "each caption has its code: {ids:?}"
+    let told = [None, Scenario::named("merge")].into_iter().flat_map(steps);
+    let topics: BTreeSet<_> = told.map(|step| step.0).filter(|topic| *topic != "ending").collect();
+    assert_eq!(
+        topics,
+        EXCERPTS.iter().map(|excerpt| excerpt.0).collect(),
+        "each step has its code"
     );
     let mut text = String::from(
         "// The code behind each caption of the four phases and the merge. Cut from the sources by tests/native/excerpts.rs; do not edit.\n\
@@ -120,14 +138,11 @@ fn the_code_that_the_page_shows_is_up_to_date() {
 #[test]
 fn captions_name_only_calls_that_core_makes() {
     let source = include_str!("../../core/src/raft/handle.rs");
-    let of_scenarios = SCENARIOS
-        .iter()
-        .flat_map(|scenario| Simulation::new(&scenario.options(7)).expect("valid").view().captions);
     let mut checked = 0;
-    for caption in CaptionTimes::default().captions(4).into_iter().chain(of_scenarios) {
-        let Some((_, call)) = caption.call.split_once("raft.") else { continue };
+    for (topic, call) in SCENARIOS.iter().map(Some).chain([None]).flat_map(steps) {
+        let Some((_, call)) = call.split_once("raft.") else { continue };
         let (method, _) = call.split_once('(').expect("it is a call");
-        assert!(source.contains(&format!("self.raft.{method}(")), "{}: {method}", caption.id);
+        assert!(source.contains(&format!("self.raft.{method}(")), "{topic}: {method}");
         checked += 1;
     }
     assert!(checked > 0);

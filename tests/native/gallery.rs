@@ -1,12 +1,16 @@
-//! The built-in scenarios: each runs to its end and shows all of its captions. All properties hold,
+//! The built-in scenarios: each runs to its end and tells all of its stops, which are true. All properties hold,
 //! except for the one that a scenario violates on purpose.
 
 use std::time::Duration;
 
+use shardscope_core::runtime::nanos;
 use shardscope_sim::{
-    Options, Run, SCENARIOS, Scenario, Script, SeekTarget, Simulation, StopConditions,
+    Options, Run, SCENARIOS, Scenario, Script, SeekTarget, Session, Simulation, StopConditions,
 };
+use shardscope_tools::sentences::StepChecker;
 
+/// The page has room for three lines, so that the button below never moves.
+const SENTENCE_MAX: usize = 75;
 const LIMIT: Duration = Duration::from_secs(30);
 /// Time after the end of a script, in which late violations still count.
 const REST: Duration = Duration::from_secs(4);
@@ -30,15 +34,20 @@ fn scenarios_have_the_same_outcome_with_other_seeds() {
 }
 
 fn assert_outcome(scenario: &Scenario, seed: u64) {
-    let script = Script::parse(scenario.script).expect(scenario.name);
     let name = format!("{} under seed {seed}", scenario.name);
-    let mut run = Simulation::new(&scenario.options(seed)).expect(&name);
-    script.run(&mut run, LIMIT).unwrap_or_else(|error| panic!("{name}: {error}"));
-    // The page stops at the end of the script.
-    for caption in &run.view().captions {
-        assert!(caption.told_ns.is_some(), "{name}: \"{}\" did not come true", caption.id);
+    let mut session = Session::new(&scenario.options(seed)).expect(&name);
+    let mut checker = StepChecker::default();
+    checker.play(&mut session, nanos(LIMIT));
+    checker.check.assert_passed(4, &name);
+    // The answer comes only after all stops.
+    let headline = Simulation::commentary(&session).steps.pop().expect(&name).caption;
+    assert_eq!(headline.id, "ending", "{name}: {:#?}", checker.told);
+    for step in &checker.told {
+        assert!(step.is_headline && step.text.chars().count() <= SENTENCE_MAX, "{name}: {step:?}");
     }
-    run.advance(REST, shardscope_sim::Budget::UNBOUNDED);
+    let end = SeekTarget::Time((session.run().simulation().time() + REST).as_nanos());
+    session.advance(end, StopConditions::default(), || true).expect(&name);
+    let run = session.run().simulation();
     let found: Vec<&str> = run.violations().iter().map(|v| v.id).collect();
     assert_eq!(found.first().copied(), scenario.finds, "{name}: {:?}", run.violations());
     let counts = run.property_counts();

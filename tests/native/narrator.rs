@@ -1,16 +1,16 @@
-//! What the page tells outside the four phases. The narrator reads events, so these tests compare each of its sentences
-//! with the view at that moment.
+//! What the narrator tells. The checker of sentences compares each step with the events and the view at its moment.
 
 use shardscope_runtime::time_text::span;
-use shardscope_sim::view::{Availability, NodeStatus, RoleView, ShardView, View};
+use shardscope_sim::view::View;
 use shardscope_sim::{
     Command, Key, Options, Scenario, Script, SeekTarget, Session, Simulation, StopConditions,
-    StopReason,
 };
+use shardscope_tools::sentences::StepChecker;
 
-/// The steps that were the headline of a run, each with its topic.
+/// The steps that were the headline of a run, each with its topic, without those of the phases.
 struct Story {
     session: Session,
+    checker: StepChecker,
     told: Vec<(&'static str, String)>,
 }
 
@@ -30,36 +30,18 @@ impl Story {
                 .run_script(Script::parse(&script.replace("; ", "\n")).expect(script))
                 .expect(script);
         }
-        let mut story = Self { session, told: Vec::new() };
+        let mut story = Self { session, checker: StepChecker::default(), told: Vec::new() };
         story.play(20_000_000_000);
         story
     }
 
     /// Plays as the page does, to the end of the script or for at most this long.
     fn play(&mut self, limit_ns: u64) {
-        let stops = StopConditions { at_events: true, at_findings: true, ..Default::default() };
-        let end = SeekTarget::Time(self.session.run().simulation().time().as_nanos() + limit_ns);
-        let mut last_id = String::new();
-        loop {
-            let stop = self.session.advance(end, stops, || true).expect("no command is refused");
-            let commentary = Simulation::commentary(&self.session);
-            let headline = commentary.steps.last().filter(|_| commentary.has_headline);
-            if let Some(step) = headline.filter(|step| step.caption.id != last_id) {
-                let (view, text) = (self.session.view(false), step.caption.say.replace("**", ""));
-                assert!(!format!("{text}{}", step.caption.more).contains('{'), "{step:?}");
-                let shard = view.shards.iter().find(|shard| Some(shard.id) == step.shard);
-                assert!(
-                    is_true(step.topic, &text, shard, &view),
-                    "{text}\n{shard:?}\n{:?}",
-                    view.replicas
-                );
-                last_id.clone_from(&step.caption.id);
-                self.told.push((step.topic, text));
-            }
-            if stop != StopReason::Event {
-                return;
-            }
-        }
+        let end_ns = self.session.run().simulation().time().as_nanos() + limit_ns;
+        self.checker.play(&mut self.session, end_ns);
+        self.checker.check.assert_passed(1, "the steps");
+        let headlines = self.checker.told.iter().filter(|step| step.is_headline && step.phase == 0);
+        self.told = headlines.map(|step| (step.topic, step.text.clone())).collect();
     }
 
     /// Asserts that these topics were told in this order, and that no answer is missing.
@@ -79,76 +61,48 @@ impl Story {
     }
 }
 
-/// Whether the view shows what a sentence says.
-fn is_true(topic: &str, text: &str, shard: Option<&ShardView>, view: &View) -> bool {
-    let words = text.split([' ', ',', '.', ':']);
-    let nodes: Vec<u16> = words.filter_map(|word| word.strip_prefix('n')?.parse().ok()).collect();
-    let Some(shard) = shard else {
-        // The new shard does not exist yet, the merged one is gone, or the sentence is about no shard.
-        return "propose-split merge-absorb merged request late answer load benefit script-waits"
-            .split(' ')
-            .any(|it| it == topic);
-    };
-    let on = |node: &u16| {
-        let mut live = view.replicas.iter().filter(|r| r.role != RoleView::Tombstone);
-        live.find(|r| (r.shard, r.node) == (shard.id, *node))
-    };
-    let has_data =
-        |node: &u16| on(node).is_some_and(|r| r.range == Some((shard.first, shard.last)));
-    let is_member = |node: &u16| shard.voters.contains(node) || shard.learners.contains(node);
-    let is_silent =
-        |node: &u16| on(node).is_some_and(|r| r.leader_heard_ns.is_none_or(|ns| ns >= 400_000_000));
-    let is_writable = shard.availability == Availability::Writable;
-    match topic {
-        "silence" => {
-            !is_writable && nodes.iter().all(is_silent) && 2 * nodes.len() > shard.voters.len()
-        }
-        "pre-vote" => is_silent(&nodes[0]),
-        "campaign" => on(&nodes[0]).is_some_and(|r| {
-            r.role == RoleView::Candidate && text.contains(&format!("term {} ", r.term))
-        }),
-        "vote" => on(&nodes[1])
-            .is_some_and(|r| r.votes_granted.contains(&nodes[0]) != text.contains("not")),
-        "not-won" => shard.leader != Some(nodes[0]),
-        "won" | "leads" => shard.leader == Some(nodes[0]),
-        "apply-split" | "snapshot" => has_data(&nodes[0]),
-        "split" => shard.voters.iter().all(has_data),
-        "child-leads" => shard.leader.is_some(),
-        "two-shards" => {
-            is_writable && text.ends_with(&format!("has {}–{}.", shard.first, shard.last))
-        }
-        "room" => on(&nodes[0]).is_some_and(|r| r.keys == 0),
-        "caught-up" => nodes.iter().all(|node| has_data(node) && shard.learners.contains(node)),
-        "promote" => nodes.iter().all(|node| shard.voters.contains(node)),
-        "leave-joint" => !shard.is_joint,
-        "remove" => !nodes.iter().any(is_member),
-        "destroy" => nodes.iter().all(|node| on(node).is_none()),
-        "moved" => {
-            let (mut voters, mut learners) = (shard.voters.clone(), shard.learners.clone());
-            voters.sort_unstable();
-            learners.sort_unstable();
-            is_writable && voters.into_iter().chain(learners).chain(shard.leader).eq(nodes)
-        }
-        "transfer" | "merge-freeze" | "merge-confirm" | "merge-decide" => !is_writable,
-        "merge-absorb" | "merged" | "propose-split" => false,
-        "merge-cancelled" => view.shards.iter().all(|shard| shard.handover.is_none()),
-        "learner-given-up" => shard.learners.contains(&nodes[0]),
-        "replacing" => {
-            view.nodes[usize::from(nodes[0]) - 1].status == NodeStatus::Down
-                && is_member(&nodes[0])
-                && !is_member(&nodes[1])
-        }
-        "split-lost" => shard.leader == Some(nodes[1]),
-        "transfer-failed" => shard.leader != Some(nodes[0]),
-        _ => true,
-    }
-}
-
 const SEEDS: [u64; 4] = [7, 8, 9, 10];
 
 #[test]
-fn the_four_phases_need_no_narrator() {
-    assert_eq!(Story::of("phase 4; wait 1 s", 7).told, []);
+fn the_four_phases_tell_each_of_their_steps() {
+    let all = "start leader commit hot propose-split apply-split split child-leads two-shards room snapshot \
+               add-learner caught-up promote joint leave-joint transfer remove destroy won-back";
+    for seed in 1..=8 {
+        let story = Story::of("phase 4; wait 1 s", seed);
+        assert_eq!(story.told, [], "seed {seed}");
+        for topic in all.split(' ') {
+            assert!(story.checker.told.iter().any(|it| it.topic == topic), "seed {seed}: {topic}");
+        }
+    }
+}
+
+/// Each of these sentences is false a moment before the narrator tells it, and the checker says so.
+#[test]
+fn a_sentence_that_comes_too_early_is_found() {
+    let cases = [
+        ("minority", "overwritten", "healed"),
+        ("minority", "won", "silence"),
+        ("crash-in-split", "apply-split", "proposed"),
+        ("crash-in-split", "ending", "again"),
+        ("data-locality", "snapshot", "request"),
+        ("stale-lease-read", "stale-read", "overwritten"),
+        ("move-back", "joint", "snapshot"),
+    ];
+    for (name, topic, earlier) in cases {
+        let story = Story::of_scenario(name, 7);
+        let step = story.checker.told.iter().find(|it| it.topic == topic).expect(topic);
+        let captions = story.session.view(false).captions;
+        let ns = captions.iter().find(|it| it.id == earlier).and_then(|it| it.told_ns);
+        let (mut session, mut checker) =
+            (story.session.restarted().expect(name), StepChecker::default());
+        checker.play(&mut session, ns.expect(earlier) + 1);
+        assert!(!checker.holds(step, &session), "{step:?}");
+    }
+}
+
+#[test]
+fn the_crash_of_one_of_two_replicas_is_explained() {
+    Story::of("phase 4; crash n5; wait 2 s", 7).assert_tells("half-lost");
 }
 
 #[test]
@@ -175,7 +129,7 @@ fn commands_get_the_story_of_the_phases() {
         let story = Story::of(script, seed);
         story.assert_tells(
             "split-requested propose-split apply-split split two-shards child-leads two-shards \
-             move-requested room snapshot caught-up promote leave-joint transfer remove destroy moved \
+             move-requested room snapshot add-learner promote joint leave-joint transfer remove destroy moved \
              merge-start merge-propose merge-freeze merge-confirm merge-decide merge-absorb merged \
              transfer-requested transfer leads",
         );
@@ -241,9 +195,12 @@ fn setbacks_are_told() {
 }
 
 #[test]
-fn a_dead_node_is_replaced_while_a_script_waits_for_it() {
+fn a_script_waits_for_a_dead_node_that_was_replaced() {
     let options = Options { replace_after_ms: 8_000, ..Options::seeded(7) };
-    let story = Story::with(&options, "phase 1; load off; crash n1; phase 2; restart n1");
+    let story = Story::with(
+        &options,
+        "phase 1; after 1 ms load off; crash n1; wait 13 s; phase 2; restart n1",
+    );
     story.assert_tells("won replacing promote remove moved script-waits");
     assert_eq!(
         story.texts("script-waits")[0],
@@ -264,9 +221,10 @@ fn a_split_entry_is_called_lost_only_if_it_is_proposed_again() {
 }
 
 #[test]
-fn a_scenario_keeps_its_own_captions_until_a_person_acts() {
+fn a_scenario_tells_only_its_stops_until_a_person_acts() {
     let mut story = Story::of_scenario("leader-crash", 7);
-    assert_eq!(story.told, []);
+    let topics: Vec<_> = story.told.iter().map(|it| it.0).collect();
+    assert_eq!(topics, ["crash", "silence", "campaign", "won", "written", "restart", "ending"]);
     story.session.submit(Command::Read { key: Key(7) }).expect("accepted");
     story.play(500_000_000);
     story.assert_tells("answer");

@@ -78,8 +78,9 @@ fn the_first_phase_ends_without_a_hot_shard() {
 fn a_phase_that_cannot_end_says_why_and_what_helps() {
     let options = Options::default();
     let mut run = after(1, &options);
+    submit(&mut run, Command::Pause { node: NodeId(2) });
     submit(&mut run, Command::Pause { node: NodeId(3) });
-    assert_eq!(unmet(&mut run, 2), "n3 is paused and must be resumed");
+    assert_eq!(unmet(&mut run, 2), "n2 is paused and must be resumed");
 
     let mut run = after(2, &options);
     submit(&mut run, Command::Phase { phase: 3 });

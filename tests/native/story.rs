@@ -1,81 +1,62 @@
-//! When a caption of the four phases appears, the view shows what the caption says. This is checked for phases 2 to 4,
-//! with eight seeds and without faults.
+//! The model teaches what the story says: each phase is worth its cost, and shards fail independently.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
-use shardscope_sim::view::{Handover, LogEntryKind, LogView, RoleView, View};
-use shardscope_sim::{Budget, CaptionTimes, Command, Condition, Options, Simulation};
+use shardscope_sim::{Options, Script, Simulation};
 
-/// Far shorter than any message takes.
-const STEP: Duration = Duration::from_micros(50);
-
-/// The nodes with a replica of `shard_b` in one of these roles.
-fn nodes(view: &View, roles: &[RoleView]) -> Vec<u16> {
-    let found = view.replicas.iter().filter(|r| r.shard == 2 && roles.contains(&r.role));
-    found.map(|replica| replica.node).collect()
+fn run(seed: u64, script: &str) -> Simulation {
+    let mut run = Simulation::new(&Options::seeded(seed)).expect("valid");
+    let script = Script::parse(&script.replace("; ", "\n")).expect(script);
+    script.run(&mut run, Duration::from_secs(10)).expect("no command is refused");
+    run
 }
 
-fn is_shown(id: &str, sentence: &str, view: &View) -> bool {
-    use RoleView::{Candidate, Follower, Leader, Learner, Uninitialized};
-    let voters = nodes(view, &[Leader, Follower, Candidate]);
-    let is_named = |nodes: &[u16]| nodes.iter().any(|node| sentence.contains(&format!("n{node}")));
-    let child = view.shards.last().expect("there is a shard");
-    let has_split =
-        |log: &&LogView| log.entries.iter().any(|entry| entry.kind == LogEntryKind::Split);
-    match id {
-        "propose-split" => view.logs.iter().filter(has_split).count() == 1 && voters.is_empty(),
-        "apply-split" => voters.len() == 1 && is_named(&voters),
-        "split" => voters == [1, 2, 3],
-        "child-leads" | "two-shards" => child.id == 2 && child.leader == Some(1),
-        "stale-route" => {
-            view.clients.iter().any(|c| c.routes[0].version == 2 && c.setback.contains("version 1"))
-        }
-        "room" => is_named(&nodes(view, &[Uninitialized])),
-        "snapshot" => is_named(&nodes(view, &[Learner])),
-        "add-learner" => nodes(view, &[Uninitialized, Learner]) == [4, 5],
-        "caught-up" => {
-            let logs = |role| view.replicas.iter().filter(move |r| r.shard == 2 && r.role == role);
-            let last = logs(Leader).next().expect("shard_b has a leader").last_log;
-            nodes(view, &[Learner]) == [4, 5] && logs(Learner).all(|r| last - r.last_log < 10)
-        }
-        "promote" => voters == [1, 2, 3, 4, 5],
-        "leave-joint" => child.voters.len() == 5 && !child.is_joint,
-        "transfer" => child.handover == Some(Handover::Transfer) && is_named(&[4, 5]),
-        "remove" => child.voters == [4, 5] && !child.is_joint,
-        "destroy" | "won-back" => nodes(view, &[Leader, Follower, Learner]) == [4, 5],
-        _ => panic!("no picture is known for {id}"),
+/// The requests of each shard in the last second.
+fn rates(seed: u64, script: &str) -> Vec<u32> {
+    run(seed, script).view().shards.iter().map(|shard| shard.ops_per_second).collect()
+}
+
+#[test]
+fn the_migration_gains_more_than_a_leader_transfer() {
+    for seed in 1..=20 {
+        let [hot, transferred, moved] = [
+            "phase 1; wait 1 s",
+            "phase 2; transfer_leader shard_b n2; wait 6 s",
+            "phase 4; wait 1 s",
+        ]
+        .map(|script| rates(seed, script).iter().sum::<u32>());
+        assert!(
+            transferred > hot && moved * 10 >= transferred * 11 && moved * 10 >= hot * 16,
+            "seed {seed}: {hot}, {transferred}, {moved}"
+        );
     }
 }
 
 #[test]
-fn each_caption_is_shown_when_the_view_shows_what_it_says() {
-    let mut checked = BTreeSet::new();
-    for seed in 1..=8 {
-        let mut run = Simulation::new(&Options::seeded(seed)).expect("valid");
-        run.submit(Command::NextPhase).expect("it is the first one");
-        run.run_until(Condition::Phase(1), Duration::from_secs(20)).expect("it completes");
-        let mut seen = BTreeSet::new();
-        for phase in 2..=4 {
-            run.submit(Command::NextPhase).expect("the last one is complete");
-            while run.view().phase.completed < phase {
-                assert!(
-                    run.time().as_nanos() < 5_000_000_000,
-                    "seed {seed}: phase {phase} does not end"
-                );
-                run.advance(STEP, Budget::UNBOUNDED);
-                let view = run.view_with(true);
-                for caption in view.captions.iter().filter(|c| c.phase > 1 && c.told_ns.is_some()) {
-                    let (id, say) = (&caption.id, &caption.say);
-                    assert!(
-                        !seen.insert(id.clone()) || is_shown(id, say, &view),
-                        "seed {seed}: {say}"
-                    );
-                }
-            }
-        }
-        checked.extend(seen);
+fn a_healthy_shard_keeps_its_clients_while_the_other_has_no_leader() {
+    for seed in 1..=20 {
+        let before = rates(seed, "phase 4; wait 1 s");
+        let after = rates(seed, "phase 4; wait 1 s; crash leader of shard_a; wait 1400 ms");
+        assert!(
+            after[0] == 0 && after[1] * 10 >= before[1] * 9,
+            "seed {seed}: {before:?}, {after:?}"
+        );
     }
-    let all = CaptionTimes::default().captions(4).into_iter().filter(|caption| caption.phase > 1);
-    assert_eq!(checked, all.map(|caption| caption.id).collect());
+}
+
+#[test]
+fn a_leader_that_also_follows_is_busy_with_both() {
+    let busy_ms = run(7, "phase 2; transfer_leader shard_b n2; wait 2 s").scene_details().busy_ms;
+    for (leading, following) in &busy_ms[..2] {
+        assert!(*following > 150 && leading + following > 900, "{busy_ms:?}");
+    }
+    assert!(matches!(busy_ms[2..], [(0, 300..), (0, 0), (0, 0)]), "{busy_ms:?}");
+}
+
+#[test]
+fn a_majority_completes_the_phases() {
+    for fault in ["crash n1", "pause n3", "isolate n2"] {
+        let run = run(7, &format!("phase 1; {fault}; phase 4"));
+        assert_eq!((run.phase(), run.violations()), (4, Vec::new()), "{fault}");
+    }
 }

@@ -6,6 +6,7 @@ import {
   button,
   columnOf,
   expect,
+  inject,
   open,
   openTab,
   reachPhase,
@@ -67,7 +68,7 @@ for (const colorScheme of /** @type {const} */ (['light', 'dark'])) {
         await expectAccessible(page);
       }
       await select(page, 'node:2');
-      await button(page, 'Crash').click();
+      await inject(page, 'Crash');
       await expect(columnOf(page, 2)).toHaveText('n2 down');
       await expectAccessible(page);
       for (const name of ['Help', 'Scenarios', 'Share']) {
@@ -179,7 +180,7 @@ test('the keyboard alone reaches captions, scenarios and the glossary', async ({
   await expect(page.locator('#gallery-list a').first()).toBeFocused();
   await page.keyboard.press('Tab');
   await page.keyboard.press('Enter');
-  await expect(headline).toContainText('n1 is back, as a follower.');
+  await expect(headline).toContainText(/^Another node took over/);
   await expect(button(page, 'Play')).toBeVisible();
   await page.keyboard.press('?');
   await expect(page.locator('#glossary')).toBeVisible();
@@ -285,7 +286,7 @@ test('with and without the dock, the page fits 1440 × 900 down to 1280 × 600',
     await expect.poll(size).toEqual([width, height]);
     const inSight = (/** @type {string} */ what) =>
       expect(page.locator(what).first()).toBeInViewport({ ratio: 0.95 });
-    for (const what of ['#headline', '#next', '[data-pick="node:5"]', '#time', '.client'])
+    for (const what of ['#headline', '#next', '[data-pick="node:5"]', '#time', '.close-up'])
       await inSight(what);
     await showEverything(page);
     await expect.poll(size).toEqual([width, height]);

@@ -4,6 +4,7 @@ import {
   button,
   columnOf,
   expect,
+  inject,
   open,
   openTab,
   placement,
@@ -79,9 +80,9 @@ test('a node is frozen and resumed', async ({ page }) => {
   await runPhases(page, 1);
   await select(page, 'node:2');
   await expect(button(page, 'Resume')).toBeHidden();
-  await button(page, 'Freeze').click();
+  await inject(page, 'Freeze');
   await expect(columnOf(page, 2)).toHaveText('n2 paused');
-  await button(page, 'Resume').click();
+  await inject(page, 'Resume');
   await expect(columnOf(page, 2)).toHaveText('n2');
 });
 
@@ -110,9 +111,9 @@ test('a node that lost its disk comes back with new replicas', async ({ page }) 
   await runPhases(page, 1);
   await select(page, 'node:3');
   await button(page, 'More…').click();
-  await button(page, 'Lose disk').click();
+  await inject(page, 'Lose disk');
   await expect(columnOf(page, 3)).toHaveText('n3 down');
-  await button(page, 'Restart').click();
+  await inject(page, 'Restart');
   await playAtFullSpeed(page);
   await openTab(page, 'Events');
   await expect(page.locator('#events')).toContainText('n3 joined with an empty disk');
@@ -132,7 +133,7 @@ test('the keyboard alone cuts one direction of a link', async ({ page }) => {
   await expect(page.locator('#inspector')).toContainText('cut: all messages are lost');
   await expect(page.locator('.cut')).toHaveCount(1);
   await select(page, 'node:1');
-  await button(page, 'Heal').click();
+  await inject(page, 'Heal');
   await expect(page.locator('.cut')).toHaveCount(0);
 });
 
@@ -141,16 +142,16 @@ test('a slow or lossy link is described and drawn as such', async ({ page }) => 
   await select(page, 'node:1');
   await button(page, 'link n1 to n3').click();
   const [drawn, described] = [page.locator('.link'), page.locator('#inspector')];
-  await button(page, 'Slow').click();
+  await inject(page, 'Slow');
   await expect(described).toContainText('slow: messages take 20 ms longer');
   await expect(drawn).toHaveText('+20 ms');
-  await button(page, 'Lossy').click();
+  await inject(page, 'Lossy');
   await expect(described).toContainText('lossy: loses 33.3 % of messages');
   await expect(drawn).toHaveText('+20 ms −33.3 %');
   await expect(drawn).not.toHaveClass(/cut/);
-  await button(page, 'Hold').click();
+  await inject(page, 'Hold');
   await expect(drawn).toHaveClass(/cut/);
-  await button(page, 'Heal link').click();
+  await inject(page, 'Heal link');
   await expect(described).toContainText('clean');
   await expect(drawn).toHaveCount(0);
 });
@@ -159,9 +160,9 @@ test('the load of clients can be started only after it was stopped', async ({ pa
   await open(page);
   await page.locator('.client:not(.idle)').first().click();
   await expect(button(page, 'Start load')).toBeDisabled();
-  await button(page, 'Stop load').click();
+  await inject(page, 'Stop load');
   await playAtFullSpeed(page);
-  await button(page, 'Start load').click();
+  await inject(page, 'Start load');
   await expect(button(page, 'Start load')).toBeDisabled();
 });
 
@@ -218,7 +219,7 @@ test('only a message that is held or delayed can be released', async ({ page }) 
   await page.locator('.layer-dots .dot').first().dispatchEvent('click');
   await expect(button(page, 'Release')).toBeDisabled();
   await button(page, 'Delay').click();
-  await button(page, 'Release').click();
+  await inject(page, 'Release');
   await expect(page.getByRole('alert')).toBeHidden();
 });
 
@@ -230,6 +231,6 @@ test('a node is drained, and returns to service', async ({ page }) => {
   const label = page.locator('svg').getByText('drained', { exact: true });
   await expect(label).toBeVisible();
   await expect(page.locator('#headline')).toHaveText('n1 is drained, and can be switched off.');
-  await button(page, 'Undrain').click();
+  await inject(page, 'Undrain');
   await expect(label).toBeHidden();
 });

@@ -11,6 +11,7 @@ import {
   button,
   columnOf,
   expect,
+  inject,
   open,
   PLACEMENT,
   placement,
@@ -94,10 +95,10 @@ test('an isolated leader is replaced, and follows after it is healed', async ({ 
   await open(page, '');
   await showEverything(page);
   await select(page, 'node:1');
-  await button(page, 'Isolate').click();
+  await inject(page, 'Isolate');
   await expect(columnOf(page, 1)).toContainText('isolated');
   await expect.poll(async () => (await placement(page)).shard_a).toMatch(/^F .*L/);
-  await button(page, 'Heal').click();
+  await inject(page, 'Heal');
   await expect(columnOf(page, 1)).not.toContainText('isolated');
   await expect(page.getByTestId('safety')).toHaveText(/^Safety holds/);
 });

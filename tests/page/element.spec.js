@@ -139,12 +139,12 @@ test('slides go through a scenario caption by caption', async ({ page, baseURL }
   await showsNext('n1 crashes');
   // No election timeout ends before this.
   await call(page, 'seek', '2s');
-  await showsNext('elect a new leader');
-  await showsNext('find the new leader');
+  await showsNext('as a candidate');
+  await showsNext('majority of the votes');
   // It continues from the caption that is shown, even if the run has been further.
   await call(page, 'seek', '2s');
   await expect(inside.getByTestId('time')).toHaveText(/^(2\.0|1\.9)\d+\ss$/);
-  await showsNext('elect a new leader');
+  await showsNext('as a candidate');
 });
 
 test('calls take effect in their order, however quickly they come', async ({ page, baseURL }) => {
@@ -158,12 +158,12 @@ test('calls take effect in their order, however quickly they come', async ({ pag
     slide.next(),
     slide.next(),
   ]);
-  await expect(headline).toContainText('find the new leader');
+  await expect(headline).toContainText('as a candidate');
   await element.evaluate((/** @type {ShardScopeElement} */ slide) => [
-    slide.seek('2s'),
+    slide.seek('1.6s'),
     slide.next(),
   ]);
-  await expect(headline).toContainText('elect a new leader');
+  await expect(headline).toContainText('no heartbeat');
 });
 
 test('the next phase after a seek is the one that follows that moment', async ({

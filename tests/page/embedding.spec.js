@@ -5,6 +5,7 @@ import {
   button,
   digest,
   expect,
+  inject,
   open,
   reachPhase,
   runPhases,
@@ -76,7 +77,7 @@ test('a link has a recording only after a change', async ({ page }) => {
   await expect(page.getByTestId('digest')).toHaveText(shown);
   await expect(button(page, 'Play')).toBeVisible();
   await page.locator('[data-pick="node:3"]').click();
-  await button(page, 'Crash').click();
+  await inject(page, 'Crash');
   expect((await sharedLink(page)).length).toBeGreaterThan(link.length + 100);
 });
 

@@ -5,6 +5,7 @@ import {
   columnOf,
   digest,
   expect,
+  inject,
   open,
   openTab,
   PLACEMENT,
@@ -69,13 +70,13 @@ test('crash and restart show in the table header', async ({ page }) => {
   await runPhases(page, 1);
   await select(page, 'node:3');
   await expect(button(page, 'Restart')).toBeHidden();
-  await button(page, 'Crash').click();
+  await inject(page, 'Crash');
   await expect(columnOf(page, 3)).toHaveText('n3 down');
   await expect(button(page, 'Crash')).toBeHidden();
   // Its replica is still on disk, and follows again after the restart.
   await expect(page.locator('.chip.asleep')).toContainText('on disk');
   await expect.poll(() => placement(page)).toEqual(PLACEMENT[1]);
-  await button(page, 'Restart').click();
+  await inject(page, 'Restart');
   await expect(columnOf(page, 3)).toHaveText('n3');
 });
 
@@ -84,10 +85,10 @@ test('isolate and heal show in the table header', async ({ page }) => {
   await runPhases(page, 1);
   await select(page, 'node:2');
   await expect(button(page, 'Heal')).toBeDisabled();
-  await button(page, 'Isolate').click();
+  await inject(page, 'Isolate');
   await expect(columnOf(page, 2)).toHaveText('n2 isolated');
   await expect(button(page, 'Isolate')).toBeDisabled();
-  await button(page, 'Heal').click();
+  await inject(page, 'Heal');
   await expect(columnOf(page, 2)).toHaveText('n2');
 });
 
@@ -95,7 +96,7 @@ test('after a leader crash another node takes over, and safety holds', async ({ 
   await open(page);
   await runPhases(page, 1);
   await select(page, 'node:1');
-  await button(page, 'Crash').click();
+  await inject(page, 'Crash');
   await expect(page.locator('.range')).toContainText('unavailable');
   await expect(page.locator('.flow')).toHaveClass(/shut/);
   await expect(page.locator('.why').first()).toContainText(
@@ -113,8 +114,8 @@ test('the tools act on the selected replica', async ({ page }) => {
   const replica = page.locator('[data-pick^="replica:"]').nth(1);
   await replica.click();
   await expect(page.locator('#inspector-title')).toContainText('shard_a on n2');
-  await button(page, 'Hold apply').click();
-  await button(page, 'Release apply').click();
+  await inject(page, 'Hold apply');
+  await inject(page, 'Release apply');
   await expect(button(page, 'Hold apply')).toBeEnabled();
 });
 
@@ -187,7 +188,7 @@ test('notes stay inside the scene and beside the clients, wherever they wait', a
   // It plays on for a second after phase 4; where it stops, the run is always the same.
   await expect(button(page, 'Play')).toBeVisible();
   await select(page, 'node:2');
-  await button(page, 'Crash').click();
+  await inject(page, 'Crash');
   const cursor = page.locator('#cursor');
   const crashed = Number(await cursor.inputValue());
   await button(page, 'Play').click();

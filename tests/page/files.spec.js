@@ -7,6 +7,7 @@ import {
   columnOf,
   digest,
   expect,
+  inject,
   open,
   openTab,
   runPhases,
@@ -116,7 +117,7 @@ test.describe('pictures', () => {
       await open(page);
       await runPhases(page, 3);
       await select(page, 'node:2');
-      await button(page, 'Crash').click();
+      await inject(page, 'Crash');
       // The page plays until another machine leads. A picture and a screenshot must be of the same moment.
       await expect(columnOf(page, 2)).toHaveText('n2 down');
       await expect(button(page, 'Play')).toBeVisible();
@@ -158,7 +159,7 @@ test('a saved run can be opened, and dropped on the page', async ({ page }) => {
   await open(page);
   await runPhases(page, 2);
   await select(page, 'node:2');
-  await button(page, 'Crash').click();
+  await inject(page, 'Crash');
   await expect(columnOf(page, 2)).toHaveText('n2 down');
   const last = await digest(page);
   const file = (await saved(page, 'Save as a file')).toString();
@@ -300,7 +301,7 @@ test('a damaged or hostile file changes nothing', async ({ page }) => {
   await page.locator('#cursor').focus();
   await page.keyboard.press('ArrowLeft');
   await select(page, 'node:1');
-  await button(page, 'Crash').click();
+  await inject(page, 'Crash');
   const branches = page.getByTestId('branches').getByRole('listitem');
   await expect(branches).toHaveCount(2);
   const before = await digest(page);

@@ -1,6 +1,6 @@
 // The Futures panel: reruns with other seeds, the moment that decided the outcome, and experiments.
 
-import { button, columnOf, digest, expect, open, openTab, select, test } from './scope.js';
+import { button, columnOf, digest, expect, inject, open, openTab, select, test } from './scope.js';
 
 /** @import { Page } from '@playwright/test' */
 
@@ -56,7 +56,7 @@ test('a run is repeated with other seeds, and any rerun can be opened', async ({
 test('reruns from this moment on keep what was decided before', async ({ page }) => {
   await open(page);
   await select(page, 'node:1');
-  await button(page, 'Crash').click();
+  await inject(page, 'Crash');
   await openTab(page, 'Futures');
   await button(page, 'From here').click();
   await waitForReruns(page);
@@ -122,7 +122,7 @@ test('a scenario can be repeated with other seeds, too', async ({ page }) => {
   await button(page, 'From the start').click();
   await waitForReruns(page);
   await button(page, 'Open the shortest').click();
-  await expect(page.locator('#headline')).toHaveText('n1 is back, as a follower.');
+  await expect(page.locator('#headline')).toHaveText(/^Another node took over/);
 });
 
 test('the panel finds the moment that decided the outcome, and what would have helped', async ({

@@ -1,6 +1,6 @@
 // The symbols in the scene and the timeline have hints that explain them in place.
 
-import { button, expect, open, select, test } from './scope.js';
+import { expect, inject, open, select, test } from './scope.js';
 
 test('what the pointer rests on is explained in one sentence', async ({ page }) => {
   await open(page);
@@ -9,7 +9,7 @@ test('what the pointer rests on is explained in one sentence', async ({ page }) 
   await expect(hint).toContainText('The crown');
   // The crash empties the queue, so every seed has a client whose request has not arrived.
   await select(page, 'node:1');
-  await button(page, 'Crash').click();
+  await inject(page, 'Crash');
   await page.locator('.client.coming').first().hover();
   await expect(hint).toContainText('Dashed');
   await page.keyboard.press('Escape');

@@ -4,6 +4,7 @@ import {
   button,
   columnOf,
   expect,
+  inject,
   open,
   reachPhase,
   runPhases,
@@ -100,7 +101,7 @@ test('of two links in a row, the last one stays open', async ({ page }) => {
     },
     [new URL(link).hash.replace('steps=', 'steps=0'), '#scenario=leader-crash'],
   );
-  await expect(page.locator('#headline')).toHaveText('n1 is back, as a follower.');
+  await expect(page.locator('#headline')).toHaveText(/^Another node took over/);
 });
 
 test('a link shared in the middle of a scenario continues there', async ({ page }) => {
@@ -182,9 +183,9 @@ test('a click takes effect while the simulation runs at full speed', async ({ pa
   await select(page, 'node:1');
   await button(page, 'Play').click();
   await expect(page.locator('#playback')).toContainText('times faster');
-  await button(page, 'Isolate').click();
+  await inject(page, 'Isolate');
   await expect(columnOf(page, 1)).toContainText('isolated');
-  await button(page, 'Heal').click();
+  await inject(page, 'Heal');
   await expect(columnOf(page, 1)).not.toContainText('isolated');
 });
 
@@ -205,5 +206,5 @@ test('Back leads from a scenario to the four phases, and Forward returns', async
   await page.goBack();
   await expect(button(page, 'Next phase')).toContainText('Split the hot shard');
   await page.goForward();
-  await expect(page.locator('#headline')).toHaveAttribute('data-caption', /^merge-/);
+  await expect(page.locator('#headline')).toHaveText(/have merged the shards/);
 });

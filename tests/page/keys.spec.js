@@ -115,16 +115,18 @@ test('a split cuts the keys in place, first on the leader', async ({ page }) => 
 test('a snapshot in flight carries the keys that its learner still lacks', async ({ page }) => {
   await open(page, '?speed=1/50');
   await runPhases(page, 3);
-  await page.getByRole('link', { name: /has sent n\d a snapshot/ }).click();
+  await page.getByRole('link', { name: /as a snapshot/ }).click();
   await expect(page.locator('#headline')).toHaveAttribute('data-caption', 'snapshot');
-  const learners = page.locator('[data-node=n4], [data-node=n5]');
-  const pattern = await learners.first().locator('.cells').innerHTML();
-  await page
-    .locator('#cursor')
-    .fill(String(Number(await page.getByTestId('time').getAttribute('data-ns')) - 1e6));
+  const learners = page.getByTestId('keys').and(page.locator('[data-node=n4], [data-node=n5]'));
   await expect(learners).toHaveCount(0);
-  const copies = page.locator('.snapshot-copy .cells');
-  expect(await copies.evaluateAll((all) => all.map((copy) => copy.innerHTML))).toContain(pattern);
+  const pattern = await page.locator('.snapshot-copy .cells').first().innerHTML();
+  await expect(async () => {
+    const before = (await page.locator('#steps').textContent()) ?? '';
+    await button(page, 'Step forward').click();
+    await expect(page.locator('#steps')).not.toHaveText(before);
+    expect(await learners.count()).toBe(1);
+  }).toPass({ intervals: [0] });
+  expect(await learners.locator('.cells').innerHTML()).toBe(pattern);
 });
 
 test('in a merge, nodes keep the keys of the right shard until they absorb them', async ({

@@ -4,6 +4,7 @@ import {
   atSize,
   button,
   expect,
+  inject,
   open,
   openTab,
   runPhases,
@@ -129,17 +130,17 @@ test('the headline does not say that a leader answers whom no client reaches', a
   await open(page);
   await select(page, 'node:1');
   await button(page, 'More…').click();
-  await button(page, 'No clients').click();
+  await inject(page, 'No clients');
   const headline = page.locator('#headline');
   await expect(headline).toHaveText('Clients cannot reach n1, which leads.');
-  await button(page, 'Reconnect clients').click();
+  await inject(page, 'Reconnect clients');
   await expect(headline).toHaveText('Clients can reach n1 again.');
 });
 
 test('the headline of a scenario changes when a command moves the leader', async ({ page }) => {
   await open(page, '?speed=100#scenario=leader-crash');
   const headline = page.locator('#headline');
-  await expect(headline).toHaveText('n1 is back, as a follower.');
+  await expect(headline).toHaveText(/^Another node took over/);
   await expect(button(page, 'Play')).toBeVisible();
   await openTab(page, 'Script');
   await page.getByRole('textbox', { name: 'Script' }).fill('transfer_leader shard_a n1\nwait 1 s');
@@ -150,14 +151,14 @@ test('the headline of a scenario changes when a command moves the leader', async
 test('a scenario that plays on shows its last caption', async ({ page }) => {
   await open(page, '?speed=100#scenario=crash-in-split');
   const [headline, time] = [page.locator('#headline'), page.getByTestId('time')];
-  await expect(headline).toHaveText('n1 is back and has the same two shards.');
+  await expect(headline).toHaveText(/n1 has the same two shards\.$/);
   await expect(button(page, 'Play')).toBeVisible();
   const endNs = Number(await time.getAttribute('data-ns'));
   await button(page, 'Play').click();
   await expect
     .poll(async () => Number(await time.getAttribute('data-ns')))
     .toBeGreaterThan(endNs + 1e9);
-  await expect(headline).toHaveText('n1 is back and has the same two shards.');
+  await expect(headline).toHaveText(/n1 has the same two shards\.$/);
 });
 
 test('the page works without local storage', async ({ page }) => {
@@ -188,7 +189,7 @@ test('the gallery shows the outcome of every scenario, and a link runs it', asyn
   await expect(page.locator('#gallery-dialog')).toBeHidden();
   await expect(page).toHaveURL(/#scenario=leader-crash$/);
   await expect(button(page, 'Play')).toBeVisible();
-  await expect(page.locator('#headline')).toHaveText('n1 is back, as a follower.');
+  await expect(page.locator('#headline')).toHaveText(/^Another node took over/);
   await button(page, 'What else can happen?').click();
   await expect(page.locator('#gallery-dialog')).toBeVisible();
   await page.keyboard.press('Escape');

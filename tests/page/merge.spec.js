@@ -11,16 +11,18 @@ test('the merge scenario shows each entry in the logs, with its code', async ({ 
     await expect(headline).not.toHaveAttribute('aria-busy');
   };
   const rows = page.locator('table[data-testid="placement"] tbody tr');
+  const entries = (/** @type {string} */ look, /** @type {string} */ hasText) =>
+    page.locator(`.close-up .is-${look}`, { hasText });
   await next('start');
   await next('propose');
-  await expect(page.locator('.entry.freeze.open')).toHaveCount(1);
+  await expect(entries('present', 'freeze')).toHaveCount(1);
   await next('freeze');
-  await expect(page.locator('.entry.freeze.applied')).toHaveCount(1);
+  await expect(entries('done', 'freeze')).toHaveCount(1);
   await next('confirm');
-  await expect(page.locator('.entry.freeze.applied')).toHaveCount(3);
+  await expect(entries('done', 'freeze')).toHaveCount(3);
   await next('decide');
-  await expect(page.locator('.exhibit')).toContainText('⋈ absorb');
-  await expect(page.locator('.entry.absorb.open')).toHaveCount(1);
+  await expect(page.locator('.parcel').first()).toContainText('⋈ absorb');
+  await expect(entries('present', 'absorb')).toHaveCount(1);
   await expect(rows).toHaveCount(2);
   await next('absorb');
   await expect(rows).toHaveCount(1);

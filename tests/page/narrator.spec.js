@@ -5,6 +5,7 @@ import {
   button,
   digest,
   expect,
+  inject,
   nextStop,
   open,
   placement,
@@ -51,7 +52,7 @@ test('while the run is paused, a command plays up to its answer', async ({ page 
   // Each step has the evidence and the code of the same step in the phases.
   await page.getByRole('link', { name: /The split is one entry/ }).click();
   await expect(page.locator('#evidence')).toContainText('key: 59, child: shard_b');
-  await expect(page.locator('.entry.split.open')).toHaveCount(1);
+  await expect(page.locator('.close-up .is-present')).toContainText('split at 59');
   await expect(page.locator('#explain')).toContainText('Code: ');
 });
 
@@ -61,7 +62,7 @@ test('a fault replaces an answer as the headline at once', async ({ page }) => {
   await expectAnswer(page, 'Read', /^Key \d+ is /);
   await page.keyboard.press('Escape');
   await select(page, 'node:1');
-  await button(page, 'Crash').click();
+  await inject(page, 'Crash');
   await expect(headline(page)).toHaveText(/cannot be written/);
 });
 
@@ -76,7 +77,7 @@ test('a phase offers to move back a shard that the user has moved', async ({ pag
   await reachPhase(page, 4);
 });
 
-test('a clicker goes through a crash, its election and its repair', async ({ page }) => {
+test('a clicker goes through two crashes, and adds a third replica', async ({ page }) => {
   await open(page, '?lecture&speed=1');
   await runPhases(page, 4);
   await button(page, 'Play').waitFor();
@@ -95,6 +96,16 @@ test('a clicker goes through a crash, its election and its repair', async ({ pag
   await expectNext(/could not be written.*took over/);
   // The run pauses only once n1 has caught up.
   await expectNext(/^n1 is back\.$/);
+  await expectNext(/^Keys 101–200 cannot be written: n5 is down/);
+  await expectNext(/two voters and needs both/);
+  await expect(page.locator('.bracket')).toContainText('1 of 2, needs 2');
+  // If all three clients of the shard wait for reads, no write measures the outage.
+  await expectNext(/^Keys 101–200 (could not be written|had no working leader)/);
+  await page.getByRole('button', { name: /^Add a third replica/ }).click();
+  await expect(headline(page)).toHaveText(/^shard_b is now on n\d, n4 and n5/);
+  await button(page, 'Play').waitFor();
+  await expectNext(/^n5 is down, and no client has to wait/);
+  await expectNext(/^n5 is back/);
   await expect(button(page, 'Next sentence')).toBeDisabled();
   await expect(page.locator('#captions')).toContainText('took over');
   await expect(page.getByTestId('branches')).toBeHidden();
@@ -164,4 +175,73 @@ test('five shards fit on a phone', async ({ page }) => {
   await expect(page.locator('.chip')).toHaveCount(15);
   for (const chip of await page.locator('.chip').all())
     await expect(chip).toBeInViewport({ ratio: 0.99 });
+});
+
+test('stepping never passes its sentence, so a crash opens no branch', async ({ page }) => {
+  await open(page, '?speed=10');
+  const press = () => button(page, 'Next sentence').click();
+  for (let i = 0; i < 2; i += 1) await nextStop(page, press);
+  await button(page, 'Crash n1').click();
+  // The two others complete the split.
+  await reachPhase(page, 2);
+  await button(page, 'Play').waitFor();
+  for (let i = 0; i < 8; i += 1) await nextStop(page, press);
+  await expect(button(page, 'Restart n1')).toBeVisible();
+  await expect(page.getByTestId('branches')).toBeHidden();
+});
+
+test('Isolate plays through its effect, as Crash does', async ({ page }) => {
+  await open(page, '?speed=10');
+  await select(page, 'node:1');
+  await expectAnswer(page, 'Isolate', /could not be written.*took over/);
+});
+
+test('a scenario keeps its question, continues with the big button, and ends on its answer', async ({
+  page,
+}) => {
+  await open(page, '?speed=100#scenario=minority&at=1.6s');
+  await page.getByRole('button', { name: /^Continue/ }).click();
+  await expect(headline(page)).toHaveText(/^The majority took over/);
+  await expect(page.locator('#question')).toHaveText('What if the leader is cut off?');
+  await page.getByRole('link', { name: /overwrites/ }).click();
+  await expect(page.locator('.close-up s')).toHaveText([/^write key/, /^write key/]);
+  await expectAccessible(page);
+});
+
+test('a stale read shows the value on each replica, and what the client wrote', async ({
+  page,
+}) => {
+  await open(page, '?speed=100#scenario=stale-lease-read');
+  await expect(headline(page)).toHaveText(/the old value/);
+  await expect(page.locator('.close-up .fact')).toHaveText([
+    /^1/,
+    '2',
+    /2/,
+    'write 1: done',
+    'write 2: done',
+    'read: 1, not 2',
+  ]);
+  await expectAccessible(page);
+});
+
+test('the left column cuts off neither the inspector nor the details', async ({ page }) => {
+  await open(page);
+  const hidden = () =>
+    page
+      .locator('.aside, .phases')
+      .evaluateAll((all) => all.map((it) => it.scrollHeight - it.clientHeight));
+  for (const [width = 0, height = 0] of [
+    [1440, 900],
+    [1280, 720],
+    [1280, 600],
+  ]) {
+    await page.setViewportSize({ width, height });
+    await select(page, 'node:1');
+    await expect(page.locator('#inspector')).toBeVisible();
+    await expect.poll(hidden).toEqual([0, 0]);
+    await page.keyboard.press('Escape');
+    await page.locator('#more summary').click();
+    await expect.poll(hidden).toEqual([0, 0]);
+    await page.locator('#more summary').click();
+  }
 });

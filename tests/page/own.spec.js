@@ -10,6 +10,7 @@ import {
   columnOf,
   digest,
   expect,
+  inject,
   open,
   openTab,
   reachPhase,
@@ -248,7 +249,7 @@ test('a reload keeps the run, its branches and the script', async ({ page }) => 
   await open(page);
   await runPhases(page, 2);
   await select(page, 'node:2');
-  await button(page, 'Crash').click();
+  await inject(page, 'Crash');
   await expect(columnOf(page, 2)).toHaveText('n2 down');
   await expect(button(page, 'Play')).toBeVisible();
   await page.keyboard.press('Control+z');
@@ -284,7 +285,7 @@ test('a reload in the middle of a scenario goes on from there', async ({ page })
   await expect(page.locator('body')).toHaveAttribute('data-ready', 'true');
   await expect(columnOf(page, 1)).toHaveText('n1 down');
   await button(page, 'Play').click();
-  await expect(page.locator('#headline')).toHaveText('n1 is back, as a follower.');
+  await expect(page.locator('#headline')).toHaveText(/^Another node took over/);
 });
 
 test('what one does by hand becomes a script with short times, which can be changed', async ({

@@ -1,6 +1,16 @@
 // The dock's panels, the timeline, the help, and the embedded page.
 
-import { button, expect, open, openTab, runPhases, select, showEverything, test } from './scope.js';
+import {
+  button,
+  expect,
+  inject,
+  open,
+  openTab,
+  runPhases,
+  select,
+  showEverything,
+  test,
+} from './scope.js';
 
 test("the Log panel shows a split as one cut, at which the child's log begins", async ({
   page,
@@ -35,7 +45,7 @@ test('the Numbers panel shows the cost of phases and faults, and the traffic', a
   await open(page);
   await runPhases(page, 2);
   await select(page, 'node:1');
-  await button(page, 'Crash').click();
+  await inject(page, 'Crash');
   await button(page, 'Play').click();
   await openTab(page, 'Numbers');
   const numbers = page.locator('#panel-numbers');
@@ -201,7 +211,7 @@ test('a small frame shows the whole scene', async ({ page }) => {
   await page.setViewportSize({ width: 1024, height: 600 });
   await open(page, '?embed&speed=100');
   await runPhases(page, 3);
-  for (const what of ['[data-pick="node:5"]', '.client:not(.idle)', '#headline', '#next'])
+  for (const what of ['[data-pick="node:5"]', '.close-up', '#headline', '#next'])
     await expect(page.locator(what).first()).toBeInViewport({ ratio: 0.95 });
 });
 

@@ -51,6 +51,7 @@ test('every panel shows the end of a phase at once', async ({ page }) => {
 test('after the last phase the button breaks something, and fixes it', async ({ page }) => {
   await open(page);
   await runPhases(page, 4);
+  await button(page, 'Play').waitFor();
   await button(page, 'Break something').click();
   await expect(columnOf(page, 1)).toHaveText('n1 down');
   // It plays until the effect is visible, and the headline describes it.
@@ -66,12 +67,13 @@ test('a phase that waits for a node says so, and the button restarts the node', 
   page,
 }) => {
   await open(page);
-  await button(page, 'Crash n1').click();
-  await expect(columnOf(page, 1)).toHaveText('n1 down');
+  await runPhases(page, 2);
+  await button(page, 'Crash n4').click();
+  await expect(columnOf(page, 4)).toHaveText('n4 down');
   await button(page, 'Next phase').click();
-  await expect(button(page, 'Fix it')).toContainText('Restart n1 to finish this phase');
+  await expect(button(page, 'Fix it')).toContainText('Restart n4 to finish this phase');
   await button(page, 'Fix it').click();
-  await reachPhase(page, 2);
+  await reachPhase(page, 3);
   await expect(button(page, 'Next phase')).toBeEnabled();
 });
 

@@ -12,15 +12,15 @@ const QUALITY = 0.4;
 /** @type {Record<string, number>} */
 const STOPS = {
   hot: 2600,
+  'propose-split': 2600,
   'apply-split': 2600,
   split: 2600,
   snapshot: 2200,
+  promote: 2600,
+  joint: 2600,
   destroy: 2600,
   'won-back': 4000,
 };
-
-/** The snapshot is also shown in flight, this long before it arrives. */
-const FLIGHT_NS = [2.4e6, 1.6e6, 0.8e6];
 
 /** @param {string} name */
 const file = (name) => fileURLToPath(new URL(`../../docs/${name}`, import.meta.url));
@@ -34,18 +34,6 @@ test('the animation of the four phases stays small', { tag: '@nightly' }, async 
   for (;;) {
     const stop = (await headline.getAttribute('data-caption')) ?? '';
     const ms = STOPS[stop];
-    if (stop === 'snapshot') {
-      const arrivalNs = Number(await page.getByTestId('time').getAttribute('data-ns'));
-      for (const beforeNs of [...FLIGHT_NS, 0]) {
-        const ns = String(arrivalNs - beforeNs);
-        await page.locator('#cursor').fill(ns);
-        await expect(page.getByTestId('time')).toHaveAttribute('data-ns', ns);
-        await page.locator('#cursor').blur();
-        await expect(page.locator('.snapshot-copy')).toHaveCount(beforeNs > 0 ? 1 : 0);
-        await page.waitForTimeout(600);
-        if (beforeNs > 0) frames.push({ frame: await frameOf(page, QUALITY), ms: 700 });
-      }
-    }
     // Keys slide to their places, or fade.
     await page.waitForTimeout(1300);
     if (ms) frames.push({ frame: await frameOf(page, QUALITY), ms });
@@ -55,7 +43,7 @@ test('the animation of the four phases stays small', { tag: '@nightly' }, async 
     await expect(button(page, 'Play')).toBeVisible();
   }
   const picture = animation(frames);
-  expect(frames.length).toBe(Object.keys(STOPS).length + FLIGHT_NS.length);
+  expect(frames.length).toBe(Object.keys(STOPS).length);
   expect(picture.length).toBeLessThan(BYTES_MAX);
   if (process.env.UPDATE_PICTURES) await writeFile(file('split.webp'), picture);
 });

@@ -63,6 +63,15 @@ export function button(page, name) {
 }
 
 /**
+ * Presses a button of the toolbar so that a paused run stays at this moment.
+ * @param {Page} page
+ * @param {string} name
+ */
+export function inject(page, name) {
+  return button(page, name).click({ modifiers: ['Shift'] });
+}
+
+/**
  * Opens the dock with everything.
  * @param {Page} page
  */

@@ -25,65 +25,85 @@ const evidence = (page) => page.locator('#evidence');
 const expectRow = (page, cells) =>
   expect.poll(async () => (await placement(page)).shard_b).toMatch(cells);
 
+/**
+ * @param {Page} page
+ * @param {string} selector of parts of the close-up
+ * @param {(string | RegExp)[]} texts
+ */
+const expectParts = (page, selector, texts) =>
+  expect(page.locator(`.close-up ${selector}`)).toHaveText(texts);
+
 /** What the picture has to show at each stop. */
 /** @type {Record<string, Check>} */
 const PICTURES = {
   async 'propose-split'(page) {
-    await expect(page.locator('.chip.leader .entry.split.open')).toHaveCount(1);
-    await expect(page.locator('.entry.split')).toHaveCount(1);
+    await expectParts(page, '.line:has(.is-present)', [/^n1.*split at 101/]);
+    await expect(page.locator('.parcel').first()).toContainText('split at 101');
     await expect(evidence(page)).toContainText('key: 101, child: shard_b, epoch: v1');
     await expect(chips(page, 'b')).toHaveCount(0);
   },
   async 'apply-split'(page, sentence) {
-    await expect(chips(page, 'a', nodeIn(sentence)).locator('.entry.split.applied')).toHaveCount(1);
+    await expectParts(page, '.line:has(.is-done) b', [nodeIn(sentence) ?? '']);
     await expect(chips(page, 'b')).toHaveCount(1);
     await expect(chips(page, 'b', nodeIn(sentence))).toBeVisible();
-    await expect(page.locator('.entry.split.open').first()).toBeVisible();
+    await expect(page.locator('.close-up .is-present').first()).toBeVisible();
+    await expect(page.locator('.chip[data-receded]')).toHaveCount(2);
   },
   async split(page) {
-    await expect(page.locator('.entry.split.applied')).toHaveCount(3);
+    await expectParts(page, '.fact', Array(3).fill(['1–100', '101–200']).flat());
     await expectRow(page, /^([LFC] ){3}– –$/);
   },
-  'child-leads': (page) => expectRow(page, /L/),
+  async 'child-leads'(page) {
+    await expectParts(page, '.bracket', [/of 3 ✓/]);
+    await expectRow(page, /L/);
+  },
   'stale-route': (page) =>
-    expect(evidence(page)).toHaveText(
-      /^Client \d:shard_a 1–200 v1→ EpochNotMatch→ shard_a 1–100 v2/,
-    ),
+    expectParts(page, '.line', [/version 1 refused/, /shard_a 1–100, version 2/]),
   async 'two-shards'(page) {
     await expect
       .poll(() => placement(page))
       .toEqual({ shard_a: 'L F F – –', shard_b: 'L F F – –' });
     await expect(evidence(page)).toHaveText(/^No request failed.* \d\d\sms\.$/);
+    await expect(page.locator('.scene .load')).toHaveText([
+      /leading 100%/,
+      /following/,
+      /following/,
+    ]);
   },
   async room(page, sentence) {
     await expect(chips(page, 'b', nodeIn(sentence))).toHaveClass(/uninitialized/);
-    await expect(evidence(page)).toContainText(`${nodeIn(sentence)}: no keys yet`);
+    await expectParts(page, '.tile:has(.is-present)', [`${nodeIn(sentence)}empty`]);
   },
-  snapshot: (page, sentence) =>
-    expect(evidence(page)).toContainText(`${nodeIn(sentence)}: 100 keys from the snapshot, `),
-  'add-learner': (page) => expectRow(page, /[NU] [NU]$/),
+  snapshot: (page) => expect(page.locator('.snapshot-copy').first()).toBeVisible(),
+  async 'add-learner'(page) {
+    await expectParts(page, '.fact', ['leader', 'voter', 'voter', 'no vote', 'no vote']);
+    await expectRow(page, /[NU] [NU]$/);
+  },
   async 'caught-up'(page) {
     await expectRow(page, /N N$/);
-    await expect(evidence(page)).toHaveText(/^n4: 100 keys.*caught up.*n5: 100 keys.*caught up/);
+    await expectParts(page, '.tile:has(.gauge.is-present) b', ['n4', 'n5']);
   },
-  async promote(page) {
-    await expectRow(page, /F F$/);
-    for (const node of ['n4', 'n5'])
-      await expect(chips(page, 'b', node).locator('.entry.membership').first()).toBeVisible();
+  promote: (page) =>
+    expectParts(page, '.bracket', [/^old.*1 of 3, needs 2/, /^new.*1 of 5, needs 3/]),
+  joint: (page) => expectParts(page, '.bracket', [/^old.*of 3 ✓/, /^new.*of 5 ✓/]),
+  'leave-joint': (page) => expectParts(page, '.bracket', [/^voters.*of 5 ✓/]),
+  async transfer(page) {
+    await expectParts(page, '.fact', [/to n4/, 'from n1']);
+    await expect(page.locator('.parcel')).toHaveText('take over');
   },
-  'leave-joint': (page) =>
-    expect(chips(page, 'b', 'n1').locator('.entry.membership.applied').nth(1)).toBeVisible(),
-  transfer: (page) => expect(chips(page, 'b', 'n1')).toContainText('handing over'),
   async remove(page) {
     await expect(chips(page, 'b').filter({ hasText: 'removed' })).toHaveCount(3);
-    await expect(chips(page, 'b', 'n4').locator('.entry.membership.applied').nth(1)).toBeVisible();
+    await expectParts(page, '.fact', ['removed', 'removed', 'removed', 'leader', 'voter']);
   },
-  destroy: (page) => expectRow(page, /^– – – /),
+  async destroy(page) {
+    await expectParts(page, '.tile:has(s) b', ['n1', 'n2', 'n3']);
+    await expectRow(page, /^– – – /);
+  },
   async 'won-back'(page) {
     await expect(evidence(page)).toContainText('requests/s');
     const [before = 0, now = 0, slow = 0, fast = 0] =
       ((await evidence(page).textContent()) ?? '').match(/\d+/g)?.map(Number) ?? [];
-    expect(now).toBeGreaterThan(before * 1.2);
+    expect(now).toBeGreaterThan(before * 1.6);
     expect(fast).toBeLessThan(slow * 0.8);
     // The two shards show the same throughput.
     const rates = await page.locator('.range text[text-anchor="end"]').allTextContents();
@@ -148,9 +168,14 @@ test('on a phone, the first view says what this is, and each sentence opens its 
   await button(page, 'Tell me more').click();
   const dialog = page.getByRole('dialog');
   await expect(dialog).toContainText('async fn serve_queue');
+  const [node, text] = [
+    await page.locator('[data-pick="node:5"]').boundingBox(),
+    await dialog.boundingBox(),
+  ];
+  expect((node?.y ?? 0) + (node?.height ?? 0)).toBeLessThan(text?.y ?? 0);
   await dialog.getByRole('button', { name: 'Next step' }).click();
   await expect(dialog).toContainText('Proposal::Split');
-  await button(page, 'Play').waitFor({ state: 'attached' });
+  await expect(page.locator('#headline')).not.toHaveAttribute('aria-busy');
   await dialog.getByRole('button', { name: 'Next step' }).click();
   await expect(dialog).toContainText('fn apply_split');
   await expect(dialog).toContainText('TiKV: exec_batch_split');
@@ -188,13 +213,8 @@ test('Fix it completes the running phase, and starts no other', async ({ page })
   await nextStop(page, () => page.keyboard.press('n'));
   await page.getByRole('link', { name: /empty replica/ }).click();
   await expect(page.locator('body')).toHaveAttribute('data-phase', 'busy');
-  await button(page, 'Crash n1').click();
-  await expect(page.locator('#headline')).toContainText('took over');
-  // Now the phase waits only for n1.
-  await button(page, 'Play').click();
-  await expectRow(page, /N N$/);
-  await page.waitForTimeout(500);
-  await button(page, 'Pause').click();
+  await button(page, 'Crash n4').click();
+  await expect(button(page, 'Fix it')).toContainText('Restart n4 to finish this phase');
   await button(page, 'Fix it').click();
   await reachPhase(page, 3);
   await expect(button(page, 'Next phase')).toContainText('Move shard_b');

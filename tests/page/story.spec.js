@@ -1,6 +1,16 @@
 // The story at the reader's own pace: its sentences stay, lead to their moments, and have time to be read.
 
-import { button, expect, open, placement, reachPhase, runPhases, select, test } from './scope.js';
+import {
+  button,
+  expect,
+  inject,
+  open,
+  placement,
+  reachPhase,
+  runPhases,
+  select,
+  test,
+} from './scope.js';
 
 /** @import { Page } from '@playwright/test' */
 
@@ -57,7 +67,7 @@ test('a command in the past ends the story that followed', async ({ page }) => {
   await sentences(page).first().click();
   await expect(page.locator('.range')).toHaveCount(1);
   await select(page, 'node:3');
-  await button(page, 'Isolate').click();
+  await inject(page, 'Isolate');
   await expect(sentences(page)).toHaveText([/^The split is one entry/, /^n3 has lost contact/]);
 });
 

@@ -5,6 +5,7 @@ import {
   columnOf,
   digest,
   expect,
+  inject,
   open,
   openTab,
   PLACEMENT,
@@ -30,7 +31,7 @@ const position = async (page) => ({
  */
 async function clickAndMove(page, name) {
   const before = await digest(page);
-  await button(page, name).click();
+  await inject(page, name);
   await expect(page.getByTestId('digest')).not.toHaveText(before);
 }
 
@@ -56,7 +57,7 @@ test('stepping back undoes a command, and stepping forward repeats it', async ({
   await open(page);
   await runPhases(page, 1);
   await select(page, 'node:3');
-  await button(page, 'Crash').click();
+  await inject(page, 'Crash');
   await expect(columnOf(page, 3)).toHaveText('n3 down');
   for (const _ of [1, 2, 3]) await button(page, 'Step forward').click();
   await page.locator('#cursor').focus();
@@ -134,7 +135,7 @@ test('a shared link opens the run with the same digest', async ({ page }) => {
   await open(page);
   await runPhases(page, 2);
   await select(page, 'node:2');
-  await button(page, 'Isolate').click();
+  await inject(page, 'Isolate');
   await button(page, 'Step forward').click();
   await expect(columnOf(page, 2)).toHaveText('n2 isolated');
   const link = await sharedLink(page);
@@ -211,7 +212,7 @@ test('a comparison says of each run only what happened in it', async ({ page }) 
   for (let seed = 7; seed < 27 && (await successors.count()) !== 2; seed += 1) {
     await open(page, `?speed=100&seed=${seed}`);
     await select(page, 'node:1');
-    await button(page, 'Isolate').click();
+    await inject(page, 'Isolate');
     await button(page, 'Play').click();
     const time = page.getByTestId('time');
     await expect.poll(async () => Number(await time.getAttribute('data-ns'))).toBeGreaterThan(5e9);
@@ -312,7 +313,7 @@ test('a command in the past opens a branch, and the old branch stays', async ({ 
   await page.keyboard.press('ArrowLeft');
   await expect(columnOf(page, 1)).toHaveText('n1');
   await select(page, 'node:2');
-  await button(page, 'Isolate').click();
+  await inject(page, 'Isolate');
   await expect(columnOf(page, 2)).toHaveText('n2 isolated');
   await expect(branches).toHaveCount(2);
   await expect(branches.nth(1)).toHaveAttribute('aria-current', 'true');

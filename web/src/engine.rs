@@ -169,7 +169,12 @@ shardscope_engine::declare_calls! {
             self.0.marked_events()
         }
 
-        /// The steps of elections, splits, moves, merges and requests outside the four phases.
+        /// The results of `view` and `commentary`, for the cost of one view.
+        fn narratedView(&mut self, logs: bool) -> (View, Commentary) {
+            Simulation::narrated_view(&self.0, logs)
+        }
+
+        /// The sentences so far, and the picture of the last one's subject.
         fn commentary(&mut self) -> Commentary {
             Simulation::commentary(&self.0)
         }

@@ -2,8 +2,9 @@
 // the run until the next one appears.
 
 import { byId } from '../dom.js';
-import { captionsOf, ENDING, isStop, momentOf } from '../view/headline.js';
-import { continuationOf, nextAction, seenCaptions } from '../view/story.js';
+import { captionsOf, ENDING, isStop, momentOf, statementOf } from '../view/headline.js';
+import { continuationOf, nextAction } from '../view/next-action.js';
+import { seenCaptions } from '../view/story.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
@@ -17,8 +18,8 @@ export class CaptionSteps {
   constructor(store, session) {
     this.store = store;
     this.session = session;
-    /** Set while playing to the next caption: the caption it started from, whether playback began, and a callback. */
-    /** @type {{ from: string, hasBegun: boolean, end(next?: Caption): void } | null} */
+    /** Set while playing to the next caption: called when playback ends, with whether it was cancelled. */
+    /** @type {((isCancelled: boolean) => void) | null} */
     this.playing = null;
     /** Settles when the last move is complete. */
     /** @type {Promise<unknown>} */
@@ -40,7 +41,7 @@ export class CaptionSteps {
     };
     const lastMove = this.lastMove.then(move, move);
     this.lastMove = lastMove;
-    // The run can overshoot the caption and seek back, so the headline is final only in the frame after the move.
+    // The headline is final only in the frame after the move.
     const headline = byId('headline');
     headline.setAttribute('aria-busy', 'true');
     const settle = () => this.lastMove === lastMove && headline.removeAttribute('aria-busy');
@@ -93,41 +94,48 @@ export class CaptionSteps {
     const continuation = continuationOf(store.state);
     const { command } = nextAction(store.state);
     if (continuation === 'command' && command) {
-      // The run may have overshot the last caption, and a command in the past would open a branch.
+      // The last caption may lie before the end of the run, and a command in the past would open a branch.
       await session.seek(store.state.headNs);
-      // A crash has its sentence at once. A repair takes time to show.
-      await (command.type === 'crash' ? session.submit(command) : session.submitAndShow(command));
+      await session.submit(command);
+      // An outage and a move have their sentences at once. A repair or a harmless crash takes time to show,
+      // but that would skip the sentences of a running phase.
+      const isOutage = command.type === 'crash' && statementOf(store.state)?.kind !== 'harmless';
+      const isTold = isOutage || command.type === 'move' || store.state.view?.phase.running;
+      if (!isTold) await session.playEffect();
     }
     if (continuation === 'command' || !continuation) return;
-    /** @type {Promise<Caption | undefined>} */
-    const reached = new Promise((end) => {
-      this.playing = { from: seen.at(-1)?.id ?? '', hasBegun: false, end };
+    const { cancellations } = this;
+    await session.playToSentence(continuation);
+    if (cancellations !== this.cancellations) return;
+    const isCancelled = await new Promise((end) => {
+      this.playing = end;
+      store.changed();
     });
-    if (continuation === 'phase') await session.nextPhase();
-    else await (continuation === 'script' ? session.play() : session.playEffect());
-    // If playback has not started by now, it never will.
-    if (this.playing) this.playing.hasBegun = true;
-    store.changed();
-    const next = await reached;
-    // The run may have overshot, and added several captions.
-    if (next) await session.seek(momentOf(next, store.state.seenCaptions), true);
+    if (isCancelled) return;
+    const [next, ...later] = store.state.seenCaptions.filter(
+      ({ id }) => !seen.some((it) => it.id === id),
+    );
+    if (!next) {
+      // An effect can end without another sentence.
+      const isOver = continuation === 'effect' && continuationOf(store.state) !== 'effect';
+      await (isOver ? this.#playToNext() : this.cancel());
+    } else if (later.length > 0 && !next.statement) {
+      // Another sentence came at the same instant, or before the picture was complete.
+      await this.show(next.id);
+    }
   }
 
-  /** Lets the run play past the next caption. */
+  /** Drops the queued moves. */
   cancel() {
     this.cancellations += 1;
-    this.playing?.end();
+    this.playing?.(true);
     this.playing = null;
   }
 
   /** @param {State} state */
-  update({ seenCaptions: seen, playing }) {
-    if (!this.playing) return;
-    const { from, hasBegun, end } = this.playing;
-    const next = seen[seen.findIndex(({ id }) => id === from) + 1];
-    if (next) {
-      this.playing = null;
-      end(next);
-    } else if (hasBegun && !playing) this.cancel();
+  update({ playing }) {
+    if (playing) return;
+    this.playing?.(false);
+    this.playing = null;
   }
 }

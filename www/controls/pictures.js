@@ -74,7 +74,7 @@ function standalone(drawing) {
   const paper = createSvg('rect', { width, height });
   paper.setAttribute('fill', plain(getComputedStyle(document.body).backgroundColor).colour);
   const picture = createSvg('svg', { width, height, viewBox: `0 0 ${width} ${height}` });
-  picture.append(paper, copy);
+  picture.append(paper, copy, ...traceCloseUp(frame));
   const text = new XMLSerializer()
     .serializeToString(picture)
     // lit-html uses comments as markers.
@@ -82,6 +82,74 @@ function standalone(drawing) {
     // Some programs cannot parse quoted `url()` references.
     .replaceAll(/url\(&quot;(.*?)&quot;\)/g, 'url($1)');
   return { text, width, height };
+}
+
+/**
+ * The close-up as rectangles and texts. It is HTML, which few programs can show inside an SVG.
+ * @param {HTMLElement} frame
+ */
+function traceCloseUp(frame) {
+  const origin = frame.getBoundingClientRect();
+  const boxOf = (/** @type {DOMRect} */ { x, y, width, height }) => ({
+    x: x - origin.x + MARGIN,
+    y: y - origin.y + MARGIN,
+    width,
+    height,
+  });
+  const paint = (/** @type {string} */ css) => plain(css).colour;
+  return [...frame.querySelectorAll('.close-up *')].flatMap((element) => {
+    const style = getComputedStyle(element);
+    if (style.clipPath !== 'none') return [];
+    const box = boxOf(element.getBoundingClientRect());
+    const filled = (box.width * Number.parseFloat(style.getPropertyValue('--fill'))) / 100;
+    const fill = paint(style.color);
+    /** @type {SVGElement[]} */
+    const shapes = [];
+    if (element.matches('.fact')) {
+      const edge = {
+        stroke: paint(style.borderTopColor),
+        'stroke-width': 2,
+        'stroke-dasharray': style.borderTopStyle === 'solid' ? 'none' : '5 4',
+      };
+      shapes.push(
+        createSvg('rect', { ...box, ...edge, rx: 5, fill: paint(style.backgroundColor) }),
+      );
+      shapes.push(createSvg('rect', { ...box, width: filled, rx: 5, fill, opacity: 0.15 }));
+    }
+    if (element.matches('.bracket')) {
+      const bar = {
+        ...box,
+        y: box.y + (element.matches('.above') ? box.height - 9 : 5),
+        height: 4,
+        fill,
+      };
+      shapes.push(
+        createSvg('rect', { ...bar, opacity: 0.2 }),
+        createSvg('rect', { ...bar, width: filled }),
+      );
+    }
+    const font = ['font-family', 'font-size', 'font-weight'].map((name) => [
+      name,
+      style.getPropertyValue(name),
+    ]);
+    const look = {
+      ...Object.fromEntries(font),
+      fill,
+      'text-decoration': style.textDecorationLine,
+      'dominant-baseline': 'central',
+    };
+    for (const node of element.childNodes) {
+      // Word by word, because a text can wrap.
+      for (const { 0: word, index } of node instanceof Text ? node.data.matchAll(/\S+/g) : []) {
+        const range = new Range();
+        range.setStart(node, index);
+        range.setEnd(node, index + word.length);
+        const { x, y, height } = boxOf(range.getBoundingClientRect());
+        shapes.push(createSvg('text', { ...look, x, y: y + height / 2 }, word));
+      }
+    }
+    return shapes;
+  });
 }
 
 /** @typedef {Record<string, string>} Attributes */

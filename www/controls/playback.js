@@ -3,7 +3,7 @@
 import { buttonById, byId } from '../dom.js';
 import { SPEEDS } from '../engine/pacing.js';
 import { html, render } from '../vendor/lit-html.js';
-import { nextAction } from '../view/story.js';
+import { nextAction } from '../view/next-action.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
@@ -31,8 +31,11 @@ export function wirePlayback(store, session, dialogs) {
     // The second click of a double click is ignored: the button has another label by then.
     if (event.detail > 0 && event.detail % 2 === 0) return undefined;
     if (next.ariaDisabled === 'true') return undefined;
-    const { command, scenario, plays } = nextAction(store.state);
+    const { command, scenario, plays, answers } = nextAction(store.state);
     if (plays) return session.toggle();
+    if (answers) return session.playToAnswer();
+    if (command?.type === 'move' && !store.state.view?.phase.running)
+      return session.submitAndAnswer(command);
     if (scenario !== undefined) return dialogs.openGallery();
     const { view, isRunningScript } = store.state;
     if (!view?.phase.running) return command ? session.submitAndShow(command) : session.nextPhase();

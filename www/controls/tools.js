@@ -51,7 +51,7 @@ export class Tools {
     setText(this.more, this.showsAll ? 'Less' : 'More…');
     const shown = areFew || this.showsAll ? all : all.slice(0, TOOLS_MAX);
     const button = (/** @type {typeof all[number]} */ { id, label, title, reason }) =>
-      html`<button type="button" ?disabled=${reason !== ''} title=${reason || title} @click=${() => this.#submit(id)}>${label}</button>`;
+      html`<button type="button" ?disabled=${reason !== ''} title=${reason || title} @click=${(/** @type {MouseEvent} */ event) => this.#submit(id, event.shiftKey)}>${label}</button>`;
     render(
       repeat(shown, ({ id }) => id, button),
       this.group,
@@ -67,12 +67,15 @@ export class Tools {
   /**
    * Submits the command of a button. The state may have changed since the button was drawn.
    * @param {string} id
+   * @param {boolean} staysPaused so that the user can combine several faults at one moment
    */
-  #submit(id) {
+  #submit(id, staysPaused) {
     const { view, selection, sceneDetails } = this.store.state;
     const button =
       view && buttonsFor(view, selection, sceneDetails).find((other) => other.id === id);
-    if (button) this.session.submitAndAnswer(button.command);
+    if (!button) return;
+    if (staysPaused) this.session.submit(button.command);
+    else this.session.submitAndAnswer(button.command);
   }
 
   /**

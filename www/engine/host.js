@@ -226,9 +226,12 @@ export class EngineHost {
     return required(this.#source, 'wasm').engine.outcomeFromHere(plan, seedOffset);
   }
 
-  /** @param {PlaybackEnd} end */
-  play(end) {
-    this.#now.player.play(end);
+  /**
+   * @param {PlaybackEnd} end
+   * @param {boolean} stopsAtSentence whether to stop earlier, at the picture of the next sentence
+   */
+  play(end, stopsAtSentence) {
+    this.#now.player.play(end, stopsAtSentence);
     return this.#now.reporter.report();
   }
 

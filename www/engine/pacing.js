@@ -1,8 +1,8 @@
-// Chooses the speed of virtual time if the user has not. After an event, playback is slow enough to follow individual
-// messages; it speeds up while nothing happens. Used by loop.js.
+// Chooses the speed of virtual time if the user has not. It shows a sentence, plays its event, and holds the picture
+// until the sentence is read. Then it speeds up until the next one. Used by loop.js.
 
-import { isCatchingUp, shownCaptions } from '../view/headline.js';
-import { flightsOf } from '../view/snapshots.js';
+import { flightsOf } from '../view/flights.js';
+import { captionsOf, identityOf, isCatchingUp, isNarrated } from '../view/headline.js';
 
 /** @import { State, View } from '../types.d.ts' */
 
@@ -19,77 +19,69 @@ export const SPEEDS = new Map([
   ['100', 100],
 ]);
 
-/**
- * Playback pauses while the user reads a new caption, because the next one can be only microseconds away. People read four to five words a
- * second.
- */
+/** The time to notice a new sentence, and to read each word. People read four to five words a second. */
 const [START_S, WORD_S] = [0.4, 0.19];
-/** The speed after that: a message, which takes 2 to 4 ms, travels for half a second. */
-const FOLLOWED_SPEED = 0.006;
-const FOLLOWED_S = 0.6;
-/** The speed after an event: a message travels for a fifth of a second. */
-const EVENT_SPEED = 0.0125;
+/** The event of a sentence plays for this long. */
 const EVENT_S = 0.9;
+/** The lowest speed otherwise: a message, which takes 2 to 4 ms, travels for half a second. */
+const FOLLOWED_SPEED = 0.006;
 /** A snapshot travels for at least this long, so that one can follow its keys. */
 const SNAPSHOT_S = 1.2;
-/** Highest speed while only clients send requests. */
-const IDLE_SPEED = 0.02;
-/** Highest speed while the page waits for something, such as the end of a phase. */
-const WAITING_SPEED = 1;
+/** The highest speeds: while only clients send requests, while the page waits for something, and in a scenario. */
+const [IDLE_SPEED, WAITING_SPEED, SCENARIO_SPEED] = [0.02, 2, 8];
 /** While nothing happens, the speed doubles after each of these intervals. */
-const DOUBLE_S = 0.4;
+const DOUBLE_S = 0.25;
 
 export class Pacing {
   constructor() {
     this.runId = 0;
+    this.headline = '';
+    this.wasPlaying = false;
+    /** The number of commands when the run last played; -1 if it has not. */
+    this.commandCount = -1;
+    /** When the headline's event begins to play, when the headline is read, and when the speed begins to rise. */
+    this.playsFromS = 0;
     this.readUntilS = 0;
-    this.eventUntilS = 0;
+    this.quietFromS = 0;
     /** The sequence number of the last major event. */
     this.seq = 0;
-    /** The ids of the captions in the last frame. All statements count as one, because they change constantly. */
-    /** @type {string[]} */
-    this.captions = [];
   }
 
   /**
    * @param {State} state
    * @param {number} nowS wall time in seconds
+   * @param {boolean} willPause whether the run pauses by itself
    * @returns {number} virtual seconds a second
    */
-  speed(state, nowS) {
+  speed(state, nowS, willPause) {
     const { view, runId } = state;
-    if (state.chosenSpeed > 0 || !view) return state.chosenSpeed || EVENT_SPEED;
+    if (state.chosenSpeed > 0 || !view) return state.chosenSpeed || FOLLOWED_SPEED;
     if (runId !== this.runId) Object.assign(this, new Pacing(), { runId });
-    const captions = shownCaptions(state);
-    const ids = captions.map(({ id, phase, statement }) => (statement && phase === 0 ? '' : id));
-    const words = captions.at(-1)?.text.split(' ').length;
-    if (words && !this.captions.includes(ids.at(-1) ?? ''))
-      this.readUntilS = Math.max(nowS, this.readUntilS) + START_S + words * WORD_S;
-    this.captions = ids;
-    if (this.#hasNewEvent(state)) this.eventUntilS = nowS + EVENT_S;
-    // If the user has paused, assume that they have read the caption.
-    if (!state.playing) this.readUntilS = 0;
+    const headline = captionsOf(state).at(-1);
+    if (identityOf(headline) !== this.headline) {
+      this.headline = identityOf(headline);
+      this.playsFromS = nowS + START_S;
+      this.readUntilS = this.playsFromS + (headline?.text.split(' ').length ?? 0) * WORD_S;
+      this.quietFromS = this.readUntilS;
+    }
+    // The user reads during a pause. But the sentence of a command appears just before its playback begins.
+    const isOfCommand = headline?.shownNs === view.timeNs && state.commandCount > this.commandCount;
+    if (state.playing) this.commandCount = state.commandCount;
+    if (state.playing && !this.wasPlaying && !isOfCommand)
+      [this.playsFromS, this.readUntilS] = [nowS, 0];
+    if (!this.wasPlaying) this.quietFromS = Math.max(nowS, this.readUntilS);
+    this.wasPlaying = state.playing;
+    if (this.#hasNewEvent(state) && !isNarrated(state))
+      this.quietFromS = Math.max(nowS, this.readUntilS);
+    if (nowS < this.playsFromS) return 0;
+    const { shownNs = 0, holdsNs = 0 } = headline ?? {};
+    if (holdsNs === null) return FOLLOWED_SPEED * 2 ** ((nowS - this.playsFromS) / EVENT_S);
+    if (view.timeNs < holdsNs) return Math.max(holdsNs - (shownNs ?? 0), 1e6) / 1e9 / EVENT_S;
     if (nowS < this.readUntilS) return 0;
-    return Math.min(this.#speedAfterReading(state, view, nowS), ...snapshotSpeeds(state));
-  }
-
-  /**
-   * @param {State} state
-   * @param {View} view
-   * @param {number} nowS
-   */
-  #speedAfterReading(state, view, nowS) {
-    const followedUntilS = this.readUntilS + FOLLOWED_S;
-    if (nowS < followedUntilS) return FOLLOWED_SPEED;
-    const quietS = nowS - Math.max(followedUntilS, this.eventUntilS);
-    if (quietS <= 0) return EVENT_SPEED;
-    const isWaiting =
-      view.phase.running > 0 ||
-      state.isRunningScript ||
-      state.commentary?.owesAnswer ||
-      isCatchingUp(state) ||
-      view.shards.some((shard) => shard.availability !== 'writable');
-    return Math.min(EVENT_SPEED * 2 ** (quietS / DOUBLE_S), isWaiting ? WAITING_SPEED : IDLE_SPEED);
+    const rising = FOLLOWED_SPEED * 2 ** ((nowS - this.quietFromS) / DOUBLE_S);
+    const showsSnapshots = headline?.topic === 'snapshot' || !isNarrated(state);
+    const limits = showsSnapshots ? snapshotSpeeds(state) : [];
+    return Math.min(rising, highestSpeed(state, view, willPause), ...limits);
   }
 
   /** @param {State} state */
@@ -98,6 +90,23 @@ export class Pacing {
     this.seq = state.events.findLast((event) => event.major)?.seq ?? 0;
     return this.seq !== before;
   }
+}
+
+/**
+ * @param {State} state
+ * @param {View} view
+ * @param {boolean} willPause
+ */
+function highestSpeed(state, view, willPause) {
+  if (state.isRunningScript && isNarrated(state)) return SCENARIO_SPEED;
+  const isWaiting =
+    willPause ||
+    view.phase.running > 0 ||
+    state.isRunningScript ||
+    state.commentary?.owesAnswer ||
+    isCatchingUp(state) ||
+    view.shards.some((shard) => shard.availability !== 'writable');
+  return isWaiting ? WAITING_SPEED : IDLE_SPEED;
 }
 
 /**

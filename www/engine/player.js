@@ -1,8 +1,9 @@
 // Advances a run while it plays, at the chosen speed or as fast as the machine can. Used by host.js.
 
 import { sentenceOf } from '../format.js';
+import { identityOf, isNarrated } from '../view/headline.js';
 import { yieldToMessages } from './messages.js';
-import { FIGURES_NS } from './stops.js';
+import { FIGURES_NS, NO_STOPS } from './stops.js';
 
 /** @import { Run } from './run.js' */
 
@@ -34,12 +35,15 @@ export class Player {
     this.stopsAtPhaseEnd = false;
     this.stopsAtAnswer = false;
     this.stopsAtEvents = false;
+    /** If the run stops at the next sentence, the ids of the earlier ones. */
+    /** @type {string[] | null} */
+    this.earlierCaptions = null;
     /** Whether the run has stopped at an event since the last poll. */
     this.hasUnseenEvent = false;
     /** Where the run was when it began to play, and when the last script was started. */
     this.playedFromNs = -1;
     this.scriptFromNs = 0;
-    /** The virtual time at which the run stops after the last phase; 0 if it does not. */
+    /** The virtual time at which the run stops, after the last phase or a sentence; 0 if it does not. */
     this.endNs = 0;
     /** Virtual seconds per real second. */
     this.speed = 0;
@@ -55,8 +59,12 @@ export class Player {
     this.scriptError = '';
   }
 
-  /** @param {import('../types.d.ts').PlaybackEnd} end */
-  play(end) {
+  /**
+   * @param {import('../types.d.ts').PlaybackEnd} end
+   * @param {boolean} stopsAtSentence
+   */
+  play(end, stopsAtSentence) {
+    this.earlierCaptions = stopsAtSentence ? this.run.captions().map(({ id }) => id) : null;
     if (!this.isPlaying) {
       this.lastSliceMs = performance.now();
       this.owedNs = 0;
@@ -107,13 +115,8 @@ export class Player {
     this.lastSliceMs = now;
     let dueNs = timeNs + Math.min(CATCH_UP_MS * 1e6 * this.speed, this.owedNs + elapsedNs);
     if (this.endNs > 0) dueNs = Math.min(dueNs, this.endNs);
-    const stops = {
-      atPhaseEnd: this.stopsAtPhaseEnd,
-      atFindings: true,
-      atEvents: this.stopsAtEvents || this.stopsAtAnswer,
-    };
     try {
-      run.advance({ to: 'time', at: Math.floor(dueNs) }, stops, SLICE_MS);
+      this.#advanceTo(Math.floor(dueNs), now + SLICE_MS);
     } catch (error) {
       this.isPlaying = false;
       if (error instanceof WebAssembly.RuntimeError) throw error;
@@ -127,8 +130,46 @@ export class Player {
     this.laggingSinceMs = stop === 'paused' ? this.laggingSinceMs || now : 0;
     this.owedNs =
       stop === 'targetReached' || stop === 'paused' ? Math.max(0, dueNs - this.reachedNs) : 0;
-    this.#stopIfDone();
     run.keyframing?.takeIfDue(this.speed > FULL_SPEED, run.lastCommandMs);
+  }
+
+  /**
+   * Advances to a time, or to an event that the page must show.
+   * @param {number} at
+   * @param {number} deadlineMs
+   */
+  #advanceTo(at, deadlineMs) {
+    const { run } = this;
+    const atEvents = this.stopsAtEvents || this.stopsAtAnswer || this.earlierCaptions !== null;
+    const stops = { atPhaseEnd: this.stopsAtPhaseEnd, atFindings: true, atEvents };
+    const headline = () => {
+      const newest = run.commentary()?.steps.at(-1);
+      return `${identityOf(newest)} ${newest?.holdsNs}`;
+    };
+    const before = atEvents && isNarrated({ commentary: run.commentary() }) ? headline() : null;
+    const isUntold = () => run.position.stop === 'event' && headline() === before;
+    do {
+      run.advance({ to: 'time', at }, stops, SLICE_MS);
+      this.#stopIfDone();
+      this.#stopAtSentence();
+    } while (this.isPlaying && isUntold() && performance.now() < deadlineMs);
+  }
+
+  /** Never passes the picture: to go back would leave a future behind, and the next command would open a branch. */
+  #stopAtSentence() {
+    const { run, earlierCaptions } = this;
+    const headline = earlierCaptions && run.captions().at(-1);
+    if (!headline || earlierCaptions.includes(headline.id)) return;
+    const { timeNs } = run.position;
+    const { holdsNs = timeNs, shownNs } = headline;
+    this.endNs = holdsNs ?? 0;
+    if (holdsNs === null) return;
+    // At a slow speed, the second in which figures are measured would take minutes.
+    const skips = holdsNs - timeNs >= FIGURES_NS && !run.position.isRunningScript;
+    if (holdsNs > timeNs && !skips) return;
+    const at = Math.max(holdsNs, (shownNs ?? 0) + 1);
+    if (at > timeNs) run.advance({ to: 'time', at }, NO_STOPS, Number.POSITIVE_INFINITY);
+    this.pause();
   }
 
   #stopIfDone() {

@@ -1,12 +1,13 @@
 // The run that the engine simulates: its position, its view, and seeking. Each run has its own `Run`. Used by host.js, player.js and
 // reporter.js.
 
+import { shownCaptions } from '../view/headline.js';
 import { Keyframing } from './keyframing.js';
 import { send, yieldToMessages } from './messages.js';
 import { required } from './source.js';
 import { FIGURES_NS, NO_STOPS } from './stops.js';
 
-/** @import { Command, SeekTarget, StopConditions, View } from '../types.d.ts' */
+/** @import { Command, Commentary, SeekTarget, StopConditions, View } from '../types.d.ts' */
 /** @import { Source } from './source.js' */
 
 /** How long a seek works before it handles messages from the page. */
@@ -48,6 +49,9 @@ export class Run {
     /** The view at this position; null until it is needed. */
     /** @type {View | null} */
     this.cachedView = null;
+    /** The commentary that came with that view. */
+    /** @type {Commentary | null} */
+    this.cachedCommentary = null;
     this.seed = this.view().seed;
     /** The recording up to the last command, to reproduce a panic. It includes a command that is being applied. */
     this.recording = wasm?.engine.recording(false) ?? '';
@@ -65,6 +69,9 @@ export class Run {
   }
 
   view() {
+    const { wasm } = this.source;
+    if (wasm && !this.cachedView)
+      [this.cachedView, this.cachedCommentary] = wasm.engine.narratedView(this.showsLogs);
     this.cachedView ??= this.playback.view(this.showsLogs);
     return this.cachedView;
   }
@@ -74,7 +81,13 @@ export class Run {
   }
 
   commentary() {
-    return this.source.wasm?.engine.commentary() ?? null;
+    if (this.source.wasm) this.view();
+    return this.cachedCommentary;
+  }
+
+  /** The captions so far. The last one is the headline. */
+  captions() {
+    return shownCaptions({ view: this.view(), commentary: this.commentary() });
   }
 
   /** @param {boolean} on */

@@ -79,7 +79,9 @@ export declare class Engine {
   eventsSince(seq: number): Array<MarkedEvent>;
   /** The listed events of the whole current branch, including those after this moment. */
   marks(): Array<MarkedEvent>;
-  /** The steps of elections, splits, moves, merges and requests outside the four phases. */
+  /** The results of `view` and `commentary`, for the cost of one view. */
+  narratedView(logs: boolean): [View, Commentary];
+  /** The sentences so far, and the picture of the last one's subject. */
   commentary(): Commentary;
   /** The messages between nodes from one time to another. */
   messageDiagram(fromNs: number, toNs: number): MessageDiagram;
@@ -169,6 +171,16 @@ export type AvailabilityChange = {
   /** If the keys are writable again: how long they were unavailable. */
   outageNs: number | null, };
 
+export type Bracket = {
+  /** Such as `old voters`. */
+  name: string,
+  /** The nodes of the voters. */
+  nodes: Array<number>,
+  /** How many of them count so far. */
+  count: number,
+  /** The size of their majority. */
+  needed: number, };
+
 export type Branch = {
   /** Its id. */
   id: number,
@@ -223,6 +235,8 @@ export type CauseSearch = {
   /** The replays that are needed next; none if the search is over. */
   requests: Array<ChangedReplays>, };
 
+export type CellLook = "absent" | "plain" | "coming" | "present" | "done" | "bad";
+
 export type ChangedReplay = {
   /** The change, as in [`ChangedReplays`]. */
   change: string,
@@ -268,6 +282,42 @@ export type Client = {
   failed: number,
   /** Operations whose outcome is unknown. */
   unknown: number, };
+
+export type CloseUp = {
+  /** What it shows, in a few words. */
+  title: string,
+  /** The shards that it is about; the others recede. Empty for all. */
+  shards: Array<number>,
+  /** The headings of the cells in `rows`, such as log indexes. */
+  columns: Array<string>,
+  /** Logs, a client's requests, or figures. */
+  rows: Array<CloseUpRow>,
+  /** Cells that stand below their nodes. */
+  tiles: Array<[number, CloseUpCell]>,
+  /** The quorums among the tiles. */
+  brackets: Array<Bracket>,
+  /** The id and the content of each message that carries the subject. */
+  messages: Array<[number, string]>, };
+
+export type CloseUpCell = {
+  /** Its content. */
+  text: string,
+  /** What it has replaced, which is struck out. */
+  former: string,
+  /** How it is drawn. */
+  look: CellLook,
+  /** The shard whose colour it has. */
+  shard: number | null,
+  /** How far it is filled, if it is a gauge. */
+  fillPermille: number | null, };
+
+export type CloseUpRow = {
+  /** Whose cells they are. */
+  name: string,
+  /** The cells, from left to right. */
+  cells: Array<CloseUpCell>,
+  /** A remark after them. */
+  note: string, };
 
 export type Command = { "type": "next_phase" } | { "type": "phase",
   /** The phase, from 1 to 4. */
@@ -421,16 +471,18 @@ export type CommandReference = {
   does: string, };
 
 export type Commentary = {
-  /** The latest steps, oldest first. */
+  /** The view's captions and the narrator's latest steps. The last one is the headline. */
   steps: Array<StepCaption>,
-  /** Whether the last step is the headline. Otherwise the view's newest caption is. */
+  /** Whether the headline is a step that the view lacks. Otherwise it is the view's newest caption. */
   hasHeadline: boolean,
   /** Whether a command still lacks the step that says how it ended, or why it is stuck. */
   owesAnswer: boolean,
   /** The newest split entry that a leader has proposed. */
   splitEntry: SplitEntry | null,
   /** If the running phase cannot end because a command has moved a shard, the command that moves it back. */
-  moveBack: Command | null, };
+  moveBack: Command | null,
+  /** The node that is down or paused, and without which the running phase cannot end. */
+  awaitedNode: number | null, };
 
 export type ComparedEvent = {
   /** When it happened in each run. */
@@ -1089,7 +1141,7 @@ export type ReplayOutcome = {
   failedOperations: number,
   /** Whether a command was refused. The replay is not comparable then. */
   isRefused: boolean,
-  /** The major events, in order. */
+  /** The major events, in order. If a command was refused, one more says which, and why. */
   events: Array<ReplayEvent>, };
 
 export type ReplayRequest = {
@@ -1279,7 +1331,10 @@ export type SceneDetails = {
   /** The nodes that are out of service. */
   draining: Array<number>,
   /** Those of them that can be switched off. */
-  drained: Array<number>, };
+  drained: Array<number>,
+  /** For each node, how many milliseconds of the last second it spent on clients, and how many on following. Empty if
+ * the nodes have no limit. */
+  busyMs: Array<[number, number]>, };
 
 export type SeekPlan = {
   /** The keyframe to restore first; `None` if advancing the run is enough. */
@@ -1431,10 +1486,16 @@ export type Statement = { "kind": "allDown" } | { "kind": "notWritable",
   keys: number, };
 
 export type StepCaption = {
-  /** The kind of step. If the four phases or the merge scenario have the same step, this is the id of their caption. */
+  /** The kind of step; empty for the engine's statements and a script's own captions. */
   topic: string,
   /** The shard that it is about. */
   shard: number | null,
+  /** The nodes that it is about; empty for all. */
+  nodes: Array<number>,
+  /** When its picture is clearest, such as while its message travels; `None` until that is known. */
+  holdsNs: number | null,
+  /** The picture of its subject now. Only the headline has one, and the other steps of its instant. */
+  closeUp: CloseUp | null,
   /** Stable name, for links. */
   id: string,
   /** The phase, from 1 to 4; 0 in a built-in scenario. */
@@ -1457,7 +1518,7 @@ export type StopConditions = {
   atPhaseEnd: boolean,
   /** A violation, and the end of the script. */
   atFindings: boolean,
-  /** Every major event, and every other one that the page tells in a sentence. */
+  /** Every command and major event, and every other event that the page tells in a sentence. */
   atEvents: boolean, };
 
 export type StopReason = "targetReached" | "paused" | "phaseEnd" | "violation" | "event" | "scriptEnd";
@@ -1516,7 +1577,7 @@ export type View = {
   phase: Phase,
   /** The built-in scenario of this run; `None` for the four phases. */
   scenario: Scenario | null,
-  /** The captions of the scenario, or of all phases that have started, in order. */
+  /** The captions of the scenario or of the phases so far, oldest first. The last one is the headline. */
   captions: Array<Caption>,
   /** The key space and its heat. */
   keySpace: KeySpace,

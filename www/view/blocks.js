@@ -48,9 +48,10 @@ export class Blocks {
     if (animates) for (const [gone, heir] of handovers(before, now)) this.#slideInto(gone, heir);
     const keys = new Map(details?.replicas.map((own) => [own.replica, own]));
     const cellOf = cellFinder(view, details);
-    this.blocks.update(shown, (block, place) =>
-      block.draw(place, keys.get(place.replica.id), view, cellOf),
-    );
+    this.blocks.update(shown, (block, place) => {
+      block.element.toggleAttribute('data-receded', place.isReceded);
+      block.draw(place, keys.get(place.replica.id), view, cellOf);
+    });
     if (animates)
       for (const [child, parent] of handovers(now, before)) this.#slideOut(child, parent);
   }

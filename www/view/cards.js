@@ -1,10 +1,11 @@
-// The nodes. The head of each card has the node's name, its switch and its faults. Curves between the heads are links with a fault. Heads and
+// The nodes. The head of each card has the node's name, its switch and its faults, and the foot has its load. Curves between the heads are links with a fault. Heads and
 // links stay visible when the scene scrolls. Part of the scene.
 
 import { renderSvg } from '../dom.js';
 import { count, hue, offset, span } from '../format.js';
 import { shardName } from '../selection.js';
 import { nothing, svg } from '../vendor/lit-html.js';
+import { fits } from './queues.js';
 
 /** @import { Node, SceneDetails, Selection, View } from '../types.d.ts' */
 /** @import { Box, Geometry } from './geometry.js' */
@@ -16,6 +17,8 @@ const BESIDE_NAME = 40;
 /** The average character width of that label. */
 const LETTER_WIDTH = 6.5;
 const SWITCH_WIDTH = 36;
+/** The width of a node's gauge on a phone. */
+const GAUGE_WIDTH = 36;
 
 /**
  * The most important fault of a node in a few words; '' for none.
@@ -97,7 +100,7 @@ export class Cards {
    * @param {SceneDetails | null} details
    */
   update(view, geometry, selection, isDetailed, details) {
-    const { sides = [], draining = [], drained = [] } = details ?? {};
+    const { sides = [], draining = [], drained = [], busyMs = [] } = details ?? {};
     const holders = view.replicas.filter((r) => r.role !== 'tombstone').map((r) => r.node);
     const isEmpty = (/** @type {Node} */ { id, sleepingReplicas }) =>
       sleepingReplicas === 0 && !holders.includes(id);
@@ -122,7 +125,10 @@ export class Cards {
       return { node, trouble, look: look.filter(Boolean).join(' '), isSelected, isUnused };
     });
     renderSvg(
-      cards.map(({ node, look, isUnused }) => drawCard(node, geometry, look, isUnused)),
+      cards.map(({ node, look, isUnused }) => [
+        drawCard(node, geometry, look, isUnused),
+        drawGauge(node, busyMs[node.id - 1], view, geometry),
+      ]),
       this.root,
     );
     renderSvg(
@@ -167,6 +173,35 @@ function drawCard({ id, sleepingReplicas }, geometry, look, isUnused) {
 }
 
 /**
+ * How much of the last second a node has spent on leading and on following. An idle node has no gauge.
+ * @param {Node} node
+ * @param {[number, number] | undefined} busyMs
+ * @param {View} view
+ * @param {Geometry} geometry
+ */
+function drawGauge({ id, status }, busyMs, { shards }, geometry) {
+  const { gaugeH, turned, chipW } = geometry;
+  const [leading = 0, following = 0] = (busyMs ?? []).map((ms) => Math.round(ms / 50) * 5);
+  if (gaugeH === 0 || status === 'down' || leading + following === 0) return nothing;
+  const card = geometry.card(id - 1);
+  const { x } = geometry.chip(id - 1, 0);
+  const [y, w] = [card.y + card.h - (turned ? 8.5 : 9), turned ? GAUGE_WIDTH : chipW];
+  // A node that leads nothing can still redirect clients, or serve their reads.
+  const own = shards.some(({ leader }) => leader === id) ? 'leading' : 'clients';
+  const shares = Object.entries({ [own]: leading, following: Math.min(following, 100 - leading) });
+  const used = shares.filter(([, percent]) => percent > 0);
+  const long = used.map(([work, percent]) => `${work} ${percent}%`).join(', ');
+  const text = turned || fits(long, w + 8) ? long : used.map(([work]) => work).join(', ');
+  const hasText = turned || fits(text, w + 8);
+  const [textX, textY] = turned ? [x + w + 6, y + 5.5] : [x, y - 4];
+  return svg`<g class="load">
+    <rect class="idle" x=${x} y=${y} width=${w} height="4"></rect>
+    ${shares.map(([work, percent], i) => svg`<rect class=${work} x=${x + (i * leading * w) / 100} y=${y} width=${(percent * w) / 100} height="4"></rect>`)}
+    <text class="note" x=${textX} y=${textY}>${hasText ? text : ''}</text>
+  </g>`;
+}
+
+/**
  * @param {{ node: Node, trouble: string, look: string, isSelected: boolean }} card
  * @param {Geometry} geometry
  * @param {boolean} isDetailed whether everything is shown
@@ -183,6 +218,7 @@ function drawHead({ node, trouble, look, isSelected }, geometry, isDetailed) {
   const hasRoom = turned || !isBelow || lane > ASLEEP_HEIGHT;
   // On a phone, replicas scroll behind the switch, so it covers the whole row.
   const tall = turned ? h - 2 : 28;
+  const middle = h / 2 - (turned && trouble ? 6 : 0);
   // The position is a style, so that its change can be animated.
   return svg`<g class=${look}>
     <g
@@ -195,8 +231,8 @@ function drawHead({ node, trouble, look, isSelected }, geometry, isDetailed) {
       .style=${`transform: translate(${x}px, ${y}px)`}
     >
       <rect class="tap" rx="9" width=${w} height=${h}></rect>
-      <text class="name" x=${turned ? 12 : 14} y=${h / 2 + 5}>${name}</text>
-      <text class="clock" x=${isBelow ? (turned ? 5 : 14) : BESIDE_NAME} y=${h / 2 + (isBelow ? 19 : 4.5)}>${hasRoom ? trouble || clock : ''}</text>
+      <text class="name" x=${turned ? 12 : 14} y=${middle + 5}>${name}</text>
+      <text class="clock" x=${isBelow ? (turned ? 5 : 14) : BESIDE_NAME} y=${middle + (turned ? 16 : isBelow ? 19 : 4.5)}>${hasRoom ? trouble || clock : ''}</text>
     </g>
     <g
       class="power"

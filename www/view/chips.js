@@ -1,26 +1,16 @@
 // The replicas. Each is a chip in the column of its node and the row of its shard. Shape and letter show its role, the rim shows the time left
-// until an election, and the fill shows how far a learner has caught up. Its last line can be the end of its log. Part of the scene.
+// until an election, and the fill shows how far a learner has caught up. Part of the scene.
 
-import {
-  createSvg,
-  Keyed,
-  moveTo,
-  renderSvg,
-  setAttribute,
-  setBox,
-  setName,
-  setText,
-} from '../dom.js';
+import { createSvg, Keyed, moveTo, setAttribute, setBox, setName, setText } from '../dom.js';
 import { hue, plural, roleWord } from '../format.js';
 import { shardName } from '../selection.js';
-import { drawEntries, entriesOf } from './chip-log.js';
 import { hasKeys } from './scale.js';
 
 /** @import { Replica, Selection, View } from '../types.d.ts' */
 /** @import { Geometry } from './geometry.js' */
 /** @import { Place } from './places.js' */
 
-/** @typedef {'task' | 'log' | 'numbers'} Detail what a chip shows below its role */
+/** @typedef {'task' | 'numbers'} Detail what a chip shows below its role */
 
 /** @type {Record<Replica['role'], string>} */
 export const LETTERS = {
@@ -73,6 +63,7 @@ export class Chips {
       chip.show(seen);
       if (chip.fitted && !seen) return;
       const chosen = selection.kind === 'replica' && selection.id === place.replica.id;
+      chip.element.toggleAttribute('data-receded', place.isReceded);
       chip.draw(place, view, geometry, chosen, detail);
     });
   }
@@ -105,7 +96,6 @@ class Chip {
       this.letter,
     );
     this.lines = [1, 2, 3].map((n) => createSvg('text', { class: `line-${n}` }));
-    this.log = createSvg('g', { class: 'log' });
     this.element = createSvg(
       'g',
       { tabindex: -1 },
@@ -113,8 +103,6 @@ class Chip {
       this.badge,
       // The spaces separate the words for assistive technology.
       ...this.lines.flatMap((line) => [' ', line]),
-      ' ',
-      this.log,
     );
     this.shown = true;
     this.drawn = '';
@@ -211,10 +199,6 @@ class Chip {
     const isNamed = view.shards.length > SHARDS_UNNAMED_MAX;
     const room = chipH > 50 ? 3 : chipH > (turned ? 29 : 33) ? 2 : 1;
     const lines = geometry.isBare ? 0 : turned || chipW > ROLE_WIDTH ? room : 1;
-    const cell = lines > 2 ? 16 : 13;
-    const entries =
-      detail === 'log' && lines > 0 ? entriesOf(replica, view, chipW - x - 6, cell) : [];
-    const hasLog = entries.length > 0;
     const task = fit(tasksOf(replica, view));
     const index = progress(replica, view, roomy);
     const numbers = lines === 2 && replica.range ? [fit([`${term} · ${index}`, id])] : [id, index];
@@ -226,10 +210,9 @@ class Chip {
       isNamed && title === role ? shard : '',
       ...(detail === 'numbers' ? numbers : [task]),
     ];
-    const texts = facts.filter(Boolean).slice(0, lines - Number(hasLog));
-    const height = (texts.length - 1) * 15.5 + (hasLog ? cell + 4 : 0);
+    const texts = facts.filter(Boolean).slice(0, lines);
+    const height = (texts.length - 1) * 15.5;
     const middle = chipH / 2 + 4.5 - height / 2;
-    renderSvg(drawEntries(entries, { x, y: middle + height - cell + 1.5 }, cell), this.log);
     this.lines.forEach((line, i) => {
       setText(line, texts[i] ?? '');
       setAttribute(line, 'y', (middle + i * 15.5).toFixed(1));
@@ -290,8 +273,8 @@ function factsOf(replica, view, detail) {
     availability,
     view.nodes.find(({ id }) => id === replica.node)?.status,
   ];
-  // A log and a learner depend on the other replicas, which change with every step.
-  if (detail === 'log' || role === 'learner') return [facts, view.steps, view.logs.length];
+  // A learner depends on the other replicas, which change with every step.
+  if (role === 'learner') return [facts, view.steps];
   return detail === 'numbers'
     ? [facts, replica.applied, replica.committed, replica.lastLog]
     : facts;
@@ -315,7 +298,7 @@ function isRemoved({ id, node, role, shard }, { replicas, shards }) {
  * @param {Replica} replica
  * @param {View} view
  */
-export function lagTexts({ shard, lastLog, catchUpPermille }, { replicas, shards }) {
+function lagTexts({ shard, lastLog, catchUpPermille }, { replicas, shards }) {
   const node = shards.find(({ id }) => id === shard)?.leader;
   const leader = replicas.find((r) => r.shard === shard && r.node === node);
   if (!leader) return null;

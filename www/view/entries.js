@@ -1,4 +1,4 @@
-// How log entries look, in the Log panel and in the replicas of the scene.
+// How log entries look in the Log panel.
 
 /** @import { LogEntry, Replica } from '../types.d.ts' */
 

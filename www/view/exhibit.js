@@ -1,20 +1,15 @@
-// The line below the cluster. It shows the evidence for the headline: how to read the logs, a client's route table, the
-// progress of the learners, or what the move has gained. Its button opens the explanation with the code.
+// The line below the cluster. It has facts that the picture lacks: the fields of a split, its impact, or what the move
+// has gained. Its button opens the explanation with the code.
 
 import { buttonById, byId, setText } from '../dom.js';
 import { FIGURES_NS } from '../engine/stops.js';
-import { count, hue, plural, span } from '../format.js';
-import { shardName } from '../selection.js';
+import { count, span } from '../format.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
-import { lagTexts } from './chips.js';
 import { GLYPHS } from './entries.js';
-import { ENDING, FIRST_VIEW, headlineOf, showsLogs, stopOf } from './headline.js';
+import { ENDING, FIRST_VIEW, headlineOf, stopOf } from './headline.js';
 
-/** @import { Client, Excerpt, Shard, SplitEntry, State, View } from '../types.d.ts' */
+/** @import { Excerpt, Shard, SplitEntry, State, View } from '../types.d.ts' */
 
-/** The captions that are about the learners. */
-const ABOUT_LEARNERS = ['room', 'snapshot', 'add-learner', 'caught-up'];
-const ABOUT_MEMBERS = ['promote', 'leave-joint', 'remove'];
 /** A narrow window has no room beside the cluster for the list of captions or their details. */
 const IS_NARROW = matchMedia('(max-width: 999px)');
 
@@ -52,10 +47,7 @@ function evidenceFor(stop, state, view) {
   // The four phases are about the last shard.
   const named = headlineOf(state)?.shard;
   const shard = view.shards.findLast(({ id }) => id === (named ?? id));
-  if (shard && stop === 'stale-route') return drawRoutes(view, shard);
   if (shard && stop === 'two-shards') return drawImpact(state, view, shard);
-  if (shard && ABOUT_LEARNERS.includes(stop)) return drawLearners(view, shard);
-  if (showsLogs(state)) return drawLegend(stop);
   if (stop === FIRST_VIEW && !IS_NARROW.matches && state.sceneDetails?.keysPerCell === 1)
     return html`<span class="tip">Each cell is a key. It lights up when that replica applies a write.</span>`;
   if (!IS_NARROW.matches || !stop || state.isLecture) return nothing;
@@ -86,59 +78,6 @@ function drawImpact({ interruptions }, { clients, timeNs }, { first, last, range
   if (gaps.length === 0) return nothing;
   const hasFailed = clients.some(({ failed, unknown }) => failed + unknown > 0);
   return html`<span>${hasFailed ? nothing : html`<b>No request failed.</b>`} The split paused writes for up to <b>${span(Math.max(...gaps))}</b>.</span>`;
-}
-
-/** @param {string} stop */
-function drawLegend(stop) {
-  const cell = (/** @type {string} */ state, /** @type {string} */ word) =>
-    html`<span><i class="key hue-0 ${state}"></i>${word}</span>`;
-  const ofPhase = ABOUT_MEMBERS.includes(stop)
-    ? `${GLYPHS.membership} membership`
-    : `${GLYPHS.split} split`;
-  const special = stop.startsWith('merge-')
-    ? `${GLYPHS.freeze} freeze, ${GLYPHS.absorb} absorb`
-    : ofPhase;
-  return html`<b>Log entries:</b>${cell('open', 'appended')}${cell('committed', 'committed')}${cell('applied', 'applied')}${stop !== 'commit' ? html`<span>${special}</span>` : nothing}`;
-}
-
-/**
- * The route table of the client that was refused first. Until the split, it had one route for both halves.
- * @param {View} view
- * @param {Shard} child
- */
-function drawRoutes(view, child) {
-  const parent = view.shards.find(({ id }) => id === child.origin?.parent);
-  const isUpdated = (/** @type {Client} */ { routes }) =>
-    routes.some(({ shard, version }) => shard === parent?.id && version === parent.version);
-  const since = (/** @type {Client} */ client) => client.sinceRouteUpdateNs ?? 0;
-  const [client] = view.clients.filter(isUpdated).sort((a, b) => since(b) - since(a));
-  if (!client || !parent) return nothing;
-  const isNew = (/** @type {{ version: number }} */ { version }) => version >= parent.version;
-  const old = {
-    first: parent.first,
-    last: child.last,
-    shard: parent.id,
-    version: parent.version - 1,
-  };
-  const routes = client.routes.filter(({ first }) => old.first <= first && first <= old.last);
-  const route = (/** @type {typeof old | Client['routes'][number]} */ r) =>
-    html`<span class="route ${hue(r.shard)} ${isNew(r) ? '' : 'stale'}">${shardName(view, r.shard)} ${r.first}–${r.last} v${r.version}</span>`;
-  return html`<b>Client ${client.id}:</b>${route(old)}<span>→ EpochNotMatch</span><span class="routes">→ ${routes.map(route)}${routes.every(isNew) ? '' : ' (still old)'}</span>`;
-}
-
-/**
- * @param {View} view
- * @param {Shard} shard
- */
-function drawLearners(view, { id: shard, voters }) {
-  const learners = view.replicas.filter((r) => r.shard === shard && !voters.includes(r.node));
-  return learners.map((replica) => {
-    const { node, keys, applied, snapshot, range } = replica;
-    const [lag] = lagTexts(replica, view) ?? [];
-    const data = `${plural(keys, 'key', 'keys')}${applied === snapshot ? ' from the snapshot' : ''}`;
-    const rest = lag ? `, ${lag}` : '';
-    return html`<span><b>n${node}:</b> ${range ? data + rest : 'no keys yet'}</span>`;
-  });
 }
 
 /**

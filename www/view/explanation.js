@@ -1,5 +1,5 @@
 // The dialog that explains the headline: its details, the Rust code that has just run, and the names that OpenRaft and TiKV use. The code
-// is loaded when it is first needed. In a wide window, the dialog stands beside the scene.
+// is loaded when it is first needed. In a wide window, the dialog stands beside the scene, and on a phone below it.
 
 import { buttonById, byId } from '../dom.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
@@ -12,7 +12,8 @@ import { drawNames, emphasize, seenCaptions } from './story.js';
 /** @import { Store } from '../state.js' */
 /** @import { Excerpt, State } from '../types.d.ts' */
 
-const IS_WIDE = matchMedia('(min-width: 1200px)');
+/** Whether the page makes room for the dialog. Otherwise the dialog is modal. */
+const IS_DOCKED = matchMedia('(min-width: 1200px), (max-width: 559px) and (min-height: 500px)');
 
 export class Explanation {
   /**
@@ -35,12 +36,12 @@ export class Explanation {
       session.pause();
       // After a failure, opening the dialog tries again.
       this.loading = null;
-      this.dialog.setAttribute('closedby', IS_WIDE.matches ? 'none' : 'any');
-      if (IS_WIDE.matches) this.dialog.show();
+      this.dialog.setAttribute('closedby', IS_DOCKED.matches ? 'none' : 'any');
+      if (IS_DOCKED.matches) this.dialog.show();
       else this.dialog.showModal();
       return store.set({});
     });
-    IS_WIDE.addEventListener('change', () => this.dialog.close());
+    IS_DOCKED.addEventListener('change', () => this.dialog.close());
   }
 
   /**

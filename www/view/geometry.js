@@ -1,5 +1,5 @@
 // The layout of the scene for a given size and number of nodes, shards and clients. From top to bottom: the keys, their
-// flows to the nodes, the nodes, and each node's queue of clients. A column is a node and a row is a shard. On a phone,
+// flows to the nodes, the nodes, and each node's queue of clients or a close-up. A column is a node and a row is a shard. On a phone,
 // a row is a node.
 
 import { COLUMNS, linesOf } from './rows.js';
@@ -12,7 +12,7 @@ import { COLUMNS, linesOf } from './rows.js';
  * no row. The last `far` nodes are drawn at a distance.
  * @typedef {{
  *   width: number, height: number, nodes: number, order: number[], rows: import('./rows.js').Row[], hasSleeping: boolean,
- *   clients: number, far: number, keyed: boolean,
+ *   clients: number, far: number, keyed: boolean, hasGauges: boolean, hasCloseUp: boolean,
  * }} Size
  */
 
@@ -20,6 +20,14 @@ import { COLUMNS, linesOf } from './rows.js';
 /** @typedef {[least: number, fair: number, most: number]} Range */
 /** @type {Record<'heat' | 'bar' | 'flow' | 'head', Range>} */
 const PARTS = { heat: [0, 24, 62], bar: [24, 30, 38], flow: [36, 40, 118], head: [28, 32, 42] };
+/** The flows, if a close-up needs their room. */
+/** @type {Range} */
+const SHORT_FLOW = [6, 40, 118];
+/** The gauge of a node's load. */
+/** @type {Range} */
+const GAUGE = [18, 22, 26];
+/** The least height of a close-up, a comfortable one, and the part of a small scene that it takes. */
+const CLOSE_UP = { least: 90, fair: 140, part: 0.34 };
 /** A row of replicas. A single row may be taller; many rows are condensed, and the scene scrolls. */
 /** @type {Range} */
 const ROW = [30, 76, 136];
@@ -50,9 +58,12 @@ const TURNED = {
   heat: [8, 26],
   bar: [26, 30],
   flow: [6, 12],
-  gap: [3, 7],
+  gap: [3, 3],
   row: [44, 48],
+  shortRow: [36, 48],
   rowMost: 76,
+  gauge: 11,
+  queues: 20,
   name: 44,
   power: 50,
   column: 116,
@@ -72,6 +83,7 @@ const NONE = [0, 0, 0];
  * @typedef {{
  *   heatH: number, bar: Box, top: number, headH: number, gap: number, rowH: number, cardH: number, nodesBottom: number, height: number,
  *   chipH: number, footH: number, lineH: number, lane: number, clientStep: number, clientH: number, dotsInLine: number,
+ *   gaugeH: number,
  * }} Layout
  */
 
@@ -91,9 +103,13 @@ export class Geometry {
      */
     this.pinsNodes = !turned && this.rows > ROWS_ROOMY;
     this.roomy = !turned && width >= ROOMY_FROM;
-    const layout = turned
-      ? inRows(size, this.rows)
-      : inColumns(size, this.rows, size.keyed && this.showsAllRows);
+    const layout = withCloseUp(size, (room) =>
+      turned ? inRows(room) : inColumns(room, this.rows, size.keyed && this.showsAllRows),
+    );
+    /** The height of the close-up below the nodes; 0 without one. */
+    this.closeUpH = layout.closeUpH;
+    /** The room for a node's load, at the lower edge of its card. */
+    this.gaugeH = layout.gaugeH;
     /** The gap between two nodes. */
     this.gap = layout.gap;
     this.heatH = layout.heatH;
@@ -229,25 +245,18 @@ export class Geometry {
   }
 
   /**
-   * The position of a client in a node's queue.
+   * The position of a client in the queue below a node.
    * @param {number} node
    * @param {number} place from 0 on
-   * @param {number} all
    * @returns {Box}
    */
-  client(node, place, all) {
+  client(node, place) {
     const card = this.card(node);
-    if (this.turned) {
-      const right = this.size.width - TURNED.power - 4;
-      const x = right - (all - place) * this.clientStep;
-      const y = this.rows === 1 ? card.y + this.chipH / 2 - 6.5 : card.y + card.h - 13;
-      return { x, y, w: this.clientH, h: this.clientH };
-    }
     const top = this.nodesBottom + LINE_GAP - 2;
     const { dotsInLine, clientStep: step, clientH: h } = this;
     if (dotsInLine === 0)
       return { x: card.x + this.margin, y: top + place * step, w: this.chipW, h };
-    const x = card.x + 7 + (place % dotsInLine) * step;
+    const x = card.x + (place % dotsInLine) * step;
     return { x, y: top + Math.floor(place / dotsInLine) * step, w: h, h };
   }
 
@@ -315,6 +324,29 @@ export class Geometry {
   }
 }
 
+/**
+ * Makes room for a close-up. It takes the place of the clients, and the nodes shrink only if that is not enough.
+ * @param {Size} size
+ * @param {(size: Size) => Layout} layOut
+ * @returns {Layout & { closeUpH: number }}
+ */
+function withCloseUp(size, layOut) {
+  const { height, hasCloseUp } = size;
+  const { least, fair, part } = CLOSE_UP;
+  const usual = layOut({ ...size, hasCloseUp: false });
+  if (!hasCloseUp) return { ...usual, closeUpH: 0 };
+  const wanted = Math.max(least, Math.min(fair, height * part));
+  const layout =
+    height - usual.nodesBottom >= wanted
+      ? usual
+      : layOut({ ...size, height: height - wanted, clients: 0, hasGauges: false });
+  const closeUpH = Math.round(height - layout.nodesBottom) - 1;
+  if (closeUpH < least - 1) return { ...usual, closeUpH: 0 };
+  const whole =
+    layout === usual ? usual.height : Math.floor(layout.height + Math.min(wanted, closeUpH));
+  return { ...layout, height: whole, clientH: 0, closeUpH };
+}
+
 /** @param {Size['rows']} rows */
 function totalLines(rows) {
   return rows.reduce((sum, row) => sum + linesOf(row), 0);
@@ -359,29 +391,34 @@ function inColumns(size, rows, hasBlocks, dotsInLine = 0) {
       ? [dots, dots, dots]
       : [0, CLIENT.fair * clients + LINE_GAP, CLIENT.most * clients + LINE_GAP];
   const { head } = PARTS;
-  const [heat, bar, flow] = size.keyed ? [PARTS.heat, PARTS.bar, PARTS.flow] : [NONE, NONE, NONE];
-  const parts = [heat, bar, flow, head, body, keys, line];
+  const [heat, bar, flow] = size.keyed
+    ? [PARTS.heat, PARTS.bar, size.hasCloseUp ? SHORT_FLOW : PARTS.flow]
+    : [NONE, NONE, NONE];
+  const parts = [heat, bar, flow, head, body, keys, line, size.hasGauges && !many ? GAUGE : NONE];
   const [least, fair, most] = /** @type {const} */ ([0, 1, 2]).map((i) =>
     parts.reduce((sum, part) => sum + part[i], 0),
   );
   if (clients > 0 && dotsInLine === 0 && height < (fair ?? 0)) {
-    const side = Math.max(1, Math.floor((width / nodes - 22) / DOT.step));
+    const side = Math.max(1, Math.floor(width / nodes / DOT.step));
     const isShown = clients <= side * DOT_LINES_MAX;
     return isShown
       ? inColumns(size, rows, hasBlocks, side)
       : inColumns({ ...size, clients: 0 }, rows, hasBlocks);
   }
+  if (size.hasGauges && height < (least ?? 0))
+    return inColumns({ ...size, hasGauges: false }, rows, hasBlocks, dotsInLine);
   if (hasBlocks && height < (least ?? 0)) return inColumns(size, rows, false, dotsInLine);
   const sized = parts.map(([a, b, c]) =>
     height < (fair ?? 0)
       ? between(a, b, height, least ?? 0, fair ?? 0)
       : between(b, c, height, fair ?? 0, most ?? 0),
   );
-  const [heatH = 0, barH = 0, flowH = 0, headH = 0, bodyH = 0, keysH = 0, queueH = 0] = sized;
+  const [heatH = 0, barH = 0, flowH = 0, headH = 0, bodyH = 0, keysH = 0, queueH = 0, gaugeH = 0] =
+    sized;
   const y = Math.min(FREE, Math.max(0, height - (most ?? 0))) + heatH;
   const top = y + barH + flowH;
   const rowH = many ? ROW_CONDENSED : bodyH / slots;
-  const cardH = headH + rowH * slots + keysH;
+  const cardH = headH + rowH * slots + keysH + gaugeH;
   const chipH = hasBlocks ? between(34, 44, rowH, 62, 90) : Math.min(76, Math.max(24, rowH * 0.56));
   const stripH = size.keyed ? between(3, 10, rowH, 30, 60) : 0;
   const footH = hasBlocks ? between(3, 6, rowH, 48, 70) : stripH;
@@ -395,7 +432,8 @@ function inColumns(size, rows, hasBlocks, dotsInLine = 0) {
     gap: width >= ROOMY_FROM ? 14 : 8,
     rowH,
     cardH,
-    nodesBottom: top + headH + bodyH + keysH,
+    nodesBottom: top + headH + bodyH + keysH + gaugeH,
+    gaugeH,
     height: Math.max(height, top + cardH + queueH),
     chipH,
     footH,
@@ -431,14 +469,14 @@ function between(a, b, whole, low, high) {
 /**
  * The layout with a row for each node, for a phone.
  * @param {Size} size
- * @param {number} rows how many shards there are, side by side
  * @returns {Layout}
  */
-function inRows({ width, height: available, nodes, keyed, far }, rows) {
+function inRows({ width, height: available, nodes, keyed, far, clients, hasGauges, hasCloseUp }) {
   const distance = far > 0 ? TURNED.distance : 0;
-  const height = available - distance;
+  const queueH = clients > 0 ? TURNED.queues : 0;
+  const height = available - distance - queueH;
   const top3 = keyed ? [TURNED.heat, TURNED.bar, TURNED.flow] : [NONE, NONE, NONE];
-  const parts = [...top3, TURNED.gap, TURNED.row];
+  const parts = [...top3, TURNED.gap, hasCloseUp || queueH > 0 ? TURNED.shortRow : TURNED.row];
   const count = [1, 1, 1, nodes, nodes];
   const [least = 0, fair = 0] = [0, 1].map((i) =>
     parts.reduce((sum, part, at) => sum + (part[i] ?? 0) * (count[at] ?? 0), 1),
@@ -450,6 +488,7 @@ function inRows({ width, height: available, nodes, keyed, far }, rows) {
   const fitting = Math.floor((height - top - 1) / nodes - gap);
   const cardH = Math.min(TURNED.rowMost, Math.max(row, fitting));
   const footH = keyed ? TURNED.strip : 0;
+  const gaugeH = hasGauges && cardH >= (TURNED.row[0] ?? 0) ? TURNED.gauge : 0;
   const whole = top + nodes * (cardH + gap) + distance;
   return {
     heatH: heat,
@@ -460,9 +499,9 @@ function inRows({ width, height: available, nodes, keyed, far }, rows) {
     rowH: cardH,
     cardH,
     nodesBottom: whole,
-    height: whole,
-    // With several shards, clients queue along the lower edge of the card.
-    chipH: cardH - footH - (rows === 1 ? 4 : 12),
+    height: whole + queueH,
+    chipH: cardH - footH - 4 - gaugeH,
+    gaugeH,
     footH,
     lineH: 0,
     lane: 10,

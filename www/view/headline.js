@@ -1,30 +1,9 @@
-// The captions of the run, and which one is the headline. The engine provides their text.
-
-import { FIGURES_NS } from '../engine/stops.js';
+// The captions of the run. The engine provides their text, and puts the headline last.
 
 /** @import { Caption, Scenario, State } from '../types.d.ts' */
 
 /** The caption that the page opens with, and the last one of the four phases. */
 export const [FIRST_VIEW, ENDING] = ['hot', 'won-back'];
-
-/** The captions that are about log entries. While one of them is the headline, each replica shows the end of its log. */
-const ABOUT_LOGS = [
-  'commit',
-  'propose-split',
-  'split-lost',
-  'apply-split',
-  'split',
-  'child-leads',
-  'stale-route',
-  'promote',
-  'leave-joint',
-  'remove',
-  'merge-propose',
-  'merge-freeze',
-  'merge-confirm',
-  'merge-decide',
-  'merge-absorb',
-];
 
 /**
  * The captions whose events have happened. Each describes its own moment, and the last one is the headline.
@@ -32,10 +11,7 @@ const ABOUT_LOGS = [
  * @returns {Caption[]}
  */
 export function shownCaptions({ view, commentary }) {
-  const own = view?.captions.filter(({ shownNs }) => shownNs !== null) ?? [];
-  own.sort((a, b) => (a.shownNs ?? 0) - (b.shownNs ?? 0));
-  const { steps = [], hasHeadline = false } = commentary ?? {};
-  return hasHeadline ? [...own, ...steps] : [...steps, ...own];
+  return commentary?.steps ?? view?.captions ?? [];
 }
 
 /**
@@ -52,7 +28,13 @@ export function captionsOf(state) {
  * @param {State} state
  */
 export function statementOf({ view }) {
-  return shownCaptions({ view, commentary: null }).at(-1)?.statement;
+  return view?.captions.at(-1)?.statement;
+}
+
+/** @param {State} state */
+export function lacksQuorum(state) {
+  const statement = statementOf(state);
+  return statement?.kind === 'notWritable' && statement.obstacle.kind === 'noQuorum';
 }
 
 /**
@@ -84,33 +66,49 @@ export function stopOf(state) {
 }
 
 /**
- * Whether a caption describes one moment: a step of the four phases, of the merge scenario or of the narrator.
+ * Whether a caption is a step of the narrator, and so describes one moment.
  * @param {Caption} caption
  */
-export function isStop({ id, phase, topic, statement }) {
-  return (phase > 0 || topic !== undefined || id.startsWith('merge-')) && !statement;
+export function isStop({ phase, topic, statement }) {
+  return (phase > 0 || Boolean(topic)) && !statement;
 }
 
 /**
- * Whether the scene shows logs. With "Show everything", the Log panel does that.
+ * Whether the narrator decides which events matter. Otherwise all major ones do: in other applications, and under a
+ * script's own captions.
+ * @param {Pick<State, 'commentary'>} state
+ */
+export function isNarrated({ commentary }) {
+  const headline = commentary?.steps.at(-1);
+  return commentary !== null && (!headline || Boolean(headline.topic || headline.statement));
+}
+
+/**
+ * Changes when there is something new to read. A statement keeps its id while its content changes.
+ * @param {Caption | undefined} caption
+ */
+export function identityOf(caption) {
+  return `${caption?.id} ${caption?.statement?.kind}`;
+}
+
+/**
+ * The picture of the headline's subject. It takes the place of the clients, unless the user has asked for them.
  * @param {State} state
  */
-export function showsLogs(state) {
-  return !state.isDetailed && ABOUT_LOGS.includes(stopOf(state));
+export function closeUpOf(state) {
+  const showsClients = state.isDetailed || state.selection.kind === 'client';
+  return showsClients ? null : (headlineOf(state)?.closeUp ?? null);
 }
 
 /**
- * The time at which the scene shows what a caption says: just after its event. The first view and the ending come one
- * second after their phase, to show the figures of that second, or just before the next caption if that is earlier.
+ * The time at which the scene best shows what a caption says, but before the next caption.
  * @param {Caption} caption
  * @param {Caption[]} captions all that are known
  */
-export function momentOf(caption, captions) {
-  const shownNs = caption.shownNs ?? 0;
-  if (caption.phase === 0 || ![FIRST_VIEW, ENDING].includes(caption.id)) return shownNs + 1;
-  const next = captions.find((other) => (other.shownNs ?? 0) > shownNs);
-  // The next caption may be that of a command at the very end of that second.
-  return Math.min(shownNs + FIGURES_NS, (next?.shownNs ?? Number.POSITIVE_INFINITY) - 1);
+export function momentOf({ id, shownNs, holdsNs }, captions) {
+  const next = captions[captions.findIndex((other) => other.id === id) + 1];
+  const latestNs = (next?.shownNs ?? Number.POSITIVE_INFINITY) - 1;
+  return Math.max((shownNs ?? 0) + 1, Math.min(holdsNs ?? 0, latestNs));
 }
 
 /**

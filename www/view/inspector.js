@@ -221,7 +221,7 @@ export class Inspector {
     return html`<h2 id="inspector-title">${title}</h2>
       <dl>${facts.map(([name, value]) => html`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>
       <p class="links">${choicesFrom(view, selection).map(choice)}</p>
-      ${explanationsFor(view, selection).map(([question, answer]) => html`<div class="why"><b>${question}</b><p>${answer}</p></div>`)}`;
+      ${explanationsFor(view, selection).map(([question, answer]) => html`<details class="why" ?open=${this.store.state.isDetailed}><summary>${question}</summary><p>${answer}</p></details>`)}`;
   }
 }
 

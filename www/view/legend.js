@@ -8,8 +8,8 @@ import { LETTERS as KIND_LETTERS } from './messages.js';
 
 /** @type {[keyof typeof ROLE_LETTERS, string][]} */
 const ROLES = [
-  ['leader', 'leader; the rim shows how much of its lease is left'],
-  ['follower', 'follower; the rim shows the time left until it campaigns'],
+  ['leader', 'leader'],
+  ['follower', 'follower; a rim shows the time left until it campaigns'],
   ['candidate', 'candidate: asks for votes'],
   ['learner', 'learner: fills as it catches up, has no vote'],
   ['uninitialized', 'created by a message, waits for its data'],
@@ -68,22 +68,32 @@ const BANDS = [
   ['shut', 'write outage: a write was waiting, and none was acknowledged'],
 ];
 
+const LOADS = [
+  ['leading', 'leading: serves the requests of clients'],
+  ['following', "following: replicates another leader's writes"],
+];
+
 export function fillLegend() {
   render(
     html`
       <h3>Replicas</h3>
       ${ROLES.map(([role, words]) => html`<p>${drawRole(role)}${words}</p>`)}
+      <p class="lettered">A leader's rim shows how much of its lease is left.</p>
       <h3>A replica's keys: a cell each, or several in a large key space</h3>
       ${CELLS.map(([look, cell, words]) => html`<p><svg width="26" height="18" class="block hue-0 ${look}" aria-hidden="true"><path class=${cell} d="M8 4h10v10H8z"></path></svg>${words}</p>`)}
       <h3>A candidate's votes</h3>
       ${VOTES.map(([vote, words]) => html`<p><span class="glyph" aria-hidden="true">${VOTE_DOTS[vote]}</span>${words}</p>`)}
-      <h3>Messages: the letter is the kind, the colour the shard</h3>
-      ${KINDS.map(([kind, words]) => html`<p>${drawDot(KIND_LETTERS[kind], 'request')}${words}</p>`)}
-      <p>${drawDot('+', 'reply')}a reply that accepts</p>
-      <p>${drawDot('−', 'reply')}a reply that refuses</p>
+      <h3>A node's load in the last second</h3>
+      ${LOADS.map(([work, words]) => html`<p><svg class="load" width="26" height="6" aria-hidden="true"><rect class=${work} width="26" height="6"></rect></svg>${words}</p>`)}
+      <h3>Messages: the colour is the shard</h3>
+      <p>${drawDot('', 'request')}a request</p>
+      <p>${drawDot('', 'reply')}a reply</p>
+      ${KINDS.map(([kind, words]) => html`<p class="lettered">${drawDot(KIND_LETTERS[kind], 'request')}${words}</p>`)}
+      <p class="lettered">${drawDot('+', 'reply')}a reply that accepts</p>
+      <p class="lettered">${drawDot('−', 'reply')}a reply that refuses</p>
       <h3>Timeline: the key space over time</h3>
       ${BANDS.map(([look, words]) => html`<p><svg class="timeline-key" width="26" height="14" aria-hidden="true"><rect class=${look} width="26" height="14" rx="2"></rect></svg>${words}</p>`)}
-      <h3>Log entries</h3>
+      <h3>Entries in the Log panel</h3>
       ${ENTRIES.map(([state, kind, words]) => html`<p class="hue-0"><span class="cell ${state}" aria-hidden="true">${GLYPHS[kind]}</span>${words}</p>`)}
     `,
     byId('legend'),
@@ -99,7 +109,7 @@ function drawRole(role) {
   const sign =
     role === 'leader'
       ? svg`<path class="crown" d=${CROWN} transform="scale(0.6)"></path>`
-      : svg`<text text-anchor="middle" y="4">${ROLE_LETTERS[role]}</text>`;
+      : svg`<text class="lettered" text-anchor="middle" y="4">${ROLE_LETTERS[role]}</text>`;
   return html`<svg class="badge-key ${role} hue-0" width="26" height="26" viewBox="-13 -13 26 26" aria-hidden="true">${shape}${sign}</svg>`;
 }
 

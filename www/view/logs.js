@@ -7,7 +7,6 @@ import { hue, roleWord } from '../format.js';
 import { selectionFor } from '../selection.js';
 import { html, nothing, render, repeat } from '../vendor/lit-html.js';
 import { GLYPHS, stateOf } from './entries.js';
-import { showsLogs } from './headline.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
@@ -39,7 +38,7 @@ export class Logs {
     this.tabs = byId('log-shards');
     this.range = byId('log-span');
     this.strips = byId('strips');
-    /** Whether the engine sends log entries, for this panel or for the scene. */
+    /** Whether the engine sends log entries. */
     this.isLoading = false;
     /** How many entries there is room for, and the width of the names before them. */
     this.room = 20;
@@ -72,10 +71,9 @@ export class Logs {
     if (runId !== this.runId) this.bases.clear();
     this.runId = runId;
     const isOpen = tab === 'log';
-    const isNeeded = isOpen || showsLogs(state);
-    if (view && this.isLoading !== isNeeded) {
-      this.isLoading = isNeeded;
-      this.session.showLogs(isNeeded);
+    if (view && this.isLoading !== isOpen) {
+      this.isLoading = isOpen;
+      this.session.showLogs(isOpen);
     }
     if (!view || !isOpen) return;
     const seen = [view, logShard, selection];

@@ -152,7 +152,7 @@ export class Messages {
  * @param {Geometry} geometry
  * @returns {Curve | null}
  */
-function curveOf({ from, to }, row, geometry) {
+export function curveOf({ from, to }, row, geometry) {
   const node = (/** @type {string} */ name) =>
     /^n\d+$/.test(name) ? Number(name.slice(1)) - 1 : -1;
   const [a, b] = [node(from), node(to)];

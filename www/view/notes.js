@@ -4,9 +4,9 @@
 import { renderSvg } from '../dom.js';
 import { hue, span } from '../format.js';
 import { svg } from '../vendor/lit-html.js';
+import { nextPhaseOf } from './next-action.js';
 import { fits, queueAt } from './queues.js';
 import { partOf } from './scale.js';
-import { nextPhaseOf } from './story.js';
 
 /** @import { View } from '../types.d.ts' */
 /** @import { Geometry } from './geometry.js' */
@@ -106,11 +106,7 @@ function queueLabels(view, geometry) {
     const neighbour = order[position + 1];
     const isFree = neighbour !== undefined && queueAt(view, neighbour).length === 0;
     if (length === 0 || !isFree) return [];
-    const { x, y, w, h } = geometry.client(
-      id - 1,
-      Math.min(length, geometry.dotsInLine) - 1,
-      length,
-    );
+    const { x, y, w, h } = geometry.client(id - 1, Math.min(length, geometry.dotsInLine) - 1);
     const text = `${length === 1 ? 'a client' : 'clients'} at ${view.nodes[id - 1]?.name}`;
     return [{ d: '', text, at: /** @type {[number, number]} */ ([x + w + 6, y + h / 2 + 4]) }];
   });

@@ -13,7 +13,7 @@ import { COLUMNS, linesOf } from './rows.js';
  */
 /**
  * A replica's chip, and its keys: `null` if there is no room for them.
- * @typedef {{ replica: Replica, row: number, box: Box, grid: Grid | null }} Place
+ * @typedef {{ replica: Replica, row: number, box: Box, grid: Grid | null, isReceded: boolean }} Place
  */
 
 /** The smallest gap between two chips of a node. */
@@ -23,9 +23,10 @@ const GAP = 3;
  * @param {Replica[]} replicas
  * @param {Geometry} geometry
  * @param {(key: number) => number} cellOf
+ * @param {(replica: Replica) => boolean} recedes
  * @returns {Place[]}
  */
-export function placesOf(replicas, geometry, cellOf) {
+export function placesOf(replicas, geometry, cellOf, recedes) {
   const { chipH, footH, lineH, size } = geometry;
   const rowOf = (/** @type {Replica} */ { shard }) => geometry.rowOf(shard);
   /** For each node: the lower edge of its chips so far, and the last cell in them. */
@@ -47,7 +48,8 @@ export function placesOf(replicas, geometry, cellOf) {
       const h = chipH + (hasGrid ? footH + lineH * linesOf(cells) : 0);
       filled.set(node, { bottom: corner.y + h, lastCell: range ? cells.last : lastCell });
       const grid = hasGrid ? gridOf(cells, corner, row, geometry) : null;
-      return [{ replica, row, box: { ...corner, w: widthOf(cells, row, geometry), h }, grid }];
+      const box = { ...corner, w: widthOf(cells, row, geometry), h };
+      return [{ replica, row, box, grid, isReceded: recedes(replica) }];
     });
 }
 

@@ -1,10 +1,11 @@
 // The queue of clients below each node. The first one is being served; the requests of the last ones are still in
-// flight. Part of the scene.
+// flight. On a phone, all queues share a line below the nodes. Part of the scene.
 
 import {
   createSvg,
   Keyed,
   moveTo,
+  renderSvg,
   setAttribute,
   setBox,
   setName,
@@ -12,6 +13,7 @@ import {
   setText,
 } from '../dom.js';
 import { hue } from '../format.js';
+import { svg } from '../vendor/lit-html.js';
 import { hasKeys } from './scale.js';
 
 /** @import { Client, Selection, View } from '../types.d.ts' */
@@ -44,8 +46,9 @@ export class Queues {
   constructor(root) {
     /** @type {Map<number, import('./geometry.js').Box>} */
     this.places = new Map();
+    this.labels = root.appendChild(createSvg('g', {}));
     this.pills = new Keyed(
-      root,
+      root.appendChild(createSvg('g', {})),
       (/** @type {Client} */ client) => client.id,
       (client) => new Pill(client),
     );
@@ -63,12 +66,25 @@ export class Queues {
    */
   update(view, geometry, selection) {
     this.places = new Map();
-    for (const node of view.nodes) {
+    const { turned, hasLines, nodesBottom, clientStep, clientH: size } = geometry;
+    const labels = [];
+    let x = 0;
+    for (const node of hasLines ? view.nodes : []) {
       const queue = queueAt(view, node.id);
+      if (turned && queue.length > 0) {
+        const label = `${x === 0 ? 'clients ' : ''}at ${node.name}`;
+        x += label.length * LETTER + (x === 0 ? 6 : 14);
+        labels.push(
+          svg`<text class="soft" text-anchor="end" x=${x - 4} y=${nodesBottom + 14}>${label}</text>`,
+        );
+      }
       queue.forEach(({ id }, i) => {
-        this.places.set(id, geometry.client(node.id - 1, i, queue.length));
+        const inLine = { x: x + i * clientStep, y: nodesBottom + 1, w: size, h: size };
+        this.places.set(id, turned ? inLine : geometry.client(node.id - 1, i));
       });
+      x += queue.length * clientStep;
     }
+    renderSvg(labels, this.labels);
     this.pills.update(geometry.hasLines ? view.clients : [], (pill, client) => {
       const chosen = selection.kind === 'client' && selection.id === client.id;
       pill.draw(client, view, geometry, this.places.get(client.id), chosen);
@@ -110,7 +126,7 @@ class Pill {
       `client ${hue(shard?.id ?? null)} ${state}${chosen ? ' chosen' : ''}`,
     );
     setAttribute(this.element, 'aria-pressed', geometry.hasDots ? null : String(chosen));
-    // An idle client fades at its last position, with its last text and name.
+    // An idle client is hidden.
     if (!box) return;
     if (this.fitted !== geometry) this.#fit(geometry, box);
     moveTo(this.element, box.x, box.y);

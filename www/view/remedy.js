@@ -1,16 +1,20 @@
 // The commands that heal faults which can keep a phase from completing.
 
-/** @import { Command, View } from '../types.d.ts' */
+/** @import { Command, Commentary, View } from '../types.d.ts' */
 
 /** @typedef {{ about: string, command: Command, isAwaited: boolean }} Remedy `isAwaited` if the running phase cannot end without it */
 
 /**
  * One remedy for each such fault. Slow and lossy links delay a phase, but do not stop it.
  * @param {View} view
+ * @param {Commentary | null} commentary
  * @returns {Remedy[]}
  */
-export function remediesFor({ nodes, links, replicas, placementDown, phase, shards }) {
-  const needed = [...shards.flatMap(({ voters }) => voters), ...(phase.next?.nodes ?? [])];
+export function remediesFor({ nodes, links, replicas, placementDown, phase, shards }, commentary) {
+  // Real processes have no commentary, and their phases wait for every node.
+  const needed = commentary
+    ? [commentary.awaitedNode]
+    : [...shards.flatMap(({ voters }) => voters), ...(phase.next?.nodes ?? [])];
   /** @type {Remedy[]} */
   const remedies = [];
   // The nodes of an unavailable shard come first.

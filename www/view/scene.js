@@ -7,8 +7,9 @@ import { selectionFor } from '../selection.js';
 import { Blocks } from './blocks.js';
 import { Cards } from './cards.js';
 import { Chips } from './chips.js';
+import { CloseUps } from './close-up.js';
 import { Geometry } from './geometry.js';
-import { showsLogs } from './headline.js';
+import { closeUpOf, headlineOf } from './headline.js';
 import { KeySpace } from './keyspace.js';
 import { Messages } from './messages.js';
 import { Notes } from './notes.js';
@@ -20,13 +21,13 @@ import { Snapshots } from './snapshots.js';
 import { drawDistance, drawWalls } from './walls.js';
 
 /** @import { Store } from '../state.js' */
-/** @import { SceneDetails, State, View } from '../types.d.ts' */
+/** @import { Replica, SceneDetails, State, View } from '../types.d.ts' */
 
 const HUES = 8;
 /** Lecture view scales up a scene that is larger than this, so that its text reaches 20 px on a projector. */
 const [LECTURE_WIDTH, LECTURE_HEIGHT] = [732, 250];
-/** The highest speeds (virtual seconds per real second) at which clients, and all other elements, are animated. */
-const [CLIENTS_GLIDE, GLIDE] = [0.12, 1];
+/** The highest speed (virtual seconds per real second) at which elements are animated. */
+const GLIDE = 1;
 
 export class Scene {
   /**
@@ -43,9 +44,10 @@ export class Scene {
       layer,
     );
     const [queues, notes] = ['lines', 'notes'].map(layer);
-    const [blocks, snapshots] = [layer('blocks'), layer('snapshots')];
-    // The chips say the same in words.
-    for (const pictures of [blocks, snapshots]) pictures.setAttribute('aria-hidden', 'true');
+    const [blocks, snapshots, parcels] = [layer('blocks'), layer('snapshots'), layer('parcels')];
+    // The chips and the close-up say the same in words.
+    for (const pictures of [blocks, snapshots, parcels])
+      pictures.setAttribute('aria-hidden', 'true');
     this.walls = layer('walls');
     this.surface = createSvg(
       'svg',
@@ -66,6 +68,7 @@ export class Scene {
         this.walls,
         queues,
         notes,
+        parcels,
       ]),
     );
     // Only the stage scrolls; the selection's toolbar floats above it.
@@ -82,6 +85,7 @@ export class Scene {
     this.chips = new Chips(g(chips));
     this.blocks = new Blocks(blocks);
     this.snapshots = new Snapshots(snapshots);
+    this.closeUps = new CloseUps(this.stage, parcels);
     this.queues = new Queues(g(queues));
     this.notes = new Notes(g(notes));
     this.messages = new Messages(g(arcs), g(dots));
@@ -130,16 +134,17 @@ export class Scene {
     const { view, sceneDetails, selection, isDetailed, isLecture } = state;
     this.#zoom(isLecture);
     if (!view || this.size.width === 0 || (state.still && state.playing)) return;
-    const geometry = this.#fit(view, sceneDetails);
+    const closeUp = closeUpOf(state);
+    const geometry = this.#fit(view, sceneDetails, closeUp !== null);
     const still = !state.playing;
     this.root.classList.toggle('paused', still);
     this.root.classList.toggle('arrows', isDetailed && (still || state.reducedMotion));
-    this.root.classList.toggle('fast', state.playing && state.speed > CLIENTS_GLIDE);
+    this.root.classList.toggle('focused', closeUp !== null);
     const isFaster = state.playing && state.speed > GLIDE;
     this.root.classList.toggle('faster', isFaster);
     const isRowVisible = this.#isRowVisible(geometry);
-    const detail = isDetailed ? 'numbers' : showsLogs(state) ? 'log' : 'task';
-    const seen = [view, geometry, selection, state.playing, detail];
+    const detail = isDetailed ? 'numbers' : 'task';
+    const seen = [view, geometry, selection, state.playing, detail, closeUp];
     // Between two views, only messages move.
     if (seen.some((item, i) => item !== this.seen[i])) {
       this.seen = seen;
@@ -151,7 +156,12 @@ export class Scene {
         this.walls,
       );
       const replicas = [...view.replicas, ...unabsorbed];
-      const places = placesOf(replicas, geometry, cellFinder(view, sceneDetails));
+      const places = placesOf(
+        replicas,
+        geometry,
+        cellFinder(view, sceneDetails),
+        recedingIn(state),
+      );
       this.chips.update(view, places, geometry, { selection, isRowVisible, detail });
       const animates =
         state.runId === this.runId && !(isFaster || state.reducedMotion || state.still);
@@ -163,18 +173,21 @@ export class Scene {
         animates,
       );
       this.queues.update(view, geometry, selection);
+      this.closeUps.update(closeUp, geometry, this.zoom);
       this.notes.update(view, geometry, state);
     }
     this.messages.update(state, view, geometry, isRowVisible);
     this.snapshots.update(state, view, geometry);
+    this.closeUps.moveMessages(closeUp, state, geometry);
   }
 
   /**
    * @param {View} view
    * @param {SceneDetails | null} details
+   * @param {boolean} hasCloseUp
    * @returns {Geometry}
    */
-  #fit(view, details) {
+  #fit(view, details, hasCloseUp) {
     const { width, height } = this.size;
     const keyed = hasKeys();
     // The nodes on each side of a partition move together.
@@ -191,6 +204,8 @@ export class Scene {
       rows: rowsOf(view, details),
       hasSleeping: view.sleepingRanges.length > 0,
       clients: view.clients.length,
+      hasGauges: Boolean(details?.busyMs.length),
+      hasCloseUp,
     };
     const shape = JSON.stringify(size);
     if (this.geometry && shape === this.shape) return this.geometry;
@@ -325,6 +340,20 @@ export class Scene {
     }
     this.store.set(next);
   }
+}
+
+/**
+ * Which replicas have no part in the subject of the headline.
+ * @param {State} state
+ * @returns {(replica: Replica) => boolean}
+ */
+function recedingIn(state) {
+  const [shards, headline] = [closeUpOf(state)?.shards, headlineOf(state)];
+  if (!shards) return () => false;
+  const isAmong = (/** @type {number} */ id, /** @type {number[]} */ ids = []) =>
+    ids.length === 0 || ids.includes(id);
+  return ({ shard, node }) =>
+    !isAmong(node, headline?.nodes) || !(isAmong(shard, shards) || shard === headline?.shard);
 }
 
 /** Shapes that others refer to: the hatch of a node that is down, the disc that a learner fills, and the gradients of the shards. */

@@ -4,30 +4,18 @@
 import { createSvg, Keyed, moveTo, setAttribute, setBox } from '../dom.js';
 import { hue } from '../format.js';
 import { Cells } from './cells.js';
+import { flightsOf } from './flights.js';
 import { along } from './geometry.js';
 import { progressOf } from './messages.js';
 import { cornerOf, gridOf } from './places.js';
 import { cellFinder } from './rows.js';
 
-/** @import { Message, SnapshotKeys, State, View } from '../types.d.ts' */
+/** @import { State, View } from '../types.d.ts' */
+/** @import { Flight } from './flights.js' */
 /** @import { Geometry } from './geometry.js' */
-
-/** @typedef {{ keys: SnapshotKeys, message: Message }} Flight */
 
 /** The margin of the frame around the keys. */
 const MARGIN = 4;
-
-/**
- * The snapshots in flight, each with its message.
- * @param {State} state
- * @returns {Flight[]}
- */
-export function flightsOf({ view, sceneDetails }) {
-  return (sceneDetails?.snapshots ?? []).flatMap((keys) => {
-    const message = view?.messages.find(({ id }) => id === keys.message);
-    return message ? [{ keys, message }] : [];
-  });
-}
 
 export class Snapshots {
   /** @param {SVGGElement} root */

@@ -2,24 +2,20 @@
 // verdict. See headline.js for the text of the captions.
 
 import { buttonById, byId, setAttribute, setReason, setText } from '../dom.js';
-import { awaitsRecovery } from '../effect.js';
-import { hasFilm, isOwnApplication, isRecorded } from '../engine/embedded.js';
-import { hue, plural, span } from '../format.js';
-import { shardName } from '../selection.js';
+import { isRecorded } from '../engine/embedded.js';
+import { hue, plural } from '../format.js';
 import { html, nothing, render, repeat } from '../vendor/lit-html.js';
-import { headlineOf, momentOf, statementOf } from './headline.js';
-import { remediesFor } from './remedy.js';
+import { headlineOf, momentOf } from './headline.js';
+import { continuationOf, nextAction } from './next-action.js';
 import { failureAhead } from './violation.js';
 
-/** A phase that takes more virtual time than this is waiting for something. The last three need a tenth of a second. */
-const PHASE_NS = 2e9;
 /**
  * A longer headline gets a smaller font, so that the button below it does not move.
  */
 const LONG = 85;
 
 /** @import { CaptionSteps } from '../controls/captions.js' */
-/** @import { Caption, Command, State, View } from '../types.d.ts' */
+/** @import { Caption, State, View } from '../types.d.ts' */
 
 /** Whether the window is wide enough to list the captions below their phase. */
 const HAS_COLUMN = matchMedia('(min-width: 1000px)');
@@ -29,6 +25,7 @@ export class Story {
   constructor(steps) {
     this.steps = steps;
     this.headline = byId('headline');
+    this.question = byId('question');
     this.next = buttonById('next');
     this.nextLabel = /** @type {HTMLElement} */ (this.next.querySelector('strong'));
     this.nextAbout = /** @type {HTMLElement} */ (this.next.querySelector('small'));
@@ -45,6 +42,7 @@ export class Story {
     /** The id of the headline that the list last scrolled to. */
     this.inSight = '';
     new ResizeObserver(() => this.#scrollToHeadline()).observe(this.captions);
+    this.captions.addEventListener('scroll', () => this.#hideCutCaption());
     this.safety = byId('safety');
   }
 
@@ -87,6 +85,9 @@ export class Story {
       this.nextCaption,
       isLast && !continuationOf(state) ? 'This is the last sentence' : '',
     );
+    // Until its first sentence, a scenario's question is the headline itself.
+    setText(this.question, view.scenario?.title ?? '');
+    this.question.classList.toggle('repeated', index < 0);
     render(emphasize(details, view), this.more);
     setAttribute(this.headline, 'data-caption', id);
     const words = emphasize(text, view);
@@ -155,6 +156,17 @@ export class Story {
     const top = least > 0 ? (first?.offsetTop ?? 0) : 0;
     captions.style.paddingBottom = `${Math.max(0, top + clientHeight - scrollHeight)}px`;
     captions.scrollTop = top;
+    this.#hideCutCaption();
+  }
+
+  /** Hides a caption of which the lower edge of the list would show only a part. */
+  #hideCutCaption() {
+    const { scrollTop, clientHeight, style } = this.captions;
+    const edge = scrollTop + clientHeight;
+    const links = [...this.captions.querySelectorAll('a')];
+    const top = links.find((link) => link.offsetTop + link.offsetHeight > edge + 1)?.offsetTop ?? 0;
+    style.maskImage =
+      top > scrollTop ? `linear-gradient(red ${top - scrollTop}px, transparent 0)` : '';
   }
 
   /** @param {KeyboardEvent} event */
@@ -206,114 +218,6 @@ function sectionOf(captions, index) {
   const first = phase > 0 ? captions.findIndex((caption) => caption.phase === phase) : 0;
   const next = captions.findIndex((caption, i) => i > index && caption.phase > phase);
   return { phase, section: captions.slice(first, next < 0 ? undefined : next) };
-}
-
-/**
- * The next phase; `null` if there is none, or if the user has already split or moved the shard that it would change.
- * @param {View} view
- */
-export function nextPhaseOf({ phase: { next }, shards }) {
-  const shard = shards.find(({ id }) => id === next?.shard);
-  if (!next || !shard) return next;
-  const isDone =
-    next.key === null
-      ? shard.voters.every((node) => next.nodes.includes(node))
-      : shard.last < next.key;
-  return isDone ? null : next;
-}
-
-/** @param {State} state */
-function lacksQuorum(state) {
-  const statement = statementOf(state);
-  return statement?.kind === 'notWritable' && statement.obstacle.kind === 'noQuorum';
-}
-
-/**
- * What leads to the sentence after the newest one: the rest of a script or a phase, the effect of a command or a fault,
- * the next phase, or the main button's command. That breaks something only once. '' if the story is over.
- * @param {State} state
- * @returns {'script' | 'phase' | 'effect' | 'command' | ''}
- */
-export function continuationOf(state) {
-  const { view, commentary, isRunningScript } = state;
-  if (!view) return '';
-  if (view.phase.running > 0 && !view.scenario) return commentary?.moveBack ? 'command' : 'phase';
-  if (isRunningScript) return 'script';
-  const isRecovering = view.incidents.some((fault) => awaitsRecovery(fault, view.timeNs));
-  if (commentary && (commentary.owesAnswer || (isRecovering && !lacksQuorum(state))))
-    return 'effect';
-  const { command } = nextAction(state);
-  if (!command) return nextPhaseOf(view) ? 'phase' : '';
-  return commentary && (command.type !== 'crash' || view.incidents.length === 0) ? 'command' : '';
-}
-
-/**
- * The action of the main button: start the next phase, or fix what the running one is waiting for; after the last
- * phase, crash a node or heal a fault; after a scenario, open the gallery. For a film, or an application that is about
- * to fail, the button only plays.
- * @param {State} state
- * @returns {{ label: string, about: string, busy: boolean, command?: Command, scenario?: string, plays?: boolean }}
- */
-export function nextAction(state) {
-  const { view, isRunningScript, playing } = state;
-  if (!view) return { label: 'Next phase', about: '', busy: true };
-  const { phase, nodes, scenario } = view;
-  const failure = state.marks.find(
-    ({ name, timeNs }) => name === 'violation' && timeNs > view.timeNs,
-  );
-  if (hasFilm() || (isOwnApplication() && failure)) {
-    const isOver = view.timeNs >= state.headNs;
-    if (isOver) return { label: 'End of the run', about: 'Go back on the timeline', busy: true };
-    if (playing) return { label: 'Pause', about: 'Inspect this moment', busy: false, plays: true };
-    const about = failure
-      ? `The test fails ${span(failure.timeNs - view.timeNs)} later`
-      : 'See what happens next';
-    return { label: failure ? 'See it fail' : 'Keep playing', about, busy: false, plays: true };
-  }
-  const remedies = remediesFor(view);
-  if (scenario && !(headlineOf(state)?.topic === 'script-waits' && remedies.length > 0)) {
-    const busy = isRunningScript && playing;
-    return { label: 'What else can happen?', about: 'See the other scenarios', busy, scenario: '' };
-  }
-  if (phase.running > 0) {
-    const command = state.commentary?.moveBack;
-    if (command?.type === 'move') {
-      const about = `Move ${shardName(view, command.shard)} back to finish this phase`;
-      return { label: 'Fix it', about, busy: false, command };
-    }
-    const awaited = remedies.find(({ isAwaited }) => isAwaited);
-    if (awaited) {
-      const about = `${awaited.about} to finish this phase`;
-      return { label: 'Fix it', about, busy: false, command: awaited.command };
-    }
-    const name = phase.names[phase.running - 1] ?? '';
-    const isLate = playing && takesLong(state, view);
-    const about = isLate ? `Waiting: ${phase.waitingFor}` : playing ? name : `Continue: ${name}`;
-    // The phase may wait for something that a fault delays.
-    const [remedy] = isLate ? remedies : [];
-    return remedy
-      ? { label: 'Fix it', about: remedy.about, busy: false, command: remedy.command }
-      : { label: 'Next phase', about, busy: playing };
-  }
-  const [remedy] = remedies;
-  // Splits and moves need placement and a quorum, so offer no next phase without them.
-  const next = remedy && (view.placementDown || lacksQuorum(state)) ? null : nextPhaseOf(view);
-  if (next) return { label: 'Next phase', about: next.about, busy: false };
-  if (remedy) return { label: 'Fix it', about: remedy.about, busy: false, command: remedy.command };
-  const leader = nodes.find((node) => node.id === view.shards[0]?.leader) ?? nodes[0];
-  const command = /** @type {const} */ ({ type: 'crash', node: leader?.id ?? 1 });
-  const about = `Crash ${leader?.name}, a leader`;
-  return { label: 'Break something', about, busy: false, command };
-}
-
-/**
- * Whether the running phase has waited for something for a long time.
- * @param {State} state
- * @param {View} view
- */
-function takesLong({ events }, { phase, timeNs }) {
-  const started = events.findLast((event) => event.name === 'phase_started');
-  return phase.waitingFor !== '' && timeNs - (started?.timeNs ?? 0) > PHASE_NS;
 }
 
 /**

@@ -5,7 +5,8 @@
 use std::time::Duration;
 
 use super::merge::Merge;
-use super::relocation::Relocation;
+use super::nodes::Nodes;
+use super::relocation::{Relocation, will_delete};
 use super::split::{Split, SplitEntry};
 use super::step::{MoveStep, Setback, Step};
 use crate::cluster::Cluster;
@@ -13,7 +14,6 @@ use crate::command::Command;
 use crate::observer::ClusterHistory;
 use shardscope_core::event::{EventKind, PlacementStep};
 use shardscope_core::id::{NodeId, ShardId};
-use shardscope_core::placement::Layout;
 use shardscope_core::runtime::Time;
 
 /// A change counts as stuck if nothing was told for this long. An election takes less time between its steps.
@@ -60,8 +60,8 @@ impl Changes {
                 (shard, Change::Split(Split::default()), Some(Step::SplitRequested(shard, key)))
             }
             Command::Move { shard, ref voters, ref learners } => {
-                let layout = Layout { voters: voters.clone(), learners: learners.clone() };
-                let step = Step::Move(shard, MoveStep::Requested(layout));
+                let (voters, learners) = (Nodes::of(voters), Nodes::of(learners));
+                let step = Step::Move(shard, MoveStep::Requested { voters, learners });
                 (shard, Change::Move(Relocation::new(shard, cluster)?), Some(step))
             }
             Command::TransferLeader { shard, node } => {
@@ -126,7 +126,7 @@ impl Changes {
         self.followed = Some(Followed { shard, change, is_stuck: false });
     }
 
-    /// Begins to follow a change that placement has started by itself. A phase has its own captions for that.
+    /// Begins to follow a change that placement has started by itself. A phase follows its own change.
     fn follow_placement(&mut self, event: &EventKind, cluster: &Cluster) -> Option<Step> {
         match *event {
             EventKind::PhaseStarted { .. } => (self.is_in_phase, self.followed) = (true, None),
@@ -167,7 +167,7 @@ impl Changes {
                 if !self.is_under_way() =>
             {
                 let relocation = Relocation::new(shard, cluster)?;
-                let lost = relocation.replaced_node(cluster)?;
+                let lost = relocation.replaced_node(shard, cluster)?;
                 self.follow(shard, Change::Move(relocation));
                 Setback::Replacing { lost, state: cluster.placement.node_state(lost), spare: node }
             }
@@ -186,13 +186,18 @@ impl Followed {
     fn note(&mut self, event: &EventKind, cluster: &Cluster) -> Option<Step> {
         let shard = self.shard;
         let step = match (&mut self.change, event) {
-            (Change::Split(split), _) => split.note(shard, event)?,
+            (Change::Split(split), _) => {
+                split.note(shard, event).map(|(cut, step)| Step::Split(cut, step))?
+            }
             (Change::Merge(merge), _) => merge.note(shard, event)?,
             _ if event.shard() != Some(shard) => return None,
-            (_, EventKind::TransferStarted { to, .. }) => {
-                Step::Move(shard, MoveStep::Transferring(*to))
+            (Change::Transfer { .. }, &EventKind::TransferStarted { node: from, to, .. }) => {
+                Step::Move(shard, MoveStep::Transferring { from, to })
             }
-            (Change::Move(relocation), _) => Step::Move(shard, relocation.note(event, cluster)?),
+            (Change::Move(relocation), _) => Step::Move(
+                shard,
+                relocation.note(event, &|node| will_delete(node, shard, cluster))?,
+            ),
             (Change::Transfer { .. }, _) => return None,
         };
         self.is_stuck = false;
@@ -217,7 +222,7 @@ impl Followed {
                 .then_some(Step::Move(shard, MoveStep::Leads(*to))),
             _ if !cluster.placement.is_reconciled(shard) => None,
             Change::Split(split) => split.ending(cluster, history),
-            Change::Move(it) => Some(Step::Move(shard, it.ending(cluster, history)?)),
+            Change::Move(it) => Some(Step::Move(shard, it.ending(shard, cluster, history)?)),
             Change::Merge(merge) => merge.ending(cluster),
         }
     }

@@ -1,16 +1,19 @@
-//! The narrator's steps as the page gets them, and whether one of them is the headline.
+//! All sentences of a run as the page gets them, with the headline last.
+//!
+//! The view has the story, a script's own captions, and the engine's statement if that is more important. The narrator's
+//! newest step is the headline instead if it is recent, and no older than all of these.
 
 use std::time::Duration;
 
 use serde::Serialize;
 
-use super::step::{ElectionStep, Step};
-use super::wording::{self, Sentence};
-use super::{Narrator, SplitEntry, ToldStep};
+use super::{Narrator, Part, SplitEntry, ToldStep, wording};
+use crate::close_up::{CloseUp, Remembered, Subject};
+use crate::cluster::Cluster;
 use crate::command::Command;
-use crate::view::{Availability, CaptionView, View};
+use crate::view::{Availability, CaptionView, Obstacle, Statement, Trouble, View};
+use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::runtime::Time;
-use shardscope_engine::statements::newest_caption;
 
 /// A step is the headline for at most this long. Then the state of the cluster matters more.
 const HEADLINE_MAX: Duration = Duration::from_secs(1);
@@ -23,9 +26,9 @@ const PHASE_MAX: Duration = Duration::from_secs(3);
 #[serde(rename_all = "camelCase")]
 #[non_exhaustive]
 pub struct Commentary {
-    /// The latest steps, oldest first.
+    /// The view's captions and the narrator's latest steps. The last one is the headline.
     pub steps: Vec<StepCaption>,
-    /// Whether the last step is the headline. Otherwise the view's newest caption is.
+    /// Whether the headline is a step that the view lacks. Otherwise it is the view's newest caption.
     pub has_headline: bool,
     /// Whether a command still lacks the step that says how it ended, or why it is stuck.
     pub owes_answer: bool,
@@ -33,88 +36,122 @@ pub struct Commentary {
     pub split_entry: Option<SplitEntry>,
     /// If the running phase cannot end because a command has moved a shard, the command that moves it back.
     pub move_back: Option<Command>,
+    /// The node that is down or paused, and without which the running phase cannot end.
+    pub awaited_node: Option<u16>,
 }
 
-/// The phase that a script is waiting for.
-#[derive(Clone, Copy)]
-pub(crate) struct AwaitedPhase {
-    pub(crate) since: Time,
+/// What the running phase waits for.
+pub(crate) struct PhaseState {
+    /// When the phase began, if a script waits for its end.
+    pub(crate) awaited_since: Option<Time>,
     pub(crate) awaits_placement: bool,
+    pub(crate) awaited_node: Option<NodeId>,
+    pub(crate) move_back: Option<Command>,
 }
 
 /// The caption of a step.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[serde(rename_all = "camelCase")]
 #[non_exhaustive]
 pub struct StepCaption {
     /// Its words and its time.
     #[serde(flatten)]
     pub caption: CaptionView,
-    /// The kind of step. If the four phases or the merge scenario have the same step, this is the id of their caption.
+    /// The kind of step; empty for the engine's statements and a script's own captions.
     pub topic: &'static str,
     /// The shard that it is about.
     pub shard: Option<u64>,
+    /// The nodes that it is about; empty for all.
+    pub nodes: Vec<u16>,
+    /// When its picture is clearest, such as while its message travels; `None` until that is known.
+    pub holds_ns: Option<u64>,
+    /// The picture of its subject now. Only the headline has one, and the other steps of its instant.
+    pub close_up: Option<CloseUp>,
 }
 
 impl Narrator {
-    /// Before `authored_until`, a script has its own captions, so the narrator reports only setbacks and results.
+    /// Before `authored_until`, a script has its own captions, so the narrator adds only setbacks.
     pub(crate) fn commentary(
         &self,
-        now: Time,
+        cluster: &Cluster,
+        view: &View,
         authored_until: Time,
-        awaited_phase: Option<AwaitedPhase>,
-        move_back: Option<Command>,
-        view: impl FnOnce() -> View,
+        phase: PhaseState,
     ) -> Commentary {
-        let told = self.told.iter().filter(|told| {
-            told.at >= authored_until
-                || matches!(told.step, Step::Setback(..) | Step::Benefit { .. })
+        let of_view = view.captions.iter().map(|caption| {
+            let told =
+                self.told.iter().find(|it| it.id == caption.id && caption.statement.is_none());
+            (caption.clone(), told)
         });
-        let mut steps: Vec<_> = told
-            .clone()
-            .map(|told| caption(wording::of(&told.step), told.number, told.at))
-            .collect();
-        // Most frames need no second view.
-        let view = std::cell::LazyCell::new(view);
-        let mut has_headline = told.clone().next_back().is_some_and(|last| {
-            self.is_recent(last, now)
-                && newest_caption(&view)
-                    .is_none_or(|(ns, _)| ns + u64::from(self.is_overtaken) <= last.at.as_nanos())
+        let others = self.told.iter().filter(|told| {
+            !told.is_story() && (told.at >= authored_until || told.part == Part::Setback)
         });
-        if let Some(AwaitedPhase { since, awaits_placement }) = awaited_phase
-            && let due = since + PHASE_MAX
-            && due <= now
-            && !has_headline
-            && view.shards.iter().all(|shard| shard.availability == Availability::Writable)
-        {
-            steps.push(caption(
-                wording::script_waits(&view, awaits_placement),
-                view.phase.running.into(),
-                due,
-            ));
-            has_headline = true;
+        let newest_ns = view.captions.last().and_then(|caption| caption.told_ns);
+        let mut has_headline = others.clone().next_back().is_some_and(|last| {
+            self.is_recent(last, cluster.runtime.now())
+                && newest_ns
+                    .is_none_or(|ns| ns + u64::from(self.is_overtaken) <= last.at.as_nanos())
+        });
+        let others = others.map(|told| (told.caption(), Some(told)));
+        let mut all: Vec<_> = of_view.chain(others).collect();
+        if !has_headline {
+            all.rotate_left(view.captions.len());
         }
-        let split_entry = self.changes.split_entry.clone();
-        Commentary { steps, has_headline, owes_answer: self.owes_answer(), split_entry, move_back }
+        let waiting = script_waits(view, &phase).filter(|_| !has_headline);
+        has_headline |= waiting.is_some();
+        all.extend(waiting.iter().map(|told| (told.caption(), Some(told))));
+
+        let headline_ns = all.last().and_then(|(caption, _)| caption.told_ns);
+        let steps = all.into_iter().map(|(caption, told)| StepCaption {
+            topic: told.map_or("", |told| told.sentence.topic),
+            shard: told.and_then(|told| told.sentence.shard).map(|shard| shard.0),
+            nodes: told.iter().flat_map(|told| told.sentence.nodes.iter()).map(|it| it.0).collect(),
+            holds_ns: told.map_or(caption.told_ns, |told| told.holds_at.map(Time::as_nanos)),
+            close_up: match told {
+                _ if caption.told_ns != headline_ns => None,
+                Some(told) => told.subject().close_up(&told.sentence.past, cluster, view),
+                None => subject_of(&caption, view).close_up(&Remembered::default(), cluster, view),
+            },
+            caption,
+        });
+        Commentary {
+            steps: steps.collect(),
+            has_headline,
+            owes_answer: self.owes_answer(),
+            split_entry: self.changes.split_entry.clone(),
+            move_back: phase.move_back,
+            awaited_node: phase.awaited_node.map(|node| node.0),
+        }
     }
 
     fn is_recent(&self, told: &ToldStep, now: Time) -> bool {
-        let waits_for_timeout = matches!(told.step, Step::Election(_, ElectionStep::Silence(_)));
-        now <= told.at + HEADLINE_MAX || waits_for_timeout && self.elections.is_under_way()
+        now <= told.at + HEADLINE_MAX || told.part == Part::Waiting && self.elections.is_under_way()
     }
 }
 
-fn caption(sentence: Sentence, number: u64, at: Time) -> StepCaption {
-    let Sentence { topic, shard, text, details, call, tikv } = sentence;
-    let caption = CaptionView {
-        id: format!("{topic}-{number}"),
-        phase: 0,
-        say: text,
-        more: details,
-        call: call.into(),
-        tikv: tikv.into(),
-        told_ns: Some(at.as_nanos()),
-        statement: None,
-    };
-    StepCaption { caption, topic, shard: shard.map(|shard| shard.0) }
+/// Says why a script does not continue, unless an outage explains it.
+fn script_waits(view: &View, phase: &PhaseState) -> Option<ToldStep> {
+    let at = phase.awaited_since? + PHASE_MAX;
+    let is_writable = view.shards.iter().all(|shard| shard.availability == Availability::Writable);
+    (at.as_nanos() <= view.time_ns && is_writable).then(|| ToldStep {
+        id: format!("script-waits-{}", view.phase.running),
+        part: Part::Setback,
+        at,
+        holds_at: Some(at),
+        sentence: wording::script_waits(view, phase.awaits_placement),
+    })
+}
+
+/// The subject of one of the engine's statements. The scene itself draws faults of links.
+fn subject_of(caption: &CaptionView, view: &View) -> Subject {
+    match &caption.statement {
+        Some(Statement::NotWritable {
+            keys, obstacle: Obstacle::NoQuorum { missing, .. }, ..
+        }) if missing.iter().all(|it| matches!(it.trouble, Trouble::Down | Trouble::Paused)) => {
+            let shard = view.shards.iter().find(|shard| keys.iter().any(|it| it.0 == shard.first));
+            shard.map_or(Subject::Load, |shard| Subject::Voters(ShardId(shard.id)))
+        }
+        _ => Subject::Load,
+    }
 }

@@ -2,11 +2,14 @@
 
 use std::time::Duration;
 
+use super::nodes::Nodes;
 use super::step::{ElectionStep, Step};
 use crate::cluster::Cluster;
 use crate::observer::ClusterHistory;
 use shardscope_core::event::{EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::node::NodeStatus;
+use shardscope_core::placement::Layout;
 use shardscope_core::runtime::Time;
 use shardscope_core::traffic::{Endpoint, MessageKind, Traffic};
 
@@ -76,13 +79,19 @@ impl Elections {
             return Some(Step::Election(shard, ElectionStep::NotWon(node)));
         }
         let silence = 2 * Duration::from_millis(cluster.options.heartbeat_ms);
-        let (shard, followers) = leaderless
+        let (shard, step) = leaderless
             .into_iter()
             .filter(|(_, since)| self.last_began <= *since && *since + silence <= now)
             .take(CHECKED_SHARDS_MAX)
-            .find_map(|(shard, _)| Some((shard, silent_majority(shard, silence, cluster)?)))?;
+            .find_map(|(shard, _)| {
+                let silent = silent_majority(shard, silence, cluster).map(ElectionStep::Silence);
+                Some((
+                    shard,
+                    silent.or_else(|| lost_half(shard, cluster).map(ElectionStep::HalfLost))?,
+                ))
+            })?;
         self.follow(shard, now);
-        Some(Step::Election(shard, ElectionStep::Silence(followers)))
+        Some(Step::Election(shard, step))
     }
 
     fn follow(&mut self, shard: ShardId, now: Time) {
@@ -124,7 +133,7 @@ fn passes_votes(from: NodeId, to: NodeId, shard: ShardId, cluster: &Cluster) -> 
 }
 
 /// The followers that have heard from no leader for `silence`, if they reach each other and are a majority.
-fn silent_majority(shard: ShardId, silence: Duration, cluster: &Cluster) -> Option<Vec<NodeId>> {
+fn silent_majority(shard: ShardId, silence: Duration, cluster: &Cluster) -> Option<Nodes> {
     let replicas =
         cluster.nodes.iter().filter_map(|node| cluster.running_replica(node.id(), shard));
     let silent: Vec<_> = replicas
@@ -137,7 +146,17 @@ fn silent_majority(shard: ShardId, silence: Duration, cluster: &Cluster) -> Opti
         let is_reached = |node: &NodeId| {
             passes_votes(own, *node, shard, cluster) && passes_votes(*node, own, shard, cluster)
         };
-        let reached: Vec<_> = silent.iter().map(|r| r.address.node).filter(is_reached).collect();
+        let reached: Nodes = silent.iter().map(|r| r.address.node).filter(is_reached).collect();
         (2 * reached.len() > voters).then_some(reached)
     })
+}
+
+/// If a shard has two voters, the one that is down.
+fn lost_half(shard: ShardId, cluster: &Cluster) -> Option<NodeId> {
+    let known = cluster.nodes.iter().filter_map(|node| node.replica_status(shard)?.descriptor);
+    let [first, second] = Layout::of(&known.max_by_key(|it| it.epoch)?).voters[..] else {
+        return None;
+    };
+    let is_down = |node| cluster.node(node).is_ok_and(|it| it.status() == NodeStatus::Down);
+    (is_down(first) != is_down(second)).then_some(if is_down(first) { first } else { second })
 }

@@ -10,6 +10,8 @@ pub(super) struct Merge {
     /// The left and the right shard, once placement has begun.
     shards: Option<(ShardId, ShardId)>,
     progress: Option<MergeProgress>,
+    /// The index of the last entry that was applied.
+    index: u64,
     /// The node that absorbed the right shard first.
     first_node: Option<NodeId>,
 }
@@ -48,7 +50,11 @@ impl Merge {
         }
         self.progress = Some(step);
         self.first_node = event.node().filter(|_| step == MergeProgress::Absorbed);
-        Some(Step::Merge { left, right, step })
+        if let EventKind::ShardFrozen { index, .. } | EventKind::MergeApplied { index, .. } = *event
+        {
+            self.index = index;
+        }
+        Some(Step::Merge { left, right, index: self.index, step })
     }
 
     /// The last step, once the healthy nodes have absorbed the right shard.
@@ -59,6 +65,6 @@ impl Merge {
                 && cluster.running_replica(node, right).is_some()
         };
         let is_done = !cluster.nodes.iter().any(|node| is_awaited(node.id()));
-        is_done.then_some(Step::Merge { left, right, step: MergeProgress::Done })
+        is_done.then_some(Step::Merge { left, right, index: self.index, step: MergeProgress::Done })
     }
 }

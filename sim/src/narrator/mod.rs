@@ -1,78 +1,112 @@
-//! Tells what happens outside the four phases, step by step: elections, splits, moves, merges and single requests.
+//! Tells a run step by step: the four phases, a built-in scenario, and whatever commands or placement cause.
 //!
-//! The narrator follows one election and one change of a shard at a time, so that their steps read as a story. It
-//! changes nothing in the cluster. `wording` puts the steps into words, and `commentary` chooses the headline.
+//! A follower for each kind of change turns events into typed [`Step`]s, each at the event that makes it true. The
+//! narrator follows one election and one change of a shard at a time, so that their steps read as a story. `wording`
+//! gives each step its words and its subject, a scenario's `outline` selects steps, and `commentary` chooses the
+//! headline. Nothing here changes the cluster.
 
-mod benefit;
 mod change;
 mod commentary;
+mod divergence;
 mod drain;
 mod election;
 mod merge;
+mod nodes;
+mod outline;
+mod phases;
 mod relocation;
 mod requests;
 mod split;
-mod step;
+pub(crate) mod step;
 mod wording;
 
-use std::collections::VecDeque;
+use std::time::Duration;
 
+use crate::close_up::Subject;
 use crate::cluster::Cluster;
 use crate::command::Command;
 use crate::observer::ClusterHistory;
-use crate::scenario::Scenario;
-use benefit::Measurement;
-use change::Changes;
-pub(crate) use commentary::AwaitedPhase;
+use crate::phase::PhasePlan;
+use crate::view::CaptionView;
 pub use commentary::Commentary;
-use election::Elections;
-use requests::Requests;
+pub(crate) use commentary::PhaseState;
+pub(crate) use outline::{Ending, Impact, Outline, Stop};
+pub use phases::CaptionTimes;
 use shardscope_core::event::Event;
 use shardscope_core::runtime::Time;
 use split::SplitEntry;
-use step::Step;
+use step::{Background, ElectionStep, Step};
+use wording::{Hold, Sentence};
 
-/// Maximum number of steps that are kept. The page remembers those that it has shown.
+/// Maximum number of steps that are kept, besides the story. The page remembers those that it has shown.
 const STEPS_MAX: usize = 32;
+/// A sentence waits this long for the message that carries its subject.
+const DEPARTURE_MAX: Duration = Duration::from_millis(100);
 
 /// Turns the commands and events of a run into steps.
 #[derive(Default)]
 pub(crate) struct Narrator {
-    told: VecDeque<ToldStep>,
-    elections: Elections,
-    changes: Changes,
+    told: Vec<ToldStep>,
+    /// The number of steps so far.
+    count: u64,
+    /// `None` without a scenario, and after a command that is not in its script.
+    outline: Option<Outline>,
+    phases: phases::Phases,
+    elections: election::Elections,
+    divergences: divergence::Divergences,
+    changes: change::Changes,
     drain: drain::Drain,
-    requests: Requests,
-    measurement: Option<Measurement>,
+    requests: requests::Requests,
     /// The number of the last event at the last update.
     seen: u64,
+    /// The number of the last event at which the page must stop: for a new step, or to learn when that holds.
+    last_told_event: u64,
+    /// When a follower last had a step, whether it was told or not.
+    last_step: Time,
     /// Whether a command has followed the newest step.
     is_overtaken: bool,
     last_repair: Time,
 }
 
 struct ToldStep {
-    /// Counts the steps of the run, from 1.
-    number: u64,
+    id: String,
+    part: Part,
     at: Time,
-    event: u64,
-    step: Step,
+    /// When its picture is clearest; `None` until that is known.
+    holds_at: Option<Time>,
+    sentence: Sentence,
+}
+
+/// How a step belongs to the narration.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Part {
+    /// It belongs to this phase, or with 0 to the scenario. The view has these steps.
+    Story(u8),
+    /// It interrupts even the captions of a script.
+    Setback,
+    /// It says why a shard has no leader, and stays the headline for that long.
+    Waiting,
+    Passing,
 }
 
 impl Narrator {
-    pub(crate) fn new(cluster: &Cluster) -> Self {
-        let benefit = Scenario::named(&cluster.options.scenario).and_then(|it| it.benefit);
-        Self { measurement: benefit.map(Measurement::new), ..Self::default() }
+    pub(crate) fn new(outline: Option<Outline>) -> Self {
+        Self { outline, ..Self::default() }
     }
 
-    /// The number of the last event before the newest step.
     pub(crate) fn last_told_event(&self) -> u64 {
-        self.told.back().map_or(0, |last| last.event)
+        self.last_told_event
+    }
+
+    /// The captions of the phases or of the scenario so far.
+    pub(crate) fn story(&self) -> Vec<CaptionView> {
+        self.told.iter().filter(|told| told.is_story()).map(ToldStep::caption).collect()
     }
 
     /// Notes a command that the cluster has accepted.
     pub(crate) fn note_command(&mut self, command: &Command, cluster: &Cluster) {
         self.is_overtaken = true;
+        self.outline.take_if(|outline| !outline.expects(command));
         if command.is_repair() {
             self.last_repair = cluster.runtime.now();
             self.changes.expect_progress();
@@ -80,19 +114,32 @@ impl Narrator {
         }
         let step = self.changes.note_command(command, cluster);
         let step = step.or_else(|| self.requests.note_command(command, cluster.runtime.now()));
-        self.tell(step, cluster);
+        let step = step.or_else(|| self.outline.as_mut()?.note_command(command));
+        self.offer(step, cluster);
     }
 
     /// Notes an event. `cluster` is in the state after all events of this instant.
     pub(crate) fn note(&mut self, event: &Event, cluster: &Cluster) {
+        let will_delete = |node| relocation::will_delete(node, PhasePlan::CHILD, cluster);
+        if cluster.options.supports_phases()
+            && let Some((phase, step)) = self.phases.note(&event.kind, &will_delete)
+        {
+            let phase = Some(phase).filter(|_| cluster.options.scenario.is_empty());
+            self.select(&Step::Phase(step), phase, cluster);
+        }
         let step = self.elections.note(&event.kind, cluster);
-        self.tell(step, cluster);
+        self.offer(step, cluster);
+        let step = self.divergences.note(&event.kind, cluster);
+        self.offer(step, cluster);
         let step = self.changes.note(&event.kind, cluster);
-        self.tell(step, cluster);
+        self.offer(step, cluster);
         let step = self.drain.note(&event.kind);
-        self.tell(step, cluster);
+        self.offer(step, cluster);
         let step = self.requests.note(event);
-        self.tell(step, cluster);
+        self.offer(step, cluster);
+        if let Some(step) = self.outline.as_ref().and_then(|_| Outline::step_of(event)) {
+            self.select(&step, None, cluster);
+        }
     }
 
     /// Looks for the steps that no single event marks, such as the end of a move.
@@ -102,45 +149,122 @@ impl Narrator {
             return;
         }
         let step = self.elections.update(cluster, history);
-        self.tell(step, cluster);
-        let last_told = self.told.back().map_or(Time::ZERO, |last| last.at);
-        let step = self.changes.update(cluster, history, last_told.max(self.last_repair));
-        self.tell(step, cluster);
-        let step = self.drain.update(cluster, last_told);
-        self.tell(step, cluster);
+        self.offer(step, cluster);
+        let step = self.changes.update(cluster, history, self.last_step.max(self.last_repair));
+        self.offer(step, cluster);
+        let step = self.drain.update(cluster, self.last_step);
+        self.offer(step, cluster);
         let step = self.requests.update(cluster.runtime.now());
-        self.tell(step, cluster);
-        if let Some(measurement) = &mut self.measurement {
-            measurement.update(history, cluster.runtime.now());
+        self.offer(step, cluster);
+        if let Some(outline) = &mut self.outline {
+            outline.measure(history, cluster.runtime.now());
+        }
+        if let Some(newest) = self.told.last_mut().filter(|it| it.holds_at.is_none())
+            && newest.find_subject(cluster)
+        {
+            self.last_told_event = self.seen;
         }
     }
 
-    /// Tells the result of a scenario that measures a benefit.
+    /// Tells the answer of a scenario.
     pub(crate) fn end_script(&mut self, cluster: &Cluster, history: &ClusterHistory) {
-        let step = self.measurement.take().and_then(|it| it.finish(history, cluster.runtime.now()));
-        self.tell(step, cluster);
+        if let Some(ending) = self.outline.as_ref().and_then(|it| it.ending(cluster, history)) {
+            self.tell(ending, Some("ending"), Part::Story(0), cluster);
+        }
     }
 
     /// Whether a command still lacks the step that says how it ended, or why it is stuck.
     fn owes_answer(&self) -> bool {
-        self.changes.is_under_way()
-            || self.requests.owe_answer()
-            || self.drain.owes_answer()
-            || self.elections.is_ordered()
+        self.outline.is_none()
+            && (self.changes.is_under_way()
+                || self.requests.owe_answer()
+                || self.drain.owes_answer()
+                || self.elections.is_ordered())
     }
 
-    fn tell(&mut self, step: Option<Step>, cluster: &Cluster) {
+    fn offer(&mut self, step: Option<Step>, cluster: &Cluster) {
         let Some(step) = step else { return };
-        self.is_overtaken = false;
-        let number = self.told.back().map_or(1, |last| last.number + 1);
-        if self.told.len() == STEPS_MAX {
-            self.told.pop_front();
+        self.last_step = cluster.runtime.now();
+        self.select(&step, None, cluster);
+    }
+
+    /// Tells a step, unless the scenario leaves it out.
+    fn select(&mut self, step: &Step, phase: Option<u8>, cluster: &Cluster) {
+        let stop = self.outline.as_mut().and_then(|outline| outline.take(step));
+        let part = match step {
+            _ if stop.is_some() => Part::Story(0),
+            Step::Setback(..) => Part::Setback,
+            _ if self.outline.is_some() => return,
+            Step::Election(_, ElectionStep::Silence(_) | ElectionStep::HalfLost(_)) => {
+                Part::Waiting
+            }
+            _ => Part::Passing,
+        };
+        let mut sentence = wording::of(step);
+        if matches!(step, Step::Background(Background::Crashed(_))) && self.changes.is_under_way() {
+            // What matters is how far the change has come.
+            sentence.subject = None;
         }
-        self.told.push_back(ToldStep {
-            number,
-            at: cluster.runtime.now(),
-            event: cluster.trace.seq(),
-            step,
-        });
+        let topic = sentence.topic;
+        // A disturbed phase can repeat a step many times.
+        match phase.filter(|_| self.told.iter().all(|told| told.id != topic)) {
+            Some(phase) => self.tell(sentence, Some(topic), Part::Story(phase), cluster),
+            None => self.tell(sentence, stop, part, cluster),
+        }
+    }
+
+    fn tell(&mut self, mut sentence: Sentence, id: Option<&str>, part: Part, cluster: &Cluster) {
+        let last = self.told.last().map(|last| &last.sentence);
+        if !self.is_overtaken && last.is_some_and(|last| last.text == sentence.text) {
+            return;
+        }
+        if let Some(last) = last.filter(|_| sentence.subject.is_none()) {
+            (sentence.subject, sentence.past) = (last.subject, last.past.clone());
+        }
+        (self.is_overtaken, self.last_told_event) = (false, cluster.trace.seq());
+        self.count += 1;
+        let mut others = (0..self.told.len()).rev().filter(|at| !self.told[*at].is_story());
+        if let Some(oldest) = others.nth(STEPS_MAX - 1) {
+            self.told.remove(oldest);
+        }
+        let id = id.map_or_else(|| format!("{}-{}", sentence.topic, self.count), Into::into);
+        let mut told = ToldStep { id, part, at: cluster.runtime.now(), holds_at: None, sentence };
+        told.find_subject(cluster);
+        self.told.push(told);
+    }
+}
+
+impl ToldStep {
+    fn is_story(&self) -> bool {
+        matches!(self.part, Part::Story(_))
+    }
+
+    fn subject(&self) -> Subject {
+        self.sentence.subject.unwrap_or(Subject::Load)
+    }
+
+    fn caption(&self) -> CaptionView {
+        let phase = if let Part::Story(phase) = self.part { phase } else { 0 };
+        self.sentence.caption(self.id.clone(), phase, self.at)
+    }
+
+    /// Looks for the subject in the logs and on the wire. Returns whether the time of the picture is known.
+    fn find_subject(&mut self, cluster: &Cluster) -> bool {
+        let (subject, now) = (self.subject(), cluster.runtime.now());
+        let past = &mut self.sentence.past;
+        if past.entries.is_empty() {
+            past.entries.extend(subject.find_entry(cluster));
+        }
+        self.holds_at = match self.sentence.hold {
+            Hold::After(time) => Some(now + time),
+            Hold::InFlight => {
+                let carriers = subject.carriers(past, cluster);
+                let halfway =
+                    carriers.iter().map(|it| it.sent + it.due.since(it.sent) * 3 / 5).min();
+                let latest = self.at + DEPARTURE_MAX;
+                halfway.or((now >= latest).then_some(now)).map(|it| it.min(latest).max(now))
+            }
+        };
+        self.holds_at.is_some()
     }
 }

@@ -1,28 +1,32 @@
-//! Follows the newest read or write that a command has given to the first client.
+//! Follows the reads and writes that commands have given to the first client.
 
+use std::collections::VecDeque;
 use std::time::Duration;
 
-use super::step::{Reply, Step};
+use super::step::{RequestStep, Step};
+use crate::close_up::Exchange;
 use crate::command::Command;
 use shardscope_core::event::{Event, EventKind};
 use shardscope_core::id::ClientId;
-use shardscope_core::key::Key;
-use shardscope_core::operation::{Change, Operation};
+use shardscope_core::operation::{Answer, Change, Operation, WriteAnswer};
 use shardscope_core::runtime::Time;
 
 /// The client that carries out commands.
-const CLIENT: ClientId = ClientId(1);
+pub(super) const CLIENT: ClientId = ClientId(1);
 
 /// A request is late after this time, which is enough for an election. The client keeps trying for much longer.
 const LATE_AFTER: Duration = Duration::from_secs(5);
+/// Maximum number of waiting requests that are followed, and of answered ones that are remembered.
+const REQUESTS_MAX: usize = 16;
 
 #[derive(Default)]
 pub(super) struct Requests {
-    pending: Option<(Key, Operation)>,
-    requested_at: Time,
-    /// A client has one operation at a time.
+    /// The waiting requests in their order, each with the time of its command.
+    pending: VecDeque<(Exchange, Time)>,
+    answered: VecDeque<Exchange>,
+    /// Whether the client has sent the first waiting request. It has one operation at a time.
     has_begun: bool,
-    /// When the request counts as late; `None` once the narrator has reported that.
+    /// When that request counts as late; `None` once the narrator has reported that.
     due: Option<Time>,
 }
 
@@ -32,16 +36,13 @@ impl Requests {
     }
 
     pub(super) fn expect_answer(&mut self, now: Time) {
-        self.due = self.pending.map(|_| now + LATE_AFTER);
+        self.due = self.pending.front().map(|_| now + LATE_AFTER);
     }
 
     pub(super) fn update(&mut self, now: Time) -> Option<Step> {
         self.due.take_if(|due| *due <= now)?;
-        self.pending.map(|(key, operation)| Step::Late {
-            key,
-            operation,
-            has_begun: self.has_begun,
-        })
+        let has_begun = self.has_begun && self.pending.len() == 1;
+        Some(self.step(self.pending.back()?.0, RequestStep::Late { has_begun }))
     }
 
     pub(super) fn note_command(&mut self, command: &Command, now: Time) -> Option<Step> {
@@ -56,28 +57,53 @@ impl Requests {
             }
             _ => return None,
         };
-        *self = Self { pending: Some((key, operation)), requested_at: now, ..Self::default() };
+        let exchange = Exchange::new(key, operation);
+        if self.pending.len() == REQUESTS_MAX {
+            // The history of a key must have no gaps.
+            *self = Self::default();
+        }
+        self.pending.push_back((exchange, now));
         self.expect_answer(now);
-        Some(Step::Requested(key, operation))
+        Some(self.step(exchange, RequestStep::Queued))
     }
 
     pub(super) fn note(&mut self, event: &Event) -> Option<Step> {
-        let pending = self.pending?;
+        let (first, since) = *self.pending.front()?;
         match event.kind {
-            EventKind::Invoked { client: CLIENT, key, operation, .. }
-                if (key, operation) == pending =>
-            {
-                self.has_begun = true;
+            EventKind::Invoked { client: CLIENT, key, operation, .. } => {
+                self.has_begun = (key, operation) == (first.key, first.operation);
                 None
             }
-            EventKind::Completed { client: CLIENT, key, operation, outcome, answer, .. }
-                if self.has_begun =>
-            {
-                let took_ns = event.time.as_nanos() - self.requested_at.as_nanos();
-                *self = Self::default();
-                Some(Step::Answered { key, operation, reply: Reply { outcome, answer, took_ns } })
+            EventKind::Completed { client: CLIENT, outcome, answer, .. } if self.has_begun => {
+                let mut exchange = Exchange { outcome: Some(outcome), answer, ..first };
+                exchange.missed_value = self.missed_value(&exchange);
+                let took_ns = event.time.as_nanos() - since.as_nanos();
+                let step = self.step(exchange, RequestStep::Answered { took_ns });
+                if self.answered.len() == REQUESTS_MAX {
+                    self.answered.pop_front();
+                }
+                self.answered.push_back(exchange);
+                self.pending.pop_front();
+                self.has_begun = false;
+                self.expect_answer(event.time);
+                Some(step)
             }
             _ => None,
         }
+    }
+
+    /// If a read has returned a value that its own client had overwritten, the newer value.
+    fn missed_value(&self, read: &Exchange) -> Option<u64> {
+        let Some(Answer::Value(found @ Some(_))) = read.answer else { return None };
+        let mut writes =
+            self.answered.iter().filter(|it| it.key == read.key && it.operation.is_write());
+        let is_done = |it: &Exchange| it.answer == Some(Answer::Written(WriteAnswer::Done));
+        let last = writes.next_back().filter(|it| is_done(it) && it.value() != found)?;
+        last.value().filter(|_| writes.clone().all(is_done) && writes.any(|it| it.value() == found))
+    }
+
+    fn step(&self, newest: Exchange, step: RequestStep) -> Step {
+        let earlier = self.answered.iter().copied().filter(|it| it.key == newest.key);
+        Step::Request(earlier.chain([newest]).collect(), step)
     }
 }

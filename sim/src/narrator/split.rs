@@ -2,27 +2,30 @@
 
 use serde::Serialize;
 
-use super::step::{SplitStep, Step};
+use super::nodes::Nodes;
+use super::step::{Cut, Reroute, SplitStep, Step};
+use crate::close_up::log_of;
 use crate::cluster::Cluster;
 use crate::observer::ClusterHistory;
 use shardscope_core::event::{EventKind, Origin, Role};
 use shardscope_core::id::{NodeId, ShardId};
-use shardscope_core::key::Descriptor;
+use shardscope_core::key::KeyRange;
 use shardscope_core::raft::entry::Proposal;
-use shardscope_core::raft::log_store::LogStore;
 use shardscope_core::raft::types::{Entry, EntryPayload};
 use shardscope_core::traffic::MessageKind;
 
 /// How far back a log is searched for split entries. Few entries follow one that is not applied yet.
 const SEARCHED_ENTRIES: usize = 256;
 
-#[derive(Default)]
+#[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Split {
-    is_proposed: bool,
-    /// The parent and the child, once a replica has applied the entry.
-    halves: Option<Box<(Descriptor, Descriptor)>>,
-    /// The nodes on which the split has created the child.
-    applied_on: Vec<NodeId>,
+    /// Known once a leader has proposed the entry.
+    cut: Option<Cut>,
+    /// The index of the entry and the two ranges, once a replica has applied it.
+    applied: Option<(u64, KeyRange, KeyRange)>,
+    /// The members on which the split has not created the child yet.
+    awaited: Nodes,
+    has_child: bool,
     has_leader: bool,
     has_refused_route: bool,
     /// Whether the last delivered message was to or from placement. A route from there did not come with a refusal.
@@ -30,68 +33,61 @@ pub(super) struct Split {
 }
 
 impl Split {
-    pub(super) fn note(&mut self, shard: ShardId, event: &EventKind) -> Option<Step> {
+    pub(super) fn note(&mut self, shard: ShardId, event: &EventKind) -> Option<(Cut, SplitStep)> {
         match *event {
             EventKind::SplitProposed { shard: parent, key, child, .. }
-                if parent == shard && !self.is_proposed =>
+                if parent == shard && self.cut.is_none() =>
             {
-                self.is_proposed = true;
-                return Some(Step::Split { parent, child, key, step: SplitStep::Proposed });
+                return Some((*self.cut.insert(Cut { parent, child, key }), SplitStep::Proposed));
             }
-            EventKind::SplitApplied { ref parent, ref child, .. }
-                if parent.shard == shard && self.is_proposed && self.halves.is_none() =>
+            EventKind::SplitApplied { ref parent, ref child, index, .. }
+                if child.shard == self.cut?.child && self.applied.is_none() =>
             {
-                self.halves = Some(Box::new(((**parent).clone(), (**child).clone())));
+                self.applied = Some((index, parent.range, child.range));
+                self.awaited = child.members.iter().map(|member| member.node).collect();
             }
             EventKind::MessageDelivered { kind, .. } => {
                 self.is_lookup = kind == MessageKind::Placement;
             }
             _ => {}
         }
-        let (parent, child) = self.halves.as_deref()?;
+        let (cut, (index, ..)) = (self.cut?, self.applied?);
         let step = match *event {
-            EventKind::RouteRepaired { shard, from, to, .. }
-                if shard == parent.shard
+            EventKind::RouteRepaired { client, shard, from, to }
+                if shard == cut.parent
                     && from < to
                     && !self.is_lookup
                     && !self.has_refused_route =>
             {
                 self.has_refused_route = true;
-                SplitStep::RouteRefused
+                SplitStep::RouteRefused(Reroute { client, shard, version: from })
             }
-            _ if event.shard() != Some(child.shard) => return None,
-            EventKind::ReplicaStarted { node, origin: Origin::Split, .. } => {
-                self.applied_on.push(node);
-                match self.applied_on.len() {
-                    1 => SplitStep::FirstApplied(node),
-                    count if count == child.members.len() => SplitStep::AllApplied,
-                    _ => return None,
+            _ if event.shard() != Some(cut.child) => return None,
+            EventKind::ReplicaStarted { node, origin: Origin::Split, .. }
+                if self.awaited.contains(node) =>
+            {
+                self.awaited.remove(node);
+                match std::mem::replace(&mut self.has_child, true) {
+                    false => SplitStep::FirstApplied { node, index },
+                    true if self.awaited.is_empty() => SplitStep::AllApplied,
+                    true => return None,
                 }
             }
-            EventKind::RoleChanged { role: Role::Leader, .. } if !self.has_leader => {
+            EventKind::RoleChanged { node, role: Role::Leader, .. } if !self.has_leader => {
                 self.has_leader = true;
-                SplitStep::ChildLeads
+                SplitStep::ChildLeads(node)
             }
             _ => return None,
         };
-        self.told(step)
+        Some((cut, step))
     }
 
     /// The last step, once both halves take writes, and the healthy nodes have applied the entry.
     pub(super) fn ending(&self, cluster: &Cluster, history: &ClusterHistory) -> Option<Step> {
-        let (parent, child) = self.halves.as_deref()?;
-        let leader =
-            history.working_leader(child.shard).and(history.working_leader(parent.shard))?;
-        let mut awaited = child.members.iter().filter(|m| !self.applied_on.contains(&m.node));
-        if awaited.any(|member| cluster.can_replicate(parent.shard, leader, member.node)) {
-            return None;
-        }
-        self.told(SplitStep::Done { left: parent.range, right: child.range })
-    }
-
-    fn told(&self, step: SplitStep) -> Option<Step> {
-        let (parent, child) = self.halves.as_deref()?;
-        Some(Step::Split { parent: parent.shard, child: child.shard, key: child.range.start, step })
+        let (cut, (_, left, right)) = (self.cut?, self.applied?);
+        let leader = history.working_leader(cut.child).and(history.working_leader(cut.parent))?;
+        let waits = self.awaited.iter().any(|node| cluster.can_replicate(cut.parent, leader, node));
+        (!waits).then_some(Step::Split(cut, SplitStep::Done { left, right }))
     }
 }
 
@@ -120,11 +116,7 @@ impl SplitEntry {
         child: ShardId,
         cluster: &Cluster,
     ) -> Vec<Self> {
-        let (Ok(home), Some(replica)) = (cluster.node(node), cluster.running_replica(node, shard))
-        else {
-            return Vec::new();
-        };
-        let log = LogStore::new(home.disk().clone(), replica.address.replica);
+        let Some(log) = log_of(node, shard, cluster) else { return Vec::new() };
         let read = |entry: &Entry| match &entry.payload {
             EntryPayload::Normal(Proposal::Split(split)) if split.child == child => Some(Self {
                 version: split.epoch.version,

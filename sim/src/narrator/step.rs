@@ -1,56 +1,92 @@
 //! The steps that the narrator tells, as data. Each describes the cluster at the moment of its creation.
 
-use crate::scenario::Figure;
-use shardscope_core::event::{MergeFailure, OperationOutcome, PlacementStep, Refusal};
-use shardscope_core::id::{NodeId, ShardId};
+use super::nodes::Nodes;
+use crate::close_up::Exchange;
+use shardscope_core::event::{MergeFailure, PlacementStep, Refusal};
+use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::key::{Key, KeyRange};
-use shardscope_core::operation::{Answer, Operation};
-use shardscope_core::placement::{Layout, NodeState};
+use shardscope_core::placement::NodeState;
+use shardscope_core::raft::types::Entry;
 
-pub(super) enum Step {
+pub(crate) enum Step {
+    Phase(PhaseStep),
     Election(ShardId, ElectionStep),
-    Split {
-        parent: ShardId,
-        child: ShardId,
-        key: Key,
-        step: SplitStep,
-    },
+    Split(Cut, SplitStep),
     Move(ShardId, MoveStep),
     Drain(NodeId, DrainStep),
+    /// `index` is that of the merge's last applied entry.
     Merge {
         left: ShardId,
         right: ShardId,
+        index: u64,
         step: MergeProgress,
     },
-    /// Something did not go as planned. The narrator reports it even if a phase or a script has its own captions.
+    /// A former leader has entries that the new one lacks.
+    Divergence {
+        shard: ShardId,
+        node: NodeId,
+        entries: Vec<Entry>,
+        is_overwritten: bool,
+    },
+    /// Something did not go as planned. The narrator reports it even if a scenario or a script leaves it out.
     Setback(ShardId, Setback),
     /// A command has asked for a split, and placement has not named the new shard yet.
     SplitRequested(ShardId, Key),
-    Requested(Key, Operation),
-    Late {
-        key: Key,
-        operation: Operation,
-        has_begun: bool,
-    },
-    Answered {
-        key: Key,
-        operation: Operation,
-        reply: Reply,
-    },
+    /// The first client's requests for one key. The step is about the last one.
+    Request(Vec<Exchange>, RequestStep),
     Load {
         is_on: bool,
     },
-    Benefit {
-        figure: Figure,
-        before: u64,
-        after: u64,
-    },
+    Background(Background),
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum PhaseStep {
+    Start,
+    Elected(NodeId),
+    Committed { index: u64 },
+    Split(Cut, SplitStep),
+    Move(MoveStep),
+    End { phase: u8, leaders: Nodes, keys: u64 },
+}
+
+/// A step that is told only if a scenario asks for it. Otherwise it would be noise, or the engine's statement says it.
+#[derive(Clone, Copy)]
+pub(crate) enum Background {
+    Crashed(NodeId),
+    Restarted(NodeId),
+    Isolated(NodeId),
+    Healed,
+    ClocksAhead(Nodes),
+    Written(ClientId, Exchange),
+    Rerouted(Reroute),
+    Compacted(ShardId, NodeId),
+    Hot(ShardId),
+    Woke(ShardId),
+    Slept(ShardId),
+}
+
+/// A client has replaced this version of its route to a shard.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Reroute {
+    pub(super) client: ClientId,
+    pub(super) shard: ShardId,
+    pub(super) version: u64,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) enum RequestStep {
+    Queued,
+    Late { has_begun: bool },
+    Answered { took_ns: u64 },
 }
 
 #[derive(Clone, PartialEq, Eq)]
-pub(super) enum ElectionStep {
+pub(crate) enum ElectionStep {
     /// These followers hear from no leader, and are enough to elect one.
-    Silence(Vec<NodeId>),
+    Silence(Nodes),
+    /// The shard has two voters, and this one is down.
+    HalfLost(NodeId),
     PreVote(NodeId),
     Campaign {
         node: NodeId,
@@ -66,7 +102,7 @@ pub(super) enum ElectionStep {
     NotWon(NodeId),
 }
 
-pub(super) enum DrainStep {
+pub(crate) enum DrainStep {
     Started,
     Complete,
     Ended,
@@ -74,33 +110,44 @@ pub(super) enum DrainStep {
     Stuck(String),
 }
 
-pub(super) enum SplitStep {
+/// Where a split divides which shard.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Cut {
+    pub(super) parent: ShardId,
+    pub(super) child: ShardId,
+    pub(super) key: Key,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum SplitStep {
     Proposed,
-    FirstApplied(NodeId),
+    FirstApplied { node: NodeId, index: u64 },
     AllApplied,
-    ChildLeads,
-    RouteRefused,
+    ChildLeads(NodeId),
+    RouteRefused(Reroute),
     Done { left: KeyRange, right: KeyRange },
 }
 
-pub(super) enum MoveStep {
-    Requested(Layout),
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum MoveStep {
+    Requested { voters: Nodes, learners: Nodes },
     TransferRequested(NodeId),
     Balancing { from: NodeId, to: NodeId, is_replica: bool },
     Created(NodeId),
-    SnapshotInstalled(NodeId),
-    CaughtUp(Vec<NodeId>),
-    Promoted(Vec<NodeId>),
-    LeftJoint { voters: usize },
-    Transferring(NodeId),
-    Removed(Vec<NodeId>),
-    Deleted(Vec<NodeId>),
-    Done { layout: Layout, leader: NodeId },
+    SnapshotSent,
+    HasData(Nodes),
+    Promoting(Nodes),
+    Joint { index: u64 },
+    LeftJoint { index: u64, voters: usize },
+    Transferring { from: NodeId, to: NodeId },
+    Removed(Nodes),
+    Deleted(Nodes),
+    Done { voters: Nodes, learners: Nodes, leader: NodeId },
     Leads(NodeId),
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum MergeProgress {
+pub(crate) enum MergeProgress {
     Started,
     FreezeProposed,
     Frozen,
@@ -111,7 +158,7 @@ pub(super) enum MergeProgress {
 }
 
 #[derive(Clone, PartialEq, Eq)]
-pub(super) enum Setback {
+pub(crate) enum Setback {
     /// A new leader proposes a split whose first entry never reached its log.
     SplitLost {
         first: NodeId,
@@ -128,11 +175,4 @@ pub(super) enum Setback {
     TransferFailed(NodeId),
     /// A change makes no progress. The text is placement's own note.
     Stuck(String),
-}
-
-/// How a request ended.
-pub(super) struct Reply {
-    pub(super) outcome: OperationOutcome,
-    pub(super) answer: Option<Answer>,
-    pub(super) took_ns: u64,
 }

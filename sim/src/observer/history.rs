@@ -66,30 +66,27 @@ impl ClusterHistory {
         match event.kind {
             EventKind::SplitApplied { ref parent, ref child, index, .. } => {
                 self.origins.insert(child.shard, (parent.shard, index));
-                self.moved = Some(event.time);
-                self.note_descriptor(parent);
-                self.note_descriptor(child);
+                self.note_descriptor(parent, event.time);
+                self.note_descriptor(child, event.time);
             }
             EventKind::MergeApplied { ref merged, ref absorbed, .. } => {
-                self.moved = Some(event.time);
-                self.note_descriptor(merged);
+                self.note_descriptor(merged, event.time);
                 self.descriptors.remove(&absorbed.shard);
             }
             EventKind::MembershipApplied { ref descriptor, .. }
             | EventKind::ShardFenced { ref descriptor, .. }
             | EventKind::ShardThawed { ref descriptor, .. } => {
-                self.moved = Some(event.time);
-                self.note_descriptor(descriptor);
+                self.note_descriptor(descriptor, event.time);
             }
             EventKind::RoleChanged { role: Role::Leader, .. } => self.moved = Some(event.time),
             _ => {}
         }
     }
 
-    fn note_descriptor(&mut self, applied: &Descriptor) {
-        let known = self.descriptors.entry(applied.shard).or_insert_with(|| applied.clone());
-        if known.epoch < applied.epoch {
-            known.clone_from(applied);
+    fn note_descriptor(&mut self, applied: &Descriptor, at: Time) {
+        if self.descriptors.get(&applied.shard).is_none_or(|known| known.epoch < applied.epoch) {
+            self.descriptors.insert(applied.shard, applied.clone());
+            self.moved = Some(at);
         }
     }
 
@@ -113,11 +110,6 @@ impl ClusterHistory {
     /// Records that the first script of this run has ended. From now on, its last caption can become outdated.
     pub(crate) fn end_script(&mut self, now: Time) {
         self.script_ended.get_or_insert(now);
-    }
-
-    /// Whether a shard has moved or changed its leader since `told`, the time of the story's last caption.
-    pub(super) fn has_moved_since(&self, told: Time) -> bool {
-        self.script_ended.is_some_and(|ended| self.moved > Some(ended.max(told)))
     }
 
     /// Makes the next [`update`](Self::update) compute the availability again even if no event has happened.

@@ -19,7 +19,7 @@ pub use crate::checker::Violation;
 use crate::cluster::Cluster;
 use crate::view::View;
 use shardscope_core::event::{Event, EventKind};
-use shardscope_core::id::ReplicaAddress;
+use shardscope_core::id::{NodeId, ReplicaAddress};
 use shardscope_core::probe::Fact;
 use shardscope_core::runtime::Owner;
 use shardscope_engine::history::TrafficCounts;
@@ -106,6 +106,7 @@ impl Observer {
         &self,
         cluster: &Cluster,
         narration: Narration,
+        awaited: Option<NodeId>,
         steps: u64,
         logs: bool,
     ) -> View {
@@ -114,7 +115,7 @@ impl Observer {
         let summary = CheckerSummary::new(counts, checkers.violations().first());
         let traffic = self.traffic.views();
         let snapshot = ClusterSnapshot { traffic, ..snapshot::take(cluster, steps, logs) };
-        self.history.view_with(snapshot, narration, summary, |node, shard| {
+        self.history.view_with(snapshot, narration, awaited, summary, |node, shard| {
             cluster.node(node).is_ok_and(|node| node.has_stuck_snapshot(shard))
         })
     }

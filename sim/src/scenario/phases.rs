@@ -11,21 +11,23 @@ use super::builtin_scenarios::{SCENARIOS, Scenario};
 use crate::cluster::Cluster;
 use crate::command::Command;
 use crate::error::CommandError;
+use crate::narrator::PhaseState;
 use crate::observer::{Narration, Observer};
 use crate::options::Options;
-use crate::phase::{CaptionTimes, ObservedReplica, PhasePlan, PlacementMismatch};
+use crate::phase::{ObservedReplica, PhasePlan, PlacementMismatch};
 use crate::view::{CaptionView, NextPhaseView, PhaseCostView, PhaseView, ScenarioView};
 use shardscope_core::client::Client;
-use shardscope_core::event::{Event, EventKind};
+use shardscope_core::event::EventKind;
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::KeyRange;
 use shardscope_core::node::NodeStatus;
 use shardscope_core::placement::Placement;
 use shardscope_core::runtime::Time;
 use shardscope_core::trace::Digest;
+use shardscope_core::traffic::Traffic;
 use shardscope_core::wire::SentTotals;
 
-/// The progress of the phases, and the captions of the phases or of a built-in scenario.
+/// The progress of the phases.
 #[derive(Default)]
 pub(crate) struct Phases {
     completed: u8,
@@ -39,10 +41,8 @@ pub(crate) struct Phases {
     pub(crate) moved_by_command: bool,
     /// The last event after which the running phase was checked.
     checked: u64,
-    captions: CaptionTimes,
-    /// The built-in scenario of this run, and when each of its captions was shown. Its captions
-    /// replace those of the phases.
-    scenario: Option<(&'static Scenario, Vec<Time>)>,
+    /// The built-in scenario of this run.
+    pub(crate) scenario: Option<&'static Scenario>,
 }
 
 /// How long phase 1 waits for its shard to become hot after all keys are written. Six clients need one second. A
@@ -88,7 +88,7 @@ impl Phases {
     /// # Errors
     /// Lists the built-in scenarios if the options name an unknown one.
     pub(crate) fn new(options: &Options) -> Result<Self, String> {
-        let scenario = Scenario::named(&options.scenario).map(|found| (found, Vec::new()));
+        let scenario = Scenario::named(&options.scenario);
         if !options.scenario.is_empty() && scenario.is_none() {
             let names: Vec<&str> = SCENARIOS.iter().map(|s| s.name).collect();
             let (unknown, names) = (&options.scenario, names.join(", "));
@@ -101,11 +101,12 @@ impl Phases {
         self.running.is_some()
     }
 
-    pub(crate) fn running_since(&self) -> Option<Time> {
-        self.running.as_ref().map(|running| running.since)
-    }
-
-    pub(crate) fn view(&self, cluster: &Cluster, observer: &Observer) -> Narration {
+    pub(crate) fn view(
+        &self,
+        cluster: &Cluster,
+        observer: &Observer,
+        captions: Vec<CaptionView>,
+    ) -> Narration {
         let now = cluster.runtime.now();
         let phase = PhaseView {
             completed: self.completed(),
@@ -115,29 +116,7 @@ impl Phases {
             waiting_for: self.waiting_for(&cluster.placement),
             costs: self.costs.iter().map(|cost| cost.view(observer, now)).collect(),
         };
-        let scenario = self.scenario.as_ref().map(|(scenario, _)| ScenarioView::from(*scenario));
-        Narration { phase, scenario, captions: self.captions(&cluster.options) }
-    }
-
-    fn captions(&self, options: &Options) -> Vec<CaptionView> {
-        if let Some((scenario, times)) = &self.scenario {
-            let captions = scenario.captions.iter().enumerate();
-            return captions.map(|(i, c)| c.view(times.get(i).copied())).collect();
-        }
-        // They describe five nodes and one shard.
-        self.captions.captions(if options.supports_phases() { self.last_started() } else { 0 })
-    }
-
-    /// Records an event for the captions. The captions of a scenario are shown one after the other.
-    pub(crate) fn note(&mut self, event: &Event) {
-        if let Some((scenario, times)) = &mut self.scenario {
-            let next = scenario.captions.get(times.len());
-            if next.is_some_and(|caption| (caption.is_shown_by)(&event.kind)) {
-                times.push(event.time);
-            }
-            return;
-        }
-        self.captions.note(event, self.last_started());
+        Narration { phase, scenario: self.scenario.map(ScenarioView::from), captions }
     }
 
     /// What the next phase does; `None` if the run's options or shards do not fit the phases.
@@ -147,11 +126,6 @@ impl Phases {
             return None;
         }
         plan(options).next(self.completed)
-    }
-
-    /// The last phase that has started. The captions of phase 1 are shown before it starts.
-    fn last_started(&self) -> u8 {
-        self.completed.max(self.running()).max(1)
     }
 
     pub(crate) fn completed(&self) -> u8 {
@@ -178,12 +152,23 @@ impl Phases {
         }
     }
 
-    pub(crate) fn awaits_placement(&self) -> bool {
-        matches!(self.unmet, Some(UnmetCondition::Placement))
+    /// What the running phase waits for. `is_awaited` is whether a script waits for its end.
+    pub(crate) fn state(&self, is_awaited: bool) -> PhaseState {
+        PhaseState {
+            awaited_since: self.running.as_ref().filter(|_| is_awaited).map(|it| it.since),
+            awaits_placement: matches!(self.unmet, Some(UnmetCondition::Placement)),
+            awaited_node: self.awaited_node(),
+            move_back: self.move_back(),
+        }
+    }
+
+    pub(crate) fn awaited_node(&self) -> Option<NodeId> {
+        let Some(UnmetCondition::Node(node, _)) = self.unmet else { return None };
+        Some(node)
     }
 
     /// The command that lets the running phase end, if an earlier command has moved a shard away.
-    pub(crate) fn move_back(&self) -> Option<Command> {
+    fn move_back(&self) -> Option<Command> {
         let Some(UnmetCondition::Moved(shard, phase)) = self.unmet else { return None };
         let (voters, learners) = PhasePlan::nodes_of(shard, phase);
         Some(Command::Move { shard, voters: voters.to_vec(), learners: learners.to_vec() })
@@ -401,6 +386,20 @@ fn unwritten_keys(cluster: &Cluster) -> usize {
     cluster.clients.iter().map(Client::queued).sum()
 }
 
+/// The one initial node that has failed, if the two others can complete a phase without it. They cannot once placement
+/// has replaced it, because the phase ends with its own layout.
+fn spared_node(cluster: &Cluster) -> Option<NodeId> {
+    let all = PhasePlan::INITIAL_NODES;
+    let is_cut_off = |node| {
+        all.iter().all(|it| *it == node || !cluster.wire.passes(&Traffic::between(*it, node)))
+    };
+    let mut failed = all.into_iter().filter(|node| !cluster.is_up(*node) || is_cut_off(*node));
+    let node = failed.next().filter(|_| failed.next().is_none())?;
+    let target = cluster.placement.target(PhasePlan::PARENT);
+    let is_member = cluster.shards().first()?.member_on(node).is_some_and(|member| member.voter);
+    (is_member && target.is_none_or(|it| it.voters.contains(&node))).then_some(node)
+}
+
 /// The first condition for the end of a phase that is not met; `None` if the phase is complete. `is_heated` is
 /// whether clients had enough time to make the first shard hot.
 fn unmet_condition(
@@ -412,7 +411,8 @@ fn unmet_condition(
     if phase > 1 && is_child_gone(cluster) {
         return Some(UnmetCondition::Merged);
     }
-    let is_needed = |node: NodeId| PhasePlan::nodes(phase).any(|needed| needed == node);
+    let spared = spared_node(cluster);
+    let is_needed = |node| Some(node) != spared && PhasePlan::nodes(phase).any(|it| it == node);
     let mut nodes = cluster.nodes.iter().filter(|node| is_needed(node.id()));
     if let Some(node) = nodes.find(|node| node.status() != NodeStatus::Up) {
         return Some(UnmetCondition::Node(node.id(), node.status()));
@@ -430,7 +430,10 @@ fn unmet_condition(
         }
     } else {
         let shard = if phase == 2 { PhasePlan::PARENT } else { PhasePlan::CHILD };
-        if !cluster.placement.is_settled(shard) {
+        // A spared node deletes its replica when it is back.
+        let is_done =
+            if spared.is_some() { Placement::is_reconciled } else { Placement::is_settled };
+        if !is_done(&cluster.placement, shard) {
             let is_up = cluster.placement.is_up();
             return Some(if is_up {
                 UnmetCondition::Placement
@@ -441,7 +444,7 @@ fn unmet_condition(
     }
     let replicas = cluster.replicas();
     let replicas: Vec<ObservedReplica<'_>> = replicas.iter().map(Into::into).collect();
-    let mismatch = plan(&cluster.options).first_mismatch(phase, &replicas);
+    let mismatch = plan(&cluster.options).first_mismatch_without(spared, phase, &replicas);
     let mismatch = mismatch.map(|mismatch| {
         let last = if phase == 1 { PhasePlan::PARENT } else { PhasePlan::CHILD };
         let other =

@@ -8,6 +8,8 @@
 //! lengths and counts in the headline, the timeline, Numbers, Compare, Futures, the report and `--json` must match. The
 //! check reads the engine's data for these, not the page.
 //!
+//! `steps` checks the narrator's sentences, including those of all built-in scenarios.
+//!
 //! It does not check:
 //!
 //! - sentences that the JavaScript composes,
@@ -31,6 +33,7 @@ mod flights;
 mod ledger;
 mod oracle;
 mod outages;
+mod steps;
 
 use shardscope_engine::cluster::SimulatedCluster as _;
 use shardscope_sim::view::{Interruption, View};
@@ -39,6 +42,7 @@ use shardscope_sim::{Recording, Run, SeekTarget, Simulation, StopConditions};
 pub use flights::check_flights;
 use ledger::Ledger;
 use outages::Outages;
+pub use steps::{StepChecker, ToldStep};
 
 /// The longest time between two reads of the events. The trace keeps all of them meanwhile.
 const SLICE_NS: u64 = 20_000_000;

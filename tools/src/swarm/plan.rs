@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
-use shardscope_sim::{Key, AutoSplit, NodeId, Options, Plant, ReadFrom, ReadPolicy, WakeOrder};
+use shardscope_sim::{AutoSplit, Key, NodeId, Options, Plant, ReadFrom, ReadPolicy, WakeOrder};
 
 use super::fault::FaultKind;
 use super::rng::SwarmRng;

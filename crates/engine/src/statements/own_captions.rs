@@ -7,7 +7,7 @@ use crate::view::{CaptionView, PhaseView, ScenarioView, set_title};
 /// Maximum number of captions in a view. Older ones are left out.
 const CAPTIONS_MAX: usize = 100;
 
-/// Adds the title and the captions of the commands so far.
+/// Adds the title and the captions of the commands so far, and orders all captions by time.
 pub fn add_own_captions(
     phase: &mut PhaseView,
     scenario: &mut Option<ScenarioView>,
@@ -39,4 +39,5 @@ pub fn add_own_captions(
     let mut own: Vec<CaptionView> = own.collect();
     own.reverse();
     captions.append(&mut own);
+    captions.sort_by_key(|caption| caption.told_ns);
 }

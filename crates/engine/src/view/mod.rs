@@ -58,7 +58,7 @@ pub struct View {
     pub phase: PhaseView,
     /// The built-in scenario of this run; `None` for the four phases.
     pub scenario: Option<ScenarioView>,
-    /// The captions of the scenario, or of all phases that have started, in order.
+    /// The captions of the scenario or of the phases so far, oldest first. The last one is the headline.
     pub captions: Vec<CaptionView>,
     /// The key space and its heat.
     pub key_space: KeySpaceView,

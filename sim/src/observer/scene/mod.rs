@@ -12,6 +12,8 @@ use crate::cluster::Cluster;
 use crate::view::ReplicaView;
 use keys::{Cells, ReplicaKeys, SnapshotKeys};
 use partition::PartitionSide;
+use shardscope_core::node::Node;
+use shardscope_core::runtime::nanos;
 
 /// The details of the scene at one instant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -37,6 +39,9 @@ pub struct SceneDetails {
     pub draining: Vec<u16>,
     /// Those of them that can be switched off.
     pub drained: Vec<u16>,
+    /// For each node, how many milliseconds of the last second it spent on clients, and how many on following. Empty if
+    /// the nodes have no limit.
+    pub busy_ms: Vec<(u64, u64)>,
 }
 
 /// With more shards, a replica is too small to show single keys.
@@ -48,7 +53,10 @@ impl SceneDetails {
         let (absorbed, shards): (Vec<_>, Vec<_>) =
             history.ranges.shards().partition(|shard| history.ranges.is_absorbed(*shard));
         let drains = cluster.placement.drains();
+        let limited = cluster.nodes.iter().filter(|_| cluster.options.node_capacity > 0);
+        let ms = |time| nanos(time) / 1_000_000;
         let mut details = Self {
+            busy_ms: limited.map(Node::busy_times).map(|it| (ms(it.0), ms(it.1))).collect(),
             draining: drains.iter().map(|it| it.node.0).collect(),
             drained: drains.iter().filter(|it| it.is_complete).map(|it| it.node.0).collect(),
             keys_per_cell: cells.keys_per_cell,

@@ -1,7 +1,6 @@
 //! Builds the page's [`View`] from a snapshot of a cluster and its history, for the simulated one and for
 //! real processes.
 
-mod headline;
 mod replicas;
 mod sleeping_ranges;
 
@@ -9,11 +8,12 @@ use replicas::{log_views, placement_row, replica_views};
 
 use super::history::ClusterHistory;
 use crate::checker::Violation;
+use crate::phase::PhasePlan;
 use crate::version::OPENRAFT_VERSION;
 use crate::view::{
     CaptionView, ClientView, Handover, Interruption, KeySpaceView, LinkView, MessageView,
     NodeStatus, NodeView, OriginView, PhaseView, ReplicaView, RoleView, RouteView, SafetyView,
-    ScenarioView, ShardView, SleepingRangeView, TrafficView, View,
+    ScenarioView, ShardView, SleepingRangeView, Statement, TrafficView, View,
 };
 use shardscope_core::client::ClientStatus;
 use shardscope_core::id::{ClientId, NodeId, ReplicaAddress, ShardId};
@@ -23,7 +23,7 @@ use shardscope_core::raft::bootstrap::INITIAL_INDEX;
 use shardscope_core::replica::{LogTail, ReplicaStatus};
 use shardscope_core::router::Route;
 use shardscope_core::runtime::{Time, nanos};
-use shardscope_engine::statements::explanations;
+use shardscope_engine::statements::{Story, current_state, explanations, set_headline};
 
 /// The state of a cluster at one moment.
 pub struct ClusterSnapshot {
@@ -90,7 +90,7 @@ pub struct Narration {
     pub phase: PhaseView,
     /// The built-in scenario, if the run follows one.
     pub scenario: Option<ScenarioView>,
-    /// The captions of the scenario, or of all phases that have started.
+    /// The captions of the scenario or of the phases so far, oldest first.
     pub captions: Vec<CaptionView>,
 }
 
@@ -115,14 +115,18 @@ impl ClusterHistory {
         narration: Narration,
         summary: CheckerSummary,
     ) -> View {
-        self.view_with(snapshot, narration, summary, |_, _| false)
+        let running = narration.phase.running;
+        let is_missing = |id: &NodeId| snapshot.nodes.iter().any(|it| it.id == id.0 && !it.is_up());
+        let awaited = PhasePlan::nodes(running).filter(|_| running > 0).find(is_missing);
+        self.view_with(snapshot, narration, awaited, summary, |_, _| false)
     }
 
-    /// The view of a cluster whose apply loops can be stuck.
+    /// The view of a cluster whose apply loops can be stuck. The running phase waits for the node `awaited`.
     pub(super) fn view_with(
         &self,
         mut snapshot: ClusterSnapshot,
         narration: Narration,
+        awaited: Option<NodeId>,
         summary: CheckerSummary,
         has_stuck_snapshot: impl Fn(NodeId, ShardId) -> bool,
     ) -> View {
@@ -191,9 +195,32 @@ impl ClusterHistory {
         }
         mark_awaited_splits(&mut view);
         mark_starved_shards(&mut view, &snapshot.clients, &snapshot.shards);
-        headline::add_headline(&mut view, self, &interruptions);
+        let story = self.story(&view, &interruptions, awaited);
+        set_headline(&mut view, &self.outages, &interruptions, story);
         view.whys = explanations(&view);
         view
+    }
+
+    fn story(&self, view: &View, interruptions: &[Interruption], awaited: Option<NodeId>) -> Story {
+        Story {
+            script_ended: self.script_ended,
+            is_caption_outdated: self.is_caption_outdated(view, interruptions),
+            awaited: awaited.map(|node| node.0),
+        }
+    }
+
+    /// Whether the story has ended with its newest caption, and the cluster has changed since.
+    fn is_caption_outdated(&self, view: &View, interruptions: &[Interruption]) -> bool {
+        let Some(CaptionView { phase, told_ns: Some(ns), .. }) = view.captions.last() else {
+            return false;
+        };
+        let told = Time::from_nanos(*ns);
+        if *phase == 0 {
+            return self.script_ended.is_some_and(|ended| self.moved > Some(ended.max(told)));
+        }
+        let is_serving = || matches!(current_state(view, interruptions), Statement::Leaders { .. });
+        (view.phase.completed, view.phase.running) == (*phase, 0)
+            && (self.moved > Some(told) || !is_serving())
     }
 
     /// Removes the remaining replicas of shards that were absorbed in a merge, because the view has no row for them.

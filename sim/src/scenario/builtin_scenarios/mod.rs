@@ -1,22 +1,30 @@
-//! The built-in scenarios: a script with captions each. The page's gallery lists them, and links
-//! name them.
+//! The built-in scenarios: a question, a script, the steps to tell, and an answer. The page's gallery lists them, and
+//! links name them.
 //!
-//! This is data only. The captions of a scenario are shown in order, each once its event has
-//! happened. To add a scenario, define it in one of the files of this folder and add it to
-//! [`SCENARIOS`]; a native test runs each of them.
+//! This is data only: the narrator finds and words the steps. To add a scenario, define it in one of the files of this
+//! folder and add it to [`SCENARIOS`]; a native test runs each of them.
+
+/// The stops of a scenario: the id of each caption, and the pattern of its step. `?` marks an optional one.
+macro_rules! stops {
+    ($($id:literal $mark:tt $step:pat $(if $guard:expr)?,)*) => {
+        &[$(crate::narrator::Stop {
+            id: $id,
+            matches: |step| matches!(step, $step $(if $guard)?),
+            is_optional: stops!(@is_optional $mark),
+        }),*]
+    };
+    (@is_optional ?) => { true };
+    (@is_optional :) => { false };
+}
 
 mod faults;
 mod merge;
 mod reads;
 mod use_cases;
 
-use std::time::Duration;
-
+use crate::narrator::{Ending, Impact, Outline, Stop};
 use crate::options::Options;
-use crate::phase::Caption;
 use crate::view::ScenarioView;
-use shardscope_core::event::{EventKind, Role};
-use shardscope_core::id::ClientId;
 
 /// A built-in scenario.
 #[derive(Debug)]
@@ -37,26 +45,9 @@ pub struct Scenario {
     pub script: &'static str,
     /// The options of its run, without seed and scenario name.
     pub(crate) options: fn() -> Options,
-    /// Its captions, in order.
-    pub(crate) captions: &'static [Caption],
-    /// The figure that it improves, and with which it ends.
-    pub(crate) benefit: Option<Benefit>,
-}
-
-/// A figure to compare before and after the change of a scenario.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Benefit {
-    pub(crate) figure: Figure,
-    /// When it is first measured.
-    pub(crate) measured_at: Duration,
-}
-
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Figure {
-    /// Requests per second.
-    Throughput,
-    /// The median latency of a client, in nanoseconds.
-    Latency(ClientId),
+    /// The steps that it tells, in order.
+    stops: &'static [Stop],
+    ending: Ending,
 }
 
 impl Scenario {
@@ -70,6 +61,10 @@ impl Scenario {
     #[must_use]
     pub fn options(&self, seed: u64) -> Options {
         Options { seed, scenario: self.name.into(), ..(self.options)() }
+    }
+
+    pub(crate) fn outline(&self) -> Outline {
+        Outline::new(self.script, self.stops, self.ending, self.about)
     }
 }
 
@@ -87,25 +82,11 @@ impl From<&Scenario> for ScenarioView {
     }
 }
 
-/// A caption: its sentence and details, the OpenRaft call and TiKV's term, and the event that shows
-/// it.
-const fn caption(
-    id: &'static str,
-    [say, more]: [&'static str; 2],
-    [call, tikv]: [&'static str; 2],
-    is_shown_by: fn(&EventKind) -> bool,
-) -> Caption {
-    Caption { id, say, more, call, tikv, is_shown_by, ..Caption::BLANK }
-}
-
-/// The caption of the merge scenario with this id.
-pub(crate) fn merge_caption(id: &str) -> Option<&'static Caption> {
-    merge::MERGE.captions.iter().find(|caption| caption.id == id)
-}
-
-/// Whether a replica became the leader.
-fn is_elected(e: &EventKind) -> bool {
-    matches!(e, EventKind::RoleChanged { role: Role::Leader, .. })
+fn failures(impact: &Impact) -> String {
+    match impact.failed {
+        0 => "**no request failed**".into(),
+        failed => format!("**{failed}** of the requests failed"),
+    }
 }
 
 /// All built-in scenarios, in the order of the gallery.

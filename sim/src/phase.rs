@@ -106,6 +106,16 @@ impl PhasePlan {
         phase: u8,
         replicas: &[ObservedReplica<'_>],
     ) -> Option<PlacementMismatch> {
+        self.first_mismatch_without(None, phase, replicas)
+    }
+
+    /// The first difference on the nodes other than `spared`.
+    pub(crate) fn first_mismatch_without(
+        &self,
+        spared: Option<NodeId>,
+        phase: u8,
+        replicas: &[ObservedReplica<'_>],
+    ) -> Option<PlacementMismatch> {
         let (child_voters, child_learners) = match phase {
             1 => (&[][..], &[][..]),
             _ => Self::nodes_of(Self::CHILD, phase),
@@ -125,8 +135,9 @@ impl PhasePlan {
             });
         let expected: Vec<ExpectedReplica> = expected.collect();
         let is_there = |e: &ExpectedReplica| replicas.iter().any(|r| e.is_at(r) && e.accepts(r));
-        let missing = expected.iter().find(|e| !is_there(e));
-        let stray = replicas.iter().find(|r| !expected.iter().any(|e| e.is_at(r)));
+        let missing = expected.iter().find(|e| Some(e.node) != spared && !is_there(e));
+        let mut others = replicas.iter().filter(|r| Some(r.address.node) != spared);
+        let stray = others.find(|r| !expected.iter().any(|e| e.is_at(r)));
         let missing = missing.map(|e| PlacementMismatch::Missing(*e));
         missing.or_else(|| stray.map(|r| PlacementMismatch::Stray(r.address)))
     }

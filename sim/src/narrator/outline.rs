@@ -1,0 +1,158 @@
+//! The outline of a built-in scenario: which of the narrator's steps it tells, and the answer with which it ends.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use super::nodes::Nodes;
+use super::step::{Background, ElectionStep, Reroute, Step};
+use super::wording::{self, Sentence};
+use crate::close_up::{Exchange, Subject};
+use crate::cluster::Cluster;
+use crate::command::Command;
+use crate::observer::ClusterHistory;
+use crate::script::Script;
+use shardscope_core::client::Client;
+use shardscope_core::event::{Event, EventKind, OperationOutcome, Role};
+use shardscope_core::id::ClientId;
+use shardscope_core::runtime::Time;
+
+/// A step that a scenario tells, once the earlier ones are told.
+#[derive(Debug)]
+pub(crate) struct Stop {
+    /// The id of its caption.
+    pub(crate) id: &'static str,
+    pub(crate) matches: fn(&Step) -> bool,
+    /// Whether later stops do not wait for it, because their order depends on the seed.
+    pub(crate) is_optional: bool,
+}
+
+/// The last sentence of a scenario.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Ending {
+    /// A sentence about the impact on clients. Without a subject, it keeps that of the sentence before it.
+    Answer(fn(&Impact) -> String, Option<Subject>),
+    /// The throughput at this time and at the end.
+    Throughput(Duration),
+    /// A client's median latency at this time and at the end.
+    Latency(ClientId, Duration),
+}
+
+/// What the clients have noticed of a scenario.
+pub(crate) struct Impact {
+    /// The longest time in which some keys could not be written.
+    pub(crate) pause_ns: u64,
+    pub(crate) failed: u64,
+}
+
+/// The part of a scenario that is still to be told.
+pub(crate) struct Outline {
+    stops: Vec<&'static Stop>,
+    commands: VecDeque<Command>,
+    ending: Ending,
+    details: &'static str,
+    /// The first figure of the ending.
+    before: Option<u64>,
+    clocks_ahead: Nodes,
+}
+
+impl Outline {
+    pub(crate) fn new(
+        script: &str,
+        stops: &'static [Stop],
+        ending: Ending,
+        details: &'static str,
+    ) -> Self {
+        let steps = Script::parse(script).expect("a test runs each scenario").steps;
+        let commands = steps.into_iter().filter_map(|step| step.command).collect();
+        let (stops, clocks_ahead) = (stops.iter().collect(), Nodes::default());
+        Self { stops, commands, ending, details, before: None, clocks_ahead }
+    }
+
+    /// Whether this is the script's next command. After any other, the ending may be false.
+    pub(super) fn expects(&mut self, command: &Command) -> bool {
+        command.is_narration() || self.commands.pop_front().as_ref() == Some(command)
+    }
+
+    /// If the scenario tells this step now, the id of its caption.
+    pub(super) fn take(&mut self, step: &Step) -> Option<&'static str> {
+        let at = self.stops.iter().position(|stop| (stop.matches)(step) || !stop.is_optional)?;
+        (self.stops[at].matches)(step).then(|| self.stops.remove(at).id)
+    }
+
+    pub(super) fn note_command(&mut self, command: &Command) -> Option<Step> {
+        Some(Step::Background(match *command {
+            Command::Crash { node } => Background::Crashed(node),
+            Command::Restart { node } => Background::Restarted(node),
+            Command::Isolate { node } => Background::Isolated(node),
+            Command::Heal => Background::Healed,
+            Command::SetClock { node, offset_ns: 1.., .. } => {
+                self.clocks_ahead.insert(node);
+                Background::ClocksAhead(self.clocks_ahead)
+            }
+            _ => return None,
+        }))
+    }
+
+    pub(super) fn step_of(event: &Event) -> Option<Step> {
+        Some(Step::Background(match event.kind {
+            EventKind::RoleChanged { node, shard, role: Role::Leader, .. } => {
+                return Some(Step::Election(shard, ElectionStep::Won(node)));
+            }
+            EventKind::Completed {
+                client,
+                key,
+                operation,
+                outcome: outcome @ OperationOutcome::Ok,
+                answer,
+                ..
+            } if operation.is_write() => {
+                let outcome = Some(outcome);
+                Background::Written(
+                    client,
+                    Exchange { outcome, answer, ..Exchange::new(key, operation) },
+                )
+            }
+            EventKind::RouteRepaired { client, shard, from, to } if from < to => {
+                Background::Rerouted(Reroute { client, shard, version: from })
+            }
+            EventKind::SnapshotTaken { node, shard, .. } => Background::Compacted(shard, node),
+            EventKind::ShardHot { shard, .. } => Background::Hot(shard),
+            EventKind::ReplicaWoke { shard, .. } => Background::Woke(shard),
+            EventKind::ReplicaSlept { shard, .. } => Background::Slept(shard),
+            _ => return None,
+        }))
+    }
+
+    pub(super) fn measure(&mut self, history: &ClusterHistory, now: Time) {
+        let (Ending::Throughput(after) | Ending::Latency(_, after)) = self.ending else { return };
+        if self.before.is_none() && now > Time::ZERO + after {
+            self.before = Some(self.figure(history, Time::ZERO + after));
+        }
+    }
+
+    fn figure(&self, history: &ClusterHistory, at: Time) -> u64 {
+        match self.ending {
+            Ending::Latency(client, _) => history.load.latency_of(client, at).median_ns,
+            _ => history.load.all(at).0.into(),
+        }
+    }
+
+    /// The last sentence; `None` if the run has not gone as the outline says.
+    pub(super) fn ending(&self, cluster: &Cluster, history: &ClusterHistory) -> Option<Sentence> {
+        if self.stops.iter().any(|stop| !stop.is_optional) {
+            return None;
+        }
+        let now = cluster.runtime.now();
+        let after = self.figure(history, now);
+        Some(match self.ending {
+            Ending::Throughput(_) => wording::throughput(self.before?, after),
+            Ending::Latency(client, _) => wording::latency(client, self.before?, after),
+            Ending::Answer(text, subject) => {
+                let clients = cluster.clients.iter().map(Client::activity);
+                let failed = clients.map(|client| client.failed + client.unknown).sum();
+                let impact = Impact { pause_ns: history.longest_gap(now), failed };
+                Sentence { subject, ..Sentence::new("ending", text(&impact), self.details) }
+            }
+        })
+    }
+}

@@ -1,0 +1,141 @@
+//! The sentences about requests, routes, and what clients have gained.
+
+use super::Sentence;
+use crate::checker::display_value;
+use crate::close_up::{Exchange, Subject};
+use crate::narrator::requests::CLIENT;
+use crate::narrator::step::{RequestStep, Reroute};
+use shardscope_core::client::Client;
+use shardscope_core::event::OperationOutcome;
+use shardscope_core::id::ClientId;
+use shardscope_core::operation::{Answer, Change, Operation, WriteAnswer};
+use shardscope_runtime::time_text::span;
+
+const FIGURES: &str =
+    "Each figure covers one second of this run: one before the change, and the last one.";
+
+pub(super) fn request(exchanges: &[Exchange], step: RequestStep) -> Sentence {
+    let newest = exchanges.last().expect("a step has its request");
+    let mut sentence = match step {
+        RequestStep::Queued => Sentence::new(
+            "request",
+            format!("Client 1 will **{}**.", task(newest)),
+            "A client sends one request at a time, so it finishes the earlier ones first.",
+        ),
+        RequestStep::Late { has_begun } => {
+            let cause = if has_begun { "" } else { ", because an earlier request has no answer" };
+            Sentence::new(
+                "late",
+                format!("Client 1 is **still waiting** to {}{cause}.", task(newest)),
+                "A client sends one request at a time, and keeps trying.",
+            )
+        }
+        RequestStep::Answered { took_ns } => answer(newest, took_ns),
+    };
+    sentence.past.exchanges = exchanges.to_vec();
+    sentence.shows(Subject::Key(CLIENT, newest.key))
+}
+
+pub(super) fn written(client: ClientId, exchange: Exchange) -> Sentence {
+    let mut sentence = Sentence::new(
+        "written",
+        format!(
+            "Client {} has **found the leader**, and its write to key {} is done.",
+            client.0, exchange.key
+        ),
+        "A client retries a write with the same serial number, so it is applied only once. A value such as c2·57 \
+         is what client 2 wrote with its request 57.",
+    );
+    sentence.past.exchanges.push(exchange);
+    sentence
+        .with_names("raft.client_write(operation)", "NotLeader")
+        .shows(Subject::Key(client, exchange.key))
+}
+
+pub(super) fn reroute(Reroute { client, shard, version }: Reroute) -> Sentence {
+    Sentence::new(
+        "stale-route",
+        format!("An **old route** is refused. Client {} updates it and retries.", client.0),
+        "A route is a client's cached key range of a shard, with its version. A split or a merge raises the version, \
+         and a request with the old one has no effect. So nothing is lost, and nothing is applied twice.",
+    )
+    .with_names("", "EpochNotMatch")
+    .shows(Subject::Routes(client, shard, version))
+}
+
+pub(super) fn load(is_on: bool) -> Sentence {
+    Sentence::new(
+        "load",
+        format!("The clients **{}** sending requests.", if is_on { "start" } else { "stop" }),
+        "Each client waits for its answer before it sends the next request.",
+    )
+}
+
+pub(in crate::narrator) fn throughput(before: u64, after: u64) -> Sentence {
+    let text = format!("Throughput went from **{before}** to **{after}** requests/s.");
+    Sentence::new("benefit", text, FIGURES).shows(Subject::Throughput(before, after))
+}
+
+pub(in crate::narrator) fn latency(client: ClientId, before_ns: u64, after_ns: u64) -> Sentence {
+    let (client, before, after) = (client.0, span(before_ns), span(after_ns));
+    let text =
+        format!("The median latency of client {client} went from **{before}** to **{after}**.");
+    Sentence::new("benefit", text, FIGURES).shows(Subject::Latency(before_ns, after_ns))
+}
+
+/// What a client is asked to do: `read key 7`.
+fn task(&Exchange { key, operation, .. }: &Exchange) -> String {
+    match operation {
+        Operation::Read => format!("read key {key}"),
+        Operation::Scan { end } => format!("scan keys {key}–{}", end.0 - 1),
+        Operation::Write(Change::Delete) => format!("delete key {key}"),
+        Operation::Write(Change::Put { value }) => format!("write {value} to key {key}"),
+        Operation::Write(Change::CompareAndSet { .. }) => format!("compare and set key {key}"),
+    }
+}
+
+fn answer(reply: &Exchange, took_ns: u64) -> Sentence {
+    let Exchange { key, operation, .. } = *reply;
+    let (request, took) = (task(reply), span(took_ns));
+    if let (Some(Answer::Value(Some(old))), Some(new)) = (reply.answer, reply.missed_value) {
+        return Sentence::new(
+            "stale-read",
+            format!("Client 1 reads key {key}, and gets **the old value**: {old}, not {new}."),
+            "The value was overwritten before the read began, and the client was told so.",
+        );
+    }
+    let holds = |value: Option<u64>| match value.map(Client::author_of) {
+        None => "has **no value**".into(),
+        Some(None) => format!("is **{}**", display_value(value)),
+        Some(Some((by, _))) => {
+            format!("is {}: **client {}** wrote it last", display_value(value), by.0)
+        }
+    };
+    let text = match (reply.answer, operation) {
+        (Some(Answer::Value(value)), _) => {
+            format!("Key {key} {}. The read took {took}.", holds(value))
+        }
+        (Some(Answer::Scanned { pairs }), _) => {
+            format!("The scan found **{pairs}** of its keys in {took}.")
+        }
+        (Some(Answer::Written(WriteAnswer::Unequal { found })), _) => {
+            format!("Nothing was written: key {key} {}.", holds(found))
+        }
+        (
+            Some(_),
+            Operation::Write(Change::Put { value } | Change::CompareAndSet { value, .. }),
+        ) => {
+            format!("Client 1 has written **{value}** to key {key}. That took {took}.")
+        }
+        (Some(_), _) => format!("Client 1 has **deleted** key {key}. That took {took}."),
+        (None, _) if reply.outcome == Some(OperationOutcome::Unknown) && operation.is_write() => {
+            format!("Client 1 got **no answer** in {took}. Key {key} may or may not have changed.")
+        }
+        (None, _) => format!("Client 1 **could not** {request}, and gave up after {took}."),
+    };
+    Sentence::new(
+        "answer",
+        text,
+        "The time includes the wait for the client's earlier requests, the node's queue, and any retries.",
+    )
+}

@@ -1,0 +1,114 @@
+//! Gives each step its words and its subject. A step has the same sentence in a phase, in a scenario and after a command.
+
+mod changes;
+mod clients;
+mod faults;
+mod phases;
+
+use std::time::Duration;
+
+use super::nodes::Nodes;
+use super::step::Step;
+use crate::close_up::{Remembered, Subject};
+use crate::view::CaptionView;
+pub(super) use clients::{latency, throughput};
+pub(super) use phases::{of_phase, script_waits};
+use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::runtime::Time;
+
+/// The words of a step, and what its picture shows. `**…**` marks important words.
+pub(super) struct Sentence {
+    pub(super) topic: &'static str,
+    pub(super) text: String,
+    pub(super) details: String,
+    /// The OpenRaft call behind it, and TiKV's term.
+    pub(super) names: (&'static str, &'static str),
+    pub(super) shard: Option<ShardId>,
+    pub(super) nodes: Nodes,
+    /// `None` keeps the subject of the sentence before it.
+    pub(super) subject: Option<Subject>,
+    pub(super) past: Remembered,
+    pub(super) hold: Hold,
+}
+
+/// When the picture of a sentence is clearest. The page shows the sentence, plays up to there, and then holds.
+#[derive(Clone, Copy)]
+pub(super) enum Hold {
+    After(Duration),
+    /// While a message carries the subject.
+    InFlight,
+}
+
+impl Sentence {
+    pub(super) fn new(
+        topic: &'static str,
+        text: impl Into<String>,
+        details: impl Into<String>,
+    ) -> Self {
+        Self {
+            topic,
+            text: text.into(),
+            details: details.into(),
+            names: ("", ""),
+            shard: None,
+            nodes: Nodes::default(),
+            subject: Some(Subject::Load),
+            past: Remembered::default(),
+            hold: Hold::After(Duration::ZERO),
+        }
+    }
+
+    pub(super) fn caption(&self, id: String, phase: u8, at: Time) -> CaptionView {
+        CaptionView {
+            id,
+            phase,
+            say: self.text.clone(),
+            more: self.details.clone(),
+            call: self.names.0.into(),
+            tikv: self.names.1.into(),
+            told_ns: Some(at.as_nanos()),
+            statement: None,
+        }
+    }
+
+    fn with_names(self, call: &'static str, tikv: &'static str) -> Self {
+        Self { names: (call, tikv), ..self }
+    }
+
+    fn about(self, shard: ShardId) -> Self {
+        Self { shard: Some(shard), ..self }
+    }
+
+    fn on(self, nodes: impl IntoIterator<Item = NodeId>) -> Self {
+        Self { nodes: nodes.into_iter().collect(), ..self }
+    }
+
+    fn shows(self, subject: Subject) -> Self {
+        Self { subject: Some(subject), ..self }
+    }
+
+    fn shows_in_flight(self, subject: Subject) -> Self {
+        Self { hold: Hold::InFlight, ..self.shows(subject) }
+    }
+}
+
+pub(super) fn of(step: &Step) -> Sentence {
+    match *step {
+        Step::Phase(step) => of_phase(step),
+        Step::Election(shard, ref step) => faults::election(shard, step).about(shard),
+        Step::Divergence { shard, node, ref entries, is_overwritten } => {
+            faults::divergence(shard, node, entries, is_overwritten).about(shard)
+        }
+        Step::Setback(shard, ref what) => faults::setback(shard, what).about(shard),
+        Step::Background(step) => faults::background(step),
+        Step::SplitRequested(shard, key) => changes::split_request(shard, key).about(shard),
+        Step::Split(cut, step) => changes::split(cut, step).about(cut.child),
+        Step::Move(shard, step) => changes::relocation(shard, step).about(shard),
+        Step::Merge { left, right, index, step } => {
+            changes::merge(left, right, index, step).about(right)
+        }
+        Step::Drain(node, ref step) => changes::drain(node, step),
+        Step::Request(ref exchanges, step) => clients::request(exchanges, step),
+        Step::Load { is_on } => clients::load(is_on),
+    }
+}

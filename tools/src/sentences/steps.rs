@@ -1,0 +1,404 @@
+//! Checks each step of the narrator at the moment at which it appears: in the phases, in scenarios and after commands.
+//!
+//! It reads the nodes and numbers from the words, and compares them with the events and the view. A topic without a rule
+//! counts as false. The brackets in its picture must agree with what it says about a majority.
+
+use std::collections::BTreeSet;
+
+use shardscope_engine::cluster::SimulatedCluster as _;
+use shardscope_runtime::time_text::span;
+use shardscope_sim::view::{Availability, LogEntryKind, ReplicaView, RoleView, ShardView, View};
+use shardscope_sim::{
+    Answer, Change, Command, Event, EventKind, MessageKind, Operation, OperationOutcome,
+    SeekTarget, Session, Simulation, StopConditions, StopReason,
+};
+
+use super::SentenceCheck;
+use super::ledger::Ledger;
+
+/// A step as a reader gets it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ToldStep {
+    /// The kind of step.
+    pub topic: &'static str,
+    /// Its sentence, without markup.
+    pub text: String,
+    /// Its phase; 0 for none.
+    pub phase: u8,
+    /// Whether it was the headline when it appeared.
+    pub is_headline: bool,
+    shard: Option<u64>,
+}
+
+/// Follows a session from its start.
+#[derive(Default)]
+pub struct StepChecker {
+    /// The steps so far.
+    pub told: Vec<ToldStep>,
+    /// The result so far.
+    pub check: SentenceCheck,
+    ids: BTreeSet<String>,
+    ledger: Ledger,
+    events: Vec<Event>,
+}
+
+impl StepChecker {
+    /// Plays as the page does, to the end of the script or up to this time.
+    pub fn play(&mut self, session: &mut Session, end_ns: u64) {
+        let stops = StopConditions { at_events: true, at_findings: true, ..Default::default() };
+        let trace = session.run().simulation().log().trace().clone();
+        loop {
+            let seen = self.events.last().map_or(0, |event| event.seq);
+            trace.keep_after(seen);
+            let stop = session.advance(SeekTarget::Time(end_ns), stops, || true);
+            trace.for_each_since(seen, |event| {
+                self.ledger.note(event);
+                self.events.push(event.clone());
+            });
+            self.look(session);
+            match stop {
+                Ok(StopReason::Event | StopReason::Violation) => {}
+                end => return self.check.failures.extend(end.err().map(|error| error.to_string())),
+            }
+        }
+    }
+
+    fn look(&mut self, session: &Session) {
+        let steps = Simulation::commentary(session).steps;
+        for step in steps.iter().filter(|step| !step.topic.is_empty()) {
+            if !self.ids.insert(step.caption.id.clone()) {
+                continue;
+            }
+            let told = ToldStep {
+                topic: step.topic,
+                text: step.caption.say.replace("**", ""),
+                phase: step.caption.phase,
+                is_headline: steps.last() == Some(step),
+                shard: step.shard,
+            };
+            let brackets = step.close_up.iter().flat_map(|it| &it.brackets);
+            let reached: Vec<bool> = brackets.map(|it| it.count >= it.needed).collect();
+            let is_drawn = match step.topic {
+                "commit" | "leave-joint" | "leader" | "child-leads" | "won" => reached == [true],
+                "joint" => reached == [true, true],
+                "half-lost" | "campaign" => reached == [false],
+                _ => true,
+            };
+            self.check.compared += 1;
+            if !is_drawn || !self.holds(&told, session) {
+                self.check
+                    .failures
+                    .push(format!("{}: {told:?}", session.run().simulation().time()));
+            }
+            self.told.push(told);
+        }
+    }
+
+    /// Whether a step is true at the moment up to which the session was played.
+    #[must_use]
+    pub fn holds(&self, step: &ToldStep, session: &Session) -> bool {
+        let view = &session.view(true);
+        let words = || step.text.split([' ', ',', '.', ':']);
+        let claim = Claim {
+            topic: step.topic,
+            text: &step.text,
+            nodes: words().filter_map(|word| word.strip_prefix('n')?.parse().ok()).collect(),
+            numbers: words().filter_map(|word| word.parse().ok()).collect(),
+            checker: self,
+            run: session.run().simulation(),
+            view,
+        };
+        let shard = view.shards.iter().find(|shard| Some(shard.id) == step.shard);
+        let of_shard = || claim.of_fault(shard?).or_else(|| claim.of_change(shard?));
+        claim.of_cluster(shard).or_else(|| claim.of_clients()).or_else(of_shard).unwrap_or(false)
+    }
+}
+
+/// A sentence, and the run at its moment. The methods `of_…` return `None` for topics that they have no rule for.
+struct Claim<'a> {
+    topic: &'a str,
+    text: &'a str,
+    nodes: Vec<u16>,
+    numbers: Vec<u64>,
+    checker: &'a StepChecker,
+    run: &'a Simulation,
+    view: &'a View,
+}
+
+impl Claim<'_> {
+    /// The events so far, newest first.
+    fn events(&self) -> impl Iterator<Item = &EventKind> {
+        self.checker.events.iter().rev().map(|event| &event.kind)
+    }
+
+    fn events_now(&self) -> impl Iterator<Item = &EventKind> {
+        let all = self.checker.events.iter().rev();
+        all.take_while(|event| event.time == self.run.time()).map(|event| &event.kind)
+    }
+
+    /// Whether such an event has happened at this instant, on the first node of the sentence if that names one.
+    fn happens(&self, name: &str) -> bool {
+        let is_there =
+            |e: &EventKind| e.node().zip(self.nodes.first()).is_none_or(|(a, b)| a.0 == *b);
+        self.events_now().any(|event| event.name() == name && is_there(event))
+    }
+
+    fn was_commanded(&self, matches: impl Fn(&Command) -> bool) -> bool {
+        self.run.log().commands().iter().any(|timed| matches(&timed.command))
+    }
+
+    fn replica(&self, shard: u64, node: u16) -> Option<&ReplicaView> {
+        let mut live = self.view.replicas.iter().filter(|r| r.role != RoleView::Tombstone);
+        live.find(|r| (r.shard, r.node) == (shard, node))
+    }
+
+    fn of_cluster(&self, shard: Option<&ShardView>) -> Option<bool> {
+        let Self { view, nodes, numbers, checker: StepChecker { ledger, .. }, .. } = self;
+        let leaders: BTreeSet<u16> = view.shards.iter().filter_map(|it| it.leader).collect();
+        let has_open_split = view.logs.iter().any(|log| {
+            let applied =
+                view.replicas.iter().find(|r| r.id == log.replica).map_or(0, |r| r.applied);
+            log.entries.iter().any(|it| it.kind == LogEntryKind::Split && it.index > applied)
+        });
+        Some(match self.topic {
+            "start" => (view.nodes.len(), view.replicas.len()) == (5, 3),
+            "commit" => {
+                let committed = view.replicas.iter().map(|r| r.committed).max()?;
+                let holders = view.replicas.iter().filter(|r| r.last_log >= committed);
+                self.happens("write_applied") && holders.count() >= 2
+            }
+            "hot" | "won-back" => leaders.iter().eq(nodes),
+            "two-shards" if !nodes.is_empty() => view.shards.len() == 2 && leaders.iter().eq(nodes),
+            "propose-split" => shard.is_none() && has_open_split,
+            "merge-absorb" | "merged" => shard.is_none(),
+            "crash" => ledger.facts(nodes[0]).is_down,
+            "restart" => self.happens("node_started") && !ledger.leads(nodes[0], None),
+            "isolated" => ledger.is_cut_off(nodes[0]) && !ledger.facts(nodes[0]).is_hidden,
+            "healed" => self.happens("links_healed") && view.links.is_empty(),
+            "clocks" => {
+                let lease_ns = i64::try_from(self.run.options().election_timeout_ms.1 * 1_000_000).ok();
+                view.nodes.iter().all(|it| (it.clock_offset_ns > lease_ns) == nodes.contains(&it.id))
+            }
+            "compacted" => self.happens("snapshot_taken"),
+            "is-hot" => self.happens("shard_hot"),
+            "woke" => self.happens("replica_woke"),
+            "slept" => self.happens("replica_slept"),
+            "balancing" => self.events_now().any(|event| {
+                matches!(event, EventKind::BalanceMoves { from, to, replica, .. }
+                    if *nodes == [from.0, to.0] && *replica == self.text.contains("a replica"))
+            }),
+            "merge-start" => self.happens("merge_started"),
+            "merge-propose" => self.happens("merge_proposed"),
+            "refused" => self.happens("step_refused"),
+            "drain" => self.was_commanded(|it| matches!(it, Command::Drain { node } if node.0 == nodes[0])),
+            "split-requested" => {
+                self.was_commanded(|it| matches!(it, Command::Split { key, .. } if key.0 == numbers[0]))
+            }
+            "move-requested" => self.was_commanded(|it| {
+                matches!(it, Command::Move { voters, .. } if voters.iter().all(|it| nodes.contains(&it.0)))
+            }),
+            "transfer-requested" => {
+                self.was_commanded(|it| matches!(it, Command::TransferLeader { node, .. } if node.0 == nodes[0]))
+            }
+            "stuck" => !view.placement_note.is_empty(),
+            "script-waits" => u64::from(view.phase.running) == numbers[0],
+            "ending" => self.of_ending()?,
+            _ => return None,
+        })
+    }
+
+    fn of_clients(&self) -> Option<bool> {
+        let Self { view, numbers, text, .. } = self;
+        let completed = self.events_now().find_map(|event| match *event {
+            EventKind::Completed { client, key, outcome, answer, .. } => {
+                Some((client.0, key.0, outcome, answer))
+            }
+            _ => None,
+        });
+        Some(match self.topic {
+            "load" => self.was_commanded(|it| *it == Command::Load { on: text.contains("start") }),
+            "request" | "late" => !view.clients[0].pending.is_empty(),
+            "answer" => completed.is_some_and(|(client, key, _, answer)| {
+                let is_failure = text.contains("could not") || text.contains("no answer");
+                client == 1 && numbers.contains(&key) && answer.is_none() == is_failure
+            }),
+            "written" => {
+                completed.is_some_and(|it| *numbers == [it.0, it.1] && it.2 == OperationOutcome::Ok)
+            }
+            "stale-read" => {
+                let (_, key, _, Some(Answer::Value(Some(old)))) = completed? else { return None };
+                *numbers == [1, key, old, self.last_written()?] && old != numbers[3]
+            }
+            "stale-route" => {
+                // A view has only the first few clients.
+                let shown = view.clients.iter().find(|it| it.id == numbers[0]);
+                let is_repair = |it: &EventKind| matches!(it, EventKind::RouteRepaired { client, .. } if client.0 == numbers[0]);
+                self.events_now().any(is_repair) && shown.is_none_or(|it| !it.setback.is_empty())
+            }
+            "benefit" if text.starts_with("Throughput") => {
+                numbers[1] == view.shards.iter().map(|it| u64::from(it.ops_per_second)).sum::<u64>()
+            }
+            "benefit" => {
+                let client = view.clients.iter().find(|it| it.id == numbers[0])?;
+                text.ends_with(&format!("to {}.", span(client.latency_ns)))
+            }
+            _ => return None,
+        })
+    }
+
+    fn last_written(&self) -> Option<u64> {
+        self.events().find_map(|event| match *event {
+            EventKind::Completed {
+                operation: Operation::Write(Change::Put { value }),
+                answer: Some(_),
+                ..
+            } => Some(value),
+            _ => None,
+        })
+    }
+
+    fn of_fault(&self, shard: &ShardView) -> Option<bool> {
+        let Self { nodes, text, checker: StepChecker { ledger, .. }, .. } = self;
+        let on = |node: u16| self.replica(shard.id, node);
+        let is_silent = |node: &u16| {
+            on(*node).is_some_and(|r| r.leader_heard_ns.is_none_or(|ns| ns >= 400_000_000))
+        };
+        let is_writable = shard.availability == Availability::Writable;
+        Some(match self.topic {
+            "silence" => {
+                !is_writable && nodes.iter().all(is_silent) && 2 * nodes.len() > shard.voters.len()
+            }
+            "half-lost" => {
+                let is_half = shard.voters.len() == 2 && shard.voters.contains(&nodes[0]);
+                !is_writable && is_half && ledger.facts(nodes[0]).is_down
+            }
+            "pre-vote" => is_silent(&nodes[0]),
+            "campaign" => on(nodes[0])
+                .is_some_and(|r| r.role == RoleView::Candidate && r.term == self.numbers[0]),
+            "vote" => on(nodes[1])?.votes_granted.contains(&nodes[0]) != text.contains("not"),
+            "not-won" | "transfer-failed" => shard.leader != Some(nodes[0]),
+            "won" | "leads" | "leader" => shard.leader == Some(nodes[0]),
+            "diverged" => {
+                let (own, leader) = (on(nodes[0])?, on(shard.leader?)?);
+                let first = self.events().filter_map(|event| match *event {
+                    EventKind::Applied { shard: of, index, term, .. }
+                        if (of.0, term) == (shard.id, leader.term) =>
+                    {
+                        Some(index)
+                    }
+                    _ => None,
+                });
+                own.last_log + 1 == first.min()? + self.numbers[0]
+            }
+            "overwritten" => {
+                let own = on(nodes[0])?;
+                own.role == RoleView::Follower
+                    && own.leader == shard.leader
+                    && own.term == on(shard.leader?)?.term
+            }
+            "merge-cancelled" => self.view.shards.iter().all(|shard| shard.handover.is_none()),
+            "learner-given-up" => shard.learners.contains(&nodes[0]),
+            "replacing" => {
+                ledger.facts(nodes[0]).is_down
+                    && is_member(shard, nodes[0])
+                    && !is_member(shard, nodes[1])
+            }
+            "split-lost" => shard.leader == Some(nodes[1]),
+            _ => return None,
+        })
+    }
+
+    fn of_change(&self, shard: &ShardView) -> Option<bool> {
+        let Self { nodes, text, view, .. } = self;
+        let on = |node: &u16| self.replica(shard.id, *node);
+        let has_data =
+            |node: &u16| on(node).is_some_and(|r| r.range == Some((shard.first, shard.last)));
+        let is_writable = shard.availability == Availability::Writable;
+        let are_learners = nodes.iter().all(|node| has_data(node) && shard.learners.contains(node));
+        Some(match self.topic {
+            "apply-split" => has_data(&nodes[0]),
+            "split" => shard.voters.iter().all(has_data),
+            "child-leads" => shard.leader.is_some(),
+            "two-shards" => {
+                is_writable && text.ends_with(&format!("has {}–{}.", shard.first, shard.last))
+            }
+            "room" => on(&nodes[0])?.keys == 0,
+            "snapshot" => {
+                let mut flying = view.messages.iter().filter(|it| it.kind == MessageKind::Snapshot);
+                flying.any(|it| it.sent_ns == view.time_ns)
+                    && !self.run.scene_details().snapshots.is_empty()
+            }
+            "add-learner" => {
+                nodes.iter().all(|node| has_data(node) && !shard.voters.contains(node))
+            }
+            "promote" => are_learners,
+            "caught-up" => {
+                let last = on(&shard.leader?)?.last_log;
+                are_learners && nodes.iter().filter_map(on).all(|r| last - r.last_log < 10)
+            }
+            "joint" => shard.is_joint && self.happens("membership_applied"),
+            "leave-joint" => !shard.is_joint && shard.voters.len() as u64 == self.numbers[0],
+            "remove" => !nodes.iter().any(|node| is_member(shard, *node)),
+            "destroy" => nodes.iter().all(|node| on(node).is_none()),
+            "moved" => {
+                let sorted =
+                    |nodes: &[u16]| nodes.iter().copied().collect::<BTreeSet<_>>().into_iter();
+                let members = sorted(&shard.voters).chain(sorted(&shard.learners));
+                is_writable && members.chain(shard.leader).eq(nodes.iter().copied())
+            }
+            "transfer" | "merge-freeze" | "merge-confirm" | "merge-decide" => !is_writable,
+            _ => return None,
+        })
+    }
+
+    /// The answer of a scenario.
+    fn of_ending(&self) -> Option<bool> {
+        let Self { text, view, .. } = self;
+        let count = |name| self.events().filter(|event| event.name() == name).count();
+        let has_failed =
+            self.events().any(|it| matches!(it, EventKind::Completed { answer: None, .. }));
+        let read = self.events().find_map(|event| match event {
+            EventKind::Completed { answer: Some(Answer::Value(value)), .. } => *value,
+            _ => None,
+        });
+        let longest_ns = view.shards.iter().map(|shard| shard.longest_gap_ns).max()?;
+        let has_pause = text.contains(&format!("for {},", span(longest_ns)));
+        let has_all = |node| {
+            let range = |it: &ShardView| self.replica(it.id, node)?.range;
+            view.shards.len() == 2
+                && view.shards.iter().all(|it| range(it) == Some((it.first, it.last)))
+        };
+        let is_true = match view.scenario.as_ref()?.name.as_str() {
+            "leader-crash" | "minority" => has_pause && view.shards[0].leader? != 1,
+            "split-under-load" => has_pause && has_all(1),
+            "stale-route" => view.clients[0].routes.iter().all(|route| !route.stale),
+            "lagging-learner" => {
+                count("snapshot_installed") > 0 && self.replica(1, 4)?.catch_up_permille? == 1_000
+            }
+            "move-back" | "crash-in-split" => self.nodes.iter().all(|node| has_all(*node)),
+            "merge" => {
+                (view.shards.len(), count("merge_proposed"), count("snapshot_installed"))
+                    == (1, 2, 0)
+            }
+            "read-after-restart" => read == self.last_written(),
+            "stale-lease-read" => read? != self.last_written()?,
+            "thousand-asleep" => {
+                let awake: BTreeSet<u64> =
+                    view.replicas.iter().filter(|r| !r.sleeps).map(|r| r.shard).collect();
+                let recent = self
+                    .checker
+                    .events
+                    .iter()
+                    .filter(|it| it.time.as_nanos() + 400_000_000 > view.time_ns);
+                awake.len() == 1
+                    && recent.filter_map(|it| it.kind.shard()).all(|it| awake.contains(&it.0))
+            }
+            _ => return None,
+        };
+        Some(is_true && !(has_failed && text.contains("no request failed")))
+    }
+}
+
+fn is_member(shard: &ShardView, node: u16) -> bool {
+    shard.voters.contains(&node) || shard.learners.contains(&node)
+}

@@ -1,0 +1,172 @@
+// What comes next in a run: the action of the main button, and what leads to the next sentence.
+
+import { awaitsRecovery } from '../effect.js';
+import { hasFilm, isOwnApplication } from '../engine/embedded.js';
+import { span } from '../format.js';
+import { shardName } from '../selection.js';
+import { headlineOf, lacksQuorum } from './headline.js';
+import { remediesFor } from './remedy.js';
+
+/** @import { Command, State, View } from '../types.d.ts' */
+
+/**
+ * `plays` toggles playback, and `answers` plays to the result of a command.
+ * `isEncore` means that the story is over, and the command only repeats a part of it.
+ * @typedef {{
+ *   label: string, about: string, busy: boolean, command?: Command, scenario?: string, plays?: boolean,
+ *   answers?: boolean, isEncore?: boolean,
+ * }} Action
+ */
+
+/** A phase that takes more virtual time than this is waiting for something. The last three need a tenth of a second. */
+const PHASE_NS = 2e9;
+
+/**
+ * The next phase; `null` if there is none, or if the user has already split or moved the shard that it would change.
+ * @param {View} view
+ */
+export function nextPhaseOf({ phase: { next }, shards }) {
+  const shard = shards.find(({ id }) => id === next?.shard);
+  if (!next || !shard) return next;
+  const isDone =
+    next.key === null
+      ? shard.voters.every((node) => next.nodes.includes(node))
+      : shard.last < next.key;
+  return isDone ? null : next;
+}
+
+/**
+ * What leads to the sentence after the newest one: the rest of a script or a phase, the effect of a command or a fault,
+ * the next phase, or the main button's command. '' if the story is over.
+ * @param {State} state
+ * @returns {'script' | 'phase' | 'effect' | 'command' | ''}
+ */
+export function continuationOf(state) {
+  const { view, commentary, isRunningScript } = state;
+  if (!view) return '';
+  if (view.phase.running > 0 && !view.scenario)
+    return commentary?.moveBack || commentary?.awaitedNode ? 'command' : 'phase';
+  if (isRunningScript) return 'script';
+  const isRecovering = view.incidents.some((fault) => awaitsRecovery(fault, state));
+  if (commentary && (commentary.owesAnswer || isRecovering)) return 'effect';
+  const { command, isEncore } = nextAction(state);
+  if (!command) return nextPhaseOf(view) ? 'phase' : '';
+  return commentary && !isEncore ? 'command' : '';
+}
+
+/**
+ * The action of the main button: start the next phase, or fix what the running one is waiting for; after the last
+ * phase, crash a node or heal a fault; continue a scenario, and after it open the gallery. For a film, or an application that is about
+ * to fail, the button only plays.
+ * @param {State} state
+ * @returns {Action}
+ */
+export function nextAction(state) {
+  const { view, isRunningScript, playing } = state;
+  if (!view) return { label: 'Next phase', about: '', busy: true };
+  const { phase, scenario } = view;
+  const failure = state.marks.find(
+    ({ name, timeNs }) => name === 'violation' && timeNs > view.timeNs,
+  );
+  if (hasFilm() || (isOwnApplication() && failure)) {
+    const isOver = view.timeNs >= state.headNs;
+    if (isOver) return { label: 'End of the run', about: 'Go back on the timeline', busy: true };
+    if (playing) return { label: 'Pause', about: 'Inspect this moment', busy: false, plays: true };
+    const about = failure
+      ? `The test fails ${span(failure.timeNs - view.timeNs)} later`
+      : 'See what happens next';
+    return { label: failure ? 'See it fail' : 'Keep playing', about, busy: false, plays: true };
+  }
+  const remedies = remediesFor(view, state.commentary);
+  if (scenario && !(headlineOf(state)?.topic === 'script-waits' && remedies.length > 0)) {
+    if (isRunningScript) {
+      const about = playing ? 'Stay at this sentence' : 'Go on to the answer';
+      return { label: playing ? 'Wait here' : 'Continue', about, busy: false, plays: true };
+    }
+    return {
+      label: 'What else can happen?',
+      about: 'See the other scenarios',
+      busy: false,
+      scenario: '',
+    };
+  }
+  if (phase.running > 0) {
+    const command = state.commentary?.moveBack;
+    if (command?.type === 'move') {
+      const about = `Move ${shardName(view, command.shard)} back to finish this phase`;
+      return { label: 'Fix it', about, busy: false, command };
+    }
+    const awaited = remedies.find(({ isAwaited }) => isAwaited);
+    if (awaited) {
+      const about = `${awaited.about} to finish this phase`;
+      return { label: 'Fix it', about, busy: false, command: awaited.command };
+    }
+    const name = phase.names[phase.running - 1] ?? '';
+    const isLate = playing && takesLong(state, view);
+    const about = isLate ? `Waiting: ${phase.waitingFor}` : playing ? name : `Continue: ${name}`;
+    // The phase may wait for something that a fault delays.
+    const [remedy] = isLate ? remedies : [];
+    return remedy
+      ? { label: 'Fix it', about: remedy.about, busy: false, command: remedy.command }
+      : { label: 'Next phase', about, busy: playing };
+  }
+  const [remedy] = remedies;
+  // Splits and moves need placement and a quorum, so offer no next phase without them.
+  const next = remedy && (view.placementDown || lacksQuorum(state)) ? null : nextPhaseOf(view);
+  if (next) return { label: 'Next phase', about: next.about, busy: false };
+  if (remedy) return { label: 'Fix it', about: remedy.about, busy: false, command: remedy.command };
+  if (state.commentary?.owesAnswer)
+    return { label: 'Continue', about: 'Go on to the result', busy: playing, answers: true };
+  return nextFault(state, view);
+}
+
+/**
+ * The story after the phases: a leader crashes, then one of two replicas, and the same node once there is a third.
+ * @param {State} state
+ * @param {View} view
+ * @returns {Action}
+ */
+function nextFault({ commentary, phaseEndNs }, { nodes, shards, incidents, phase }) {
+  /** @type {(node: number, role: string) => Action} */
+  const crash = (node, role) => {
+    const about = `Crash ${nodes.find(({ id }) => id === node)?.name}, ${role}`;
+    return { label: 'Break something', about, busy: false, command: { type: 'crash', node } };
+  };
+  const [first, moved] = shards;
+  const ofLeader = crash(first?.leader ?? nodes[0]?.id ?? 1, 'a leader');
+  const faults = incidents.filter(({ atNs }) => atNs >= (phaseEndNs[4] ?? 0));
+  if (faults.length === 0) return ofLeader;
+  const {
+    id: shard = 0,
+    name = '',
+    voters = [],
+  } = (commentary && phase.completed === 4 && moved) || {};
+  const last = Math.max(...voters);
+  const crashes = faults.filter(
+    ({ fault, node }) => fault.kind === 'crash' && node === last,
+  ).length;
+  const spare = nodes.findLast(({ id }) => !voters.includes(id) && id !== first?.leader);
+  if (voters.length === 2 && crashes === 0) return crash(last, 'one of only two replicas');
+  if (voters.length === 2 && spare) {
+    /** @type {Command} */
+    const command = { type: 'move', shard, voters: [...voters, spare.id], learners: [] };
+    return {
+      label: 'Add a third replica',
+      about: `Put ${name} on ${spare.name} too`,
+      busy: false,
+      command,
+    };
+  }
+  if (voters.length === 3 && crashes === 1) return crash(last, 'now one of three replicas');
+  return { ...ofLeader, isEncore: true };
+}
+
+/**
+ * Whether the running phase has waited for something for a long time.
+ * @param {State} state
+ * @param {View} view
+ */
+function takesLong({ events }, { phase, timeNs }) {
+  const started = events.findLast((event) => event.name === 'phase_started');
+  return phase.waitingFor !== '' && timeNs - (started?.timeNs ?? 0) > PHASE_NS;
+}
