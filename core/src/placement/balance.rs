@@ -23,7 +23,7 @@ pub(crate) enum Activity {
 }
 
 impl Activity {
-    /// The part of a node's `load` that counts as a reason to move some of it away.
+    /// The part of a node's load, or of the gain of a move, that counts as a reason for the move.
     fn discount(self, load: u32) -> u32 {
         match self {
             Self::Moving => load,
@@ -84,12 +84,12 @@ impl Measure {
     }
 
     /// Whether it pays to move a leader with this `share` from a node with `most` to one with `less`.
-    fn is_uneven(self, most: u32, less: u32, share: u32) -> bool {
+    fn is_uneven(self, most: u32, less: u32, share: u32, activity: Activity) -> bool {
         match self {
             Self::Load => {
                 let after = (less + share).max(most - share);
                 most.saturating_sub(less) > TOLERANCE + most / TOLERANCE_PART
-                    && after + TOLERANCE / 2 <= most
+                    && activity.discount(most.saturating_sub(after)) >= TOLERANCE / 2
             }
             Self::Leaders => less + 2 <= most,
         }
@@ -137,7 +137,7 @@ fn shift_leader(
         for s in shards.iter().filter(|s| s.leader == from && s.movable) {
             let share = measure.of(s);
             for &(less, to) in sums.iter().filter(|(_, to)| rights(*to).leads == Allowed::Yes) {
-                if !measure.is_uneven(most, less, share) || !keeps_load_even(s, to) {
+                if !measure.is_uneven(most, less, share, activity) || !keeps_load_even(s, to) {
                     continue;
                 }
                 let (shard, votes) = (s.shard, s.voters.contains(&to));
