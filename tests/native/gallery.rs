@@ -9,8 +9,6 @@ use shardscope_sim::{
 };
 use shardscope_tools::sentences::StepChecker;
 
-/// The page has room for three lines, so that the button below never moves.
-const SENTENCE_MAX: usize = 75;
 const LIMIT: Duration = Duration::from_secs(30);
 /// Time after the end of a script, in which late violations still count.
 const REST: Duration = Duration::from_secs(4);
@@ -43,7 +41,7 @@ fn assert_outcome(scenario: &Scenario, seed: u64) {
     let headline = Simulation::commentary(&session).steps.pop().expect(&name).caption;
     assert_eq!(headline.id, "ending", "{name}: {:#?}", checker.told);
     for step in &checker.told {
-        assert!(step.is_headline && step.text.chars().count() <= SENTENCE_MAX, "{name}: {step:?}");
+        assert!(step.is_headline, "{name}: {step:?}");
     }
     let end = SeekTarget::Time((session.run().simulation().time() + REST).as_nanos());
     session.advance(end, StopConditions::default(), || true).expect(&name);

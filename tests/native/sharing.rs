@@ -68,6 +68,10 @@ fn a_recording_of_another_build_runs_all_its_commands_to_its_end() {
     let replayed = Run::replay(&theirs).expect("it opens").into_simulation();
     assert_eq!((replayed.phase(), replayed.time()), (4, run.time()));
     assert!(!replayed.view().nodes[4].is_up());
+
+    theirs.commands[3].command = Command::Restart { node: NodeId(1) };
+    let replayed = Run::replay(&theirs).expect("the command is skipped").into_simulation();
+    assert!(!replayed.view().nodes[4].is_up());
 }
 
 #[test]

@@ -51,6 +51,9 @@ impl Following {
 
     /// How long each queued operation will take, if the node keeps following as in the last second.
     pub(super) fn expected_operation_time(&self, now: Time) -> Duration {
+        if self.service_time.is_zero() {
+            return Duration::ZERO;
+        }
         let busy_permille = u32::try_from(self.busy_time(now).as_millis()).unwrap_or(u32::MAX);
         self.service_time * 1_000 / (1_000 - busy_permille.min(500))
     }

@@ -190,6 +190,9 @@ impl Node {
 
     /// Charges the node for the writes among the entries that a leader has sent.
     pub(super) fn charge_for_following(&self, entries: &[Entry]) {
+        if self.0.operations.service_time.is_zero() {
+            return;
+        }
         let writes = entries.iter().map(|entry| u32::from(entry_kind(entry) == EntryKind::Data));
         self.0.operations.following.borrow_mut().charge(self.0.context.runtime.now(), writes.sum());
     }

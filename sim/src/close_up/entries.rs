@@ -16,7 +16,7 @@ use shardscope_core::raft::log_store::LogStore;
 use shardscope_core::raft::types::{Entry, EntryPayload, Part, ReplicaRows, Row};
 
 /// How far back a log is searched for a proposal. Few entries follow one that is not applied yet.
-const SEARCHED_ENTRIES: u64 = 256;
+pub(crate) const SEARCHED_ENTRIES: u64 = 256;
 /// The number of indexes in a picture. A phone has room for no more.
 const COLUMNS: u64 = 3;
 

@@ -11,7 +11,7 @@ mod replicas;
 use crate::cluster::Cluster;
 use crate::view::{ReplicaView, View};
 pub(crate) use clients::Exchange;
-pub(crate) use entries::{Which, log_of};
+pub(crate) use entries::{SEARCHED_ENTRIES, Which, log_of};
 pub(crate) use picture::CloseUp;
 use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::key::Key;

@@ -1,4 +1,4 @@
-//! Tells a run step by step: the four phases, a built-in scenario, and whatever commands or placement cause.
+//! Tells a run step by step: the four phases, a built-in scenario, and the effects of commands and of placement.
 //!
 //! A follower for each kind of change turns events into typed [`Step`]s, each at the event that makes it true. The
 //! narrator follows one election and one change of a shard at a time, so that their steps read as a story. `wording`

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use super::nodes::Nodes;
 use super::step::{Cut, Reroute, SplitStep, Step};
-use crate::close_up::log_of;
+use crate::close_up::{SEARCHED_ENTRIES, log_of};
 use crate::cluster::Cluster;
 use crate::observer::ClusterHistory;
 use shardscope_core::event::{EventKind, Origin, Role};
@@ -13,9 +13,6 @@ use shardscope_core::key::KeyRange;
 use shardscope_core::raft::entry::Proposal;
 use shardscope_core::raft::types::{Entry, EntryPayload};
 use shardscope_core::traffic::MessageKind;
-
-/// How far back a log is searched for split entries. Few entries follow one that is not applied yet.
-const SEARCHED_ENTRIES: usize = 256;
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Split {
@@ -127,6 +124,6 @@ impl SplitEntry {
             }),
             _ => None,
         };
-        log.tail(SEARCHED_ENTRIES, read).into_iter().flatten().collect()
+        log.tail(SEARCHED_ENTRIES as usize, read).into_iter().flatten().collect()
     }
 }

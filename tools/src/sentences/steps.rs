@@ -7,7 +7,9 @@ use std::collections::BTreeSet;
 
 use shardscope_engine::cluster::SimulatedCluster as _;
 use shardscope_runtime::time_text::span;
-use shardscope_sim::view::{Availability, LogEntryKind, ReplicaView, RoleView, ShardView, View};
+use shardscope_sim::view::{
+    Availability, CaptionView, LogEntryKind, ReplicaView, RoleView, ShardView, View,
+};
 use shardscope_sim::{
     Answer, Change, Command, Event, EventKind, MessageKind, Operation, OperationOutcome,
     SeekTarget, Session, Simulation, StopConditions, StopReason,
@@ -15,6 +17,9 @@ use shardscope_sim::{
 
 use super::SentenceCheck;
 use super::ledger::Ledger;
+
+/// The page has room for three lines, so that the button below never moves.
+const SENTENCE_MAX: usize = 75;
 
 /// A step as a reader gets it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -85,7 +90,12 @@ impl StepChecker {
                 _ => true,
             };
             self.check.compared += 1;
-            if !is_drawn || !self.holds(&told, session) {
+            let is_authored =
+                told.phase > 0 || !session.run().simulation().options().scenario.is_empty();
+            if !is_drawn
+                || is_authored && !is_well_formed(&step.caption)
+                || !self.holds(&told, session)
+            {
                 self.check
                     .failures
                     .push(format!("{}: {told:?}", session.run().simulation().time()));
@@ -155,7 +165,7 @@ impl Claim<'_> {
     fn of_cluster(&self, shard: Option<&ShardView>) -> Option<bool> {
         let Self { view, nodes, numbers, checker: StepChecker { ledger, .. }, .. } = self;
         let leaders: BTreeSet<u16> = view.shards.iter().filter_map(|it| it.leader).collect();
-        let has_open_split = view.logs.iter().any(|log| {
+        let open_splits = view.logs.iter().filter(|log| {
             let applied =
                 view.replicas.iter().find(|r| r.id == log.replica).map_or(0, |r| r.applied);
             log.entries.iter().any(|it| it.kind == LogEntryKind::Split && it.index > applied)
@@ -169,7 +179,7 @@ impl Claim<'_> {
             }
             "hot" | "won-back" => leaders.iter().eq(nodes),
             "two-shards" if !nodes.is_empty() => view.shards.len() == 2 && leaders.iter().eq(nodes),
-            "propose-split" => shard.is_none() && has_open_split,
+            "propose-split" => shard.is_none() && open_splits.count() == 1,
             "merge-absorb" | "merged" => shard.is_none(),
             "crash" => ledger.facts(nodes[0]).is_down,
             "restart" => self.happens("node_started") && !ledger.leads(nodes[0], None),
@@ -316,7 +326,7 @@ impl Claim<'_> {
         let is_writable = shard.availability == Availability::Writable;
         let are_learners = nodes.iter().all(|node| has_data(node) && shard.learners.contains(node));
         Some(match self.topic {
-            "apply-split" => has_data(&nodes[0]),
+            "apply-split" => shard.voters.iter().filter(|node| has_data(node)).eq(&nodes[..1]),
             "split" => shard.voters.iter().all(has_data),
             "child-leads" => shard.leader.is_some(),
             "two-shards" => {
@@ -401,4 +411,12 @@ impl Claim<'_> {
 
 fn is_member(shard: &ShardView, node: u16) -> bool {
     shard.voters.contains(&node) || shard.learners.contains(&node)
+}
+
+/// Whether a caption is short, marks its important words, and has an explanation.
+fn is_well_formed(CaptionView { say, more, .. }: &CaptionView) -> bool {
+    say.replace("**", "").chars().count() <= SENTENCE_MAX
+        && say.ends_with(['.', '?'])
+        && say.matches("**").count() >= 2
+        && more.ends_with('.')
 }

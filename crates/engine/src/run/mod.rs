@@ -363,6 +363,8 @@ impl<C: SimulatedCluster> Run<C> {
                         Some(divergence) if !divergence.is_same_build => divergence.set_diverged(),
                         _ => return Err(Error::Replay { position: index + 1, time_ns, reason }),
                     }
+                    // The log does not count a refused command.
+                    self.scheduled.iter_mut().for_each(|(later, _)| *later -= 1);
                 }
                 return Ok(None);
             }
