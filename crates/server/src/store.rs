@@ -7,11 +7,13 @@ mod checksum;
 mod files;
 mod journal;
 mod medium;
+mod overlay;
 #[cfg(test)]
 mod power_cuts;
 mod rows;
 #[cfg(test)]
 mod tests;
+pub(crate) mod unchanged;
 
 use std::cell::{Cell, RefCell};
 use std::fs::{self, File};
@@ -54,6 +56,8 @@ pub(crate) const FORMAT: &str = "8";
 /// In the first format, no client id exceeds 16 bits. The others differ in checksums and in where large rows are, and
 /// have no journal.
 const OLDER_FORMATS: [&str; 7] = ["1", "2", "3", "4", "5", "6", "7"];
+/// The older formats whose rows have checksums and need no migration.
+const CHECKED_FORMATS: &[&str] = OLDER_FORMATS.split_at(5).1;
 const FILE_NAME: &str = "shardscope.redb";
 /// This file exists only until the store is closed.
 const JOURNAL_NAME: &str = "shardscope.journal";
@@ -111,6 +115,8 @@ pub struct Store {
     flush_delay: FlushDelay,
     /// Whether redb has found a wrong checksum somewhere in the file.
     is_corrupt: bool,
+    /// Whether writes stay in memory, so that the folder does not change.
+    is_unchanged: bool,
 }
 
 /// The database in the file, and the keys of its large rows. One thread writes at a time.
@@ -121,6 +127,10 @@ struct OpenFile {
 }
 
 impl OpenFile {
+    fn new(path: PathBuf, database: Database) -> Self {
+        Self { path, database, large_keys: LargeKeys::new() }
+    }
+
     /// Begins a transaction.
     ///
     /// When redb opens a file that was not closed, as after `kill -9` or a power cut, it checks the whole file. In a
@@ -171,23 +181,27 @@ impl Store {
         builder.set_cache_size(CACHE_BYTES).set_repair_callback(log_repair);
         let is_corrupt = reading(&path, || is_corrupt(&path));
         let database = reading(&path, || builder.open(&path)).map_err(error)?;
-        let file = OpenFile { path: path.clone(), database, large_keys: LargeKeys::new() };
+        Self::with_file(OpenFile::new(path, database), own, is_corrupt)
+    }
+
+    /// Checks the format and the owner of `file`, and migrates it.
+    fn with_file(file: OpenFile, own: &str, is_corrupt: bool) -> Result<Self, StoreError> {
+        let path = file.path.clone();
         let found = reading(&path, || read_or_create_metadata(&file, own, is_corrupt));
-        let store = Self {
+        let (owner, format) = found.map_err(|e| describe(&path, e))?;
+        if format != FORMAT && !OLDER_FORMATS.contains(&&*format) {
+            return Err(StoreError::Format(path, format));
+        }
+        if owner != own {
+            return Err(StoreError::WrongOwner { path, owner, own: own.to_owned() });
+        }
+        Ok(Self {
             path: Rc::new(path),
             files: Arc::new(Files::new(file)),
             flush_delay: FlushDelay::default(),
             is_corrupt,
-        };
-        let (owner, format) = found.map_err(|e| store.error(e))?;
-        let path = || (*store.path).clone();
-        if format != FORMAT {
-            return Err(StoreError::Format(path(), format));
-        }
-        if owner != own {
-            return Err(StoreError::WrongOwner { path: path(), owner, own: own.to_owned() });
-        }
-        Ok(store)
+            is_unchanged: false,
+        })
     }
 
     /// A handle with which to change the flush delay.
@@ -219,12 +233,7 @@ impl Store {
 
     pub(crate) async fn set_identity(&self, identity: Identity) -> Result<(), StoreError> {
         let text = serde_json::to_string(&identity).expect("it consists of numbers");
-        let write = move |file: &mut OpenFile| {
-            let transaction = file.begin_write()?;
-            transaction.open_table(METADATA)?.insert("cluster", &*text)?;
-            Ok(transaction.commit()?)
-        };
-        self.write(write).await
+        self.write(move |file| write_metadata(file, "cluster", &text)).await
     }
 
     /// Reads all rows into a disk of the layer, which writes its changes back to this file. The disk's callbacks run
@@ -273,6 +282,12 @@ impl Store {
         if has_damaged_key || self.is_corrupt && damaged.is_empty() {
             return Err(self.damaged());
         }
+        if self.is_corrupt {
+            // The damaged rows explain the wrong checksum, so the file may be written now.
+            let migrated =
+                self.files.database().as_ref().map(|file| write_metadata(file, "format", FORMAT));
+            migrated.transpose().map_err(|e| self.error(e))?;
+        }
         let recovered = mark.map_or(Ok(Vec::new()), |mark| self.read_journal(mark))?;
         for change in recovered.iter().cloned() {
             match change {
@@ -286,7 +301,7 @@ impl Store {
                 }
             }
         }
-        let started = self.files.start_journal(recovered, || create_journal(&self.journal_path()));
+        let started = self.files.start_journal(recovered, || self.create_journal());
         started.transpose().map_err(|e| self.error(e))?;
         let failure = DiskFailure::default();
         let medium = FileMedium::new(self.clone(), handle, owner, failure.clone());
@@ -297,6 +312,17 @@ impl Store {
 
     fn journal_path(&self) -> PathBuf {
         self.path.with_file_name(JOURNAL_NAME)
+    }
+
+    fn create_journal(&self) -> Result<Journal, redb::Error> {
+        if self.is_unchanged {
+            return Journal::in_memory();
+        }
+        let (path, random) =
+            (self.journal_path(), getrandom::u64().map_err(std::io::Error::other)?);
+        let journal = Journal::create(Box::new(FileBackend::new(File::create(&path)?)), random)?;
+        sync_name(&path)?;
+        Ok(journal)
     }
 
     fn read_journal<K: Stored, V: Stored>(
@@ -365,8 +391,9 @@ impl Store {
     /// If the last changes cannot be written.
     pub async fn close(&self) -> Result<(), StoreError> {
         let (files, journal) = (Arc::clone(&self.files), self.journal_path());
+        let is_unchanged = self.is_unchanged;
         let close = move || {
-            if files.close().transpose()? == Some(true) {
+            if files.close().transpose()? == Some(true) && !is_unchanged {
                 // A journal that stays is ignored.
                 drop(fs::remove_file(journal));
             }
@@ -430,8 +457,14 @@ fn read_metadata(file: &OpenFile, name: &str) -> Result<Option<String>, redb::Er
     }
 }
 
+fn write_metadata(file: &OpenFile, name: &str, value: &str) -> Result<(), redb::Error> {
+    let transaction = file.begin_write()?;
+    transaction.open_table(METADATA)?.insert(name, value)?;
+    Ok(transaction.commit()?)
+}
+
 /// Returns the owner and the format of the file. A new file gets `own` and [`FORMAT`]. A file of the owner with an
-/// older format is migrated.
+/// older format is migrated, unless it is corrupt.
 fn read_or_create_metadata(
     file: &OpenFile,
     own: &str,
@@ -440,6 +473,9 @@ fn read_or_create_metadata(
     // A write would give damaged data a valid checksum.
     match read_metadata(file, "owner")?.zip(read_metadata(file, "format")?) {
         Some(found) if found.0 == own && found.1 == FORMAT => return Ok(found),
+        Some(found) if found.0 == own && is_corrupt && CHECKED_FORMATS.contains(&&*found.1) => {
+            return Ok(found);
+        }
         _ if is_corrupt => return Err(redb::Error::Corrupted("a checksum is wrong".into())),
         _ => {}
     }
@@ -477,13 +513,6 @@ fn create_file(path: &Path) -> Result<(), redb::DatabaseError> {
     drop(Database::create(&partial)?);
     fs::rename(&partial, path)?;
     Ok(sync_name(path)?)
-}
-
-fn create_journal(path: &Path) -> Result<Journal, redb::Error> {
-    let random = getrandom::u64().map_err(std::io::Error::other)?;
-    let journal = Journal::create(Box::new(FileBackend::new(File::create(path)?)), random)?;
-    sync_name(path)?;
-    Ok(journal)
 }
 
 /// Makes the name of a new file durable. Not every system can open a folder.

@@ -222,7 +222,7 @@ fn write_file(folder: &Path, number: &str, owner: &str, process: &str) -> usize 
     count
 }
 
-/// Opens the file in `folder` and returns its number of rows, and its next session number.
+/// Opens the file in `folder`, first without changing it. Returns its number of rows, and its next session number.
 fn open_file<K, V>(folder: &Path, process: &str, _: Option<&Disk<K, V>>) -> (usize, u64)
 where
     K: Stored + Ord + Copy,
@@ -231,9 +231,18 @@ where
     let runtime = tokio::runtime::Builder::new_current_thread().build().expect("a tokio runtime");
     runtime.block_on(LocalSet::new().run_until(async {
         let host = Host::new(Endpoint::Placement).expect("random numbers");
+        let bytes = || fs::read(folder.join("shardscope.redb")).expect("the file exists");
+        let before = bytes();
+        let (store, owner) = Store::open_unchanged(folder).expect("the format is known");
+        let disk = store.open_disk::<K, V>(host.handle.clone(), Owner::WORLD);
+        let unchanged_rows = disk.expect("all rows are readable").0.row_counts().0;
+        drop(store);
+        assert!(owner.to_string() == process && bytes() == before);
+
         let store = Store::open(folder, process).expect("the format is known");
         let disk = store.open_disk::<K, V>(host.handle.clone(), Owner::WORLD);
         let (disk, _) = disk.expect("all rows are readable");
+        assert_eq!(disk.row_counts().0, unchanged_rows);
         (
             disk.row_counts().0,
             store.reserve("sessions", 1).await.expect("the file is writable").start,

@@ -6,6 +6,7 @@
 
 use std::ops::Range;
 
+use redb::backends::InMemoryBackend;
 use redb::{Error, StorageBackend};
 
 use super::checksum::checksum;
@@ -47,6 +48,13 @@ impl Journal {
         file.write(0, &start.to_le_bytes())?;
         file.sync_data()?;
         Ok(Self { file, start, needed: start..start })
+    }
+
+    /// An empty journal without a file.
+    pub(super) fn in_memory() -> Result<Self, Error> {
+        let memory = InMemoryBackend::new();
+        memory.set_len((BLOCK_BYTES + RING_BYTES) as u64)?;
+        Self::create(Box::new(memory), 0)
     }
 
     /// Writes a record durably. Returns false if there is no room for it.

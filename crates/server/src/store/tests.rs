@@ -1,5 +1,7 @@
 //! Closes a file and opens it again.
 
+mod unchanged;
+
 use std::collections::BTreeMap;
 use std::sync::Mutex;
 use std::thread::{self, ThreadId};
