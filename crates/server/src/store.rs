@@ -267,6 +267,21 @@ impl Store {
         K: Stored + Ord + Copy,
         V: Stored,
     {
+        let (batch, damaged) =
+            self.load(|mark| self.read_journal(mark), || self.create_journal())?;
+        let failure = DiskFailure::default();
+        let medium = FileMedium::new(self.clone(), handle, owner, failure.clone());
+        let disk = Disk::with_medium(Rc::new(medium));
+        disk.format(batch);
+        Ok(OpenedDisk { disk, failure, damaged })
+    }
+
+    /// Reads the database and the old journal, and starts a new one. Returns the rows, and the keys of damaged rows.
+    fn load<K: Stored + Ord + Copy, V: Stored>(
+        &self,
+        read_journal: impl FnOnce(journal::Mark) -> Result<Vec<RowChange<K, V>>, StoreError>,
+        create_journal: impl FnOnce() -> Result<Journal, redb::Error>,
+    ) -> Result<(Batch<K, V>, Vec<K>), StoreError> {
         let (mut batch, mut damaged) = (Batch::default(), Vec::new());
         let mut has_damaged_key = false;
         let on_row = |key: &[u8], row: Option<V>| match (memcomparable::from_slice(key), row) {
@@ -288,7 +303,7 @@ impl Store {
                 self.files.database().as_ref().map(|file| write_metadata(file, "format", FORMAT));
             migrated.transpose().map_err(|e| self.error(e))?;
         }
-        let recovered = mark.map_or(Ok(Vec::new()), |mark| self.read_journal(mark))?;
+        let recovered = mark.map_or(Ok(Vec::new()), read_journal)?;
         for change in recovered.iter().cloned() {
             match change {
                 RowChange::Put(key, row) => {
@@ -301,13 +316,9 @@ impl Store {
                 }
             }
         }
-        let started = self.files.start_journal(recovered, || self.create_journal());
+        let started = self.files.start_journal(recovered, create_journal);
         started.transpose().map_err(|e| self.error(e))?;
-        let failure = DiskFailure::default();
-        let medium = FileMedium::new(self.clone(), handle, owner, failure.clone());
-        let disk = Disk::with_medium(Rc::new(medium));
-        disk.format(batch);
-        Ok(OpenedDisk { disk, failure, damaged })
+        Ok((batch, damaged))
     }
 
     fn journal_path(&self) -> PathBuf {

@@ -11,7 +11,10 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use redb::{BackendError, StorageBackend};
 
 use super::*;
+use tearing::PowerCuts;
 
+mod scenario;
+mod tearing;
 mod with_journal;
 
 /// An operation on a file.
@@ -116,28 +119,6 @@ fn write<K: Serialize>(
     Ok(transaction.commit()?)
 }
 
-/// The content of a file if the power is cut after `ops`. Everything up to the last fsync survives. `seed` decides
-/// which of the later writes are lost or torn.
-fn content_after_power_cut(ops: &[FileOp], mut seed: usize) -> Vec<u8> {
-    let synced = ops.iter().rposition(|op| matches!(op, FileOp::Sync)).unwrap_or(0);
-    let mut content = Vec::new();
-    ops[..synced].iter().for_each(|op| apply(&mut content, op));
-    for op in &ops[synced..] {
-        seed = seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
-        match (seed >> 33) % 4 {
-            0 => {}
-            1 => {
-                if let FileOp::Write(at, bytes) = op {
-                    let torn = bytes[..bytes.len() / 2].to_vec();
-                    apply(&mut content, &FileOp::Write(*at, torn));
-                }
-            }
-            _ => apply(&mut content, op),
-        }
-    }
-    content
-}
-
 #[test]
 fn durable_batches_survive_a_power_cut_at_every_write() {
     let file = RecordedFile::default();
@@ -156,17 +137,23 @@ fn durable_batches_survive_a_power_cut_at_every_write() {
         history.push((rows(&database), file.lock().1.len()));
     }
     let ops = file.lock().1.clone();
+    let mut cuts = PowerCuts::new(1);
     for cut in history[0].1..=ops.len() {
-        for seed in 0..3 {
-            let file = RecordedFile::with_content(content_after_power_cut(&ops[..cut], seed));
+        for attempt in 0..3 {
+            let file = cuts.cut_after(&ops[..cut]);
             let database = Database::builder().create_with_backend(file);
             let found = rows(&database.expect("the database can be repaired"));
             // The batch that was being written may have survived as a whole.
             let durable = history.iter().rposition(|(_, ops)| *ops <= cut).unwrap_or(0);
             let is_complete = history[durable..].iter().take(2).any(|(rows, _)| *rows == found);
-            assert!(is_complete, "cut at {cut} of {}, seed {seed}, batch {durable}", ops.len());
+            assert!(
+                is_complete,
+                "cut at {cut} of {}, attempt {attempt}, batch {durable}",
+                ops.len()
+            );
         }
     }
+    assert!(cuts.tears >= 100, "only {} writes were torn", cuts.tears);
 }
 
 /// A file that cannot grow beyond a number of bytes.
