@@ -5,6 +5,7 @@
 
 mod checksum;
 mod files;
+mod folder;
 mod journal;
 mod medium;
 mod overlay;
@@ -40,6 +41,7 @@ use crate::blocking::run_blocking;
 use crate::frame::identity::Identity;
 use crate::host::RuntimeHandle;
 use files::Files;
+use folder::{sync_ancestors, sync_name};
 use journal::Journal;
 use medium::FileMedium;
 use rows::LargeKeys;
@@ -175,6 +177,8 @@ impl Store {
             if folder.join(JOURNAL_NAME).exists() {
                 return Err(missing(&path));
             }
+            // This comes first, so that the next start repeats it after a crash.
+            sync_ancestors(folder).map_err(|e| StoreError::Folder(folder.to_owned(), e))?;
             create_file(&path).map_err(error)?;
         }
         let mut builder = Database::builder();
@@ -524,11 +528,6 @@ fn create_file(path: &Path) -> Result<(), redb::DatabaseError> {
     drop(Database::create(&partial)?);
     fs::rename(&partial, path)?;
     Ok(sync_name(path)?)
-}
-
-/// Makes the name of a new file durable. Not every system can open a folder.
-fn sync_name(path: &Path) -> std::io::Result<()> {
-    File::open(path.with_file_name(".")).map_or(Ok(()), |folder| folder.sync_all())
 }
 
 /// Reports that a disk has failed. The process must then stop, because its recent writes may be lost.

@@ -284,6 +284,16 @@ fn a_file_whose_creation_was_interrupted_is_created_again() -> Result<(), StoreE
 }
 
 #[test]
+fn the_whole_path_to_a_new_file_is_flushed() -> Result<(), StoreError> {
+    let root = tempfile::tempdir().expect("a temporary folder");
+    let path = root.path().canonicalize().expect("the folder exists").join("data/n1");
+    Store::open(&path, "n1")?;
+    let synced = folder::SYNCED.take();
+    assert!(path.ancestors().take(3).all(|it| synced.contains(&it.to_owned())), "{synced:?}");
+    Ok(())
+}
+
+#[test]
 fn numbers_are_reserved_only_once() -> Result<(), StoreError> {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let runtime = tokio::runtime::Builder::new_current_thread().build().expect("a tokio runtime");
