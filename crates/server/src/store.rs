@@ -133,7 +133,7 @@ impl OpenFile {
         Self { path, database, large_keys: LargeKeys::new() }
     }
 
-    /// Begins a transaction.
+    /// Calls `write` in a transaction, and commits that durably.
     ///
     /// When redb opens a file that was not closed, as after `kill -9` or a power cut, it checks the whole file. In a
     /// large file, each transaction therefore saves what that check would compute (quick repair). This costs a second
@@ -142,11 +142,22 @@ impl OpenFile {
     ///
     /// With a 1.5 GB file and redb 5.0.1, quick repair cut the time to open it from 7–12 s to about 3 s, and made a
     /// one-row transaction take 5–8 ms instead of 2 ms.
-    fn begin_write(&self) -> Result<WriteTransaction, redb::Error> {
+    fn commit<T>(
+        &mut self,
+        write: impl FnOnce(&WriteTransaction, &mut LargeKeys) -> Result<T, redb::Error>,
+    ) -> Result<T, redb::Error> {
         let mut transaction = self.database.begin_write()?;
         let is_large = fs::metadata(&self.path).is_ok_and(|file| file.len() >= QUICK_REPAIR_BYTES);
         transaction.set_quick_repair(is_large);
-        Ok(transaction)
+        let result = write(&transaction, &mut self.large_keys)?;
+        transaction.commit()?;
+        if !is_large {
+            // Without quick repair, redb takes a damaged commit for an interrupted one, and silently falls back to the
+            // one before. After an empty commit, both have the same rows. A two-phase commit needs as many fsyncs, but
+            // one bit without a checksum then selects the commit.
+            self.database.begin_write()?.commit()?;
+        }
+        Ok(result)
     }
 }
 
@@ -189,9 +200,9 @@ impl Store {
     }
 
     /// Checks the format and the owner of `file`, and migrates it.
-    fn with_file(file: OpenFile, own: &str, is_corrupt: bool) -> Result<Self, StoreError> {
+    fn with_file(mut file: OpenFile, own: &str, is_corrupt: bool) -> Result<Self, StoreError> {
         let path = file.path.clone();
-        let found = reading(&path, || read_or_create_metadata(&file, own, is_corrupt));
+        let found = reading(&path, || read_or_create_metadata(&mut file, own, is_corrupt));
         let (owner, format) = found.map_err(|e| describe(&path, e))?;
         if format != FORMAT && !OLDER_FORMATS.contains(&&*format) {
             return Err(StoreError::Format(path, format));
@@ -304,7 +315,7 @@ impl Store {
         if self.is_corrupt {
             // The damaged rows explain the wrong checksum, so the file may be written now.
             let migrated =
-                self.files.database().as_ref().map(|file| write_metadata(file, "format", FORMAT));
+                self.files.database().as_mut().map(|file| write_metadata(file, "format", FORMAT));
             migrated.transpose().map_err(|e| self.error(e))?;
         }
         let recovered = mark.map_or(Ok(Vec::new()), read_journal)?;
@@ -367,16 +378,13 @@ impl Store {
         sequence: &'static str,
         count: u64,
     ) -> Result<Range<u64>, StoreError> {
-        let reserve = move |file: &mut OpenFile| -> Result<Range<u64>, redb::Error> {
-            let transaction = file.begin_write()?;
+        let reserve = move |transaction: &WriteTransaction, _: &mut LargeKeys| {
             let mut sequences = transaction.open_table(SEQUENCES)?;
             let first = sequences.get(sequence)?.map_or(0, |first| first.value());
             sequences.insert(sequence, first + count)?;
-            drop(sequences);
-            transaction.commit()?;
             Ok(first..first + count)
         };
-        self.write(reserve).await
+        self.write(move |file| file.commit(reserve)).await
     }
 
     /// Calls `write` with the database, on another thread.
@@ -472,16 +480,17 @@ fn read_metadata(file: &OpenFile, name: &str) -> Result<Option<String>, redb::Er
     }
 }
 
-fn write_metadata(file: &OpenFile, name: &str, value: &str) -> Result<(), redb::Error> {
-    let transaction = file.begin_write()?;
-    transaction.open_table(METADATA)?.insert(name, value)?;
-    Ok(transaction.commit()?)
+fn write_metadata(file: &mut OpenFile, name: &str, value: &str) -> Result<(), redb::Error> {
+    file.commit(|transaction, _| {
+        transaction.open_table(METADATA)?.insert(name, value)?;
+        Ok(())
+    })
 }
 
 /// Returns the owner and the format of the file. A new file gets `own` and [`FORMAT`]. A file of the owner with an
 /// older format is migrated, unless it is corrupt.
 fn read_or_create_metadata(
-    file: &OpenFile,
+    file: &mut OpenFile,
     own: &str,
     is_corrupt: bool,
 ) -> Result<(String, String), redb::Error> {
@@ -494,25 +503,24 @@ fn read_or_create_metadata(
         _ if is_corrupt => return Err(redb::Error::Corrupted("a checksum is wrong".into())),
         _ => {}
     }
-    let transaction = file.begin_write()?;
-    rows::create(&transaction)?;
-    let mut metadata = transaction.open_table(METADATA)?;
-    let mut read_or_create = |name, default: &str| -> Result<String, redb::Error> {
-        if let Some(value) = metadata.get(name)? {
-            return Ok(value.value().to_owned());
+    file.commit(|transaction, _| {
+        rows::create(transaction)?;
+        let mut metadata = transaction.open_table(METADATA)?;
+        let mut read_or_create = |name, default: &str| -> Result<String, redb::Error> {
+            if let Some(value) = metadata.get(name)? {
+                return Ok(value.value().to_owned());
+            }
+            metadata.insert(name, default)?;
+            Ok(default.to_owned())
+        };
+        let mut found = (read_or_create("owner", own)?, read_or_create("format", FORMAT)?);
+        if found.0 == own && OLDER_FORMATS.contains(&&*found.1) {
+            rows::migrate(transaction)?;
+            metadata.insert("format", FORMAT)?;
+            FORMAT.clone_into(&mut found.1);
         }
-        metadata.insert(name, default)?;
-        Ok(default.to_owned())
-    };
-    let mut found = (read_or_create("owner", own)?, read_or_create("format", FORMAT)?);
-    if found.0 == own && OLDER_FORMATS.contains(&&*found.1) {
-        rows::migrate(&transaction)?;
-        metadata.insert("format", FORMAT)?;
-        FORMAT.clone_into(&mut found.1);
-    }
-    drop(metadata);
-    transaction.commit()?;
-    Ok(found)
+        Ok(found)
+    })
 }
 
 fn log_repair(session: &mut RepairSession) {

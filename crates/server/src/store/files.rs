@@ -146,16 +146,16 @@ fn deferred<K: Stored, V: Stored>(changes: Vec<RowChange<K, V>>) -> WriteChanges
 }
 
 fn commit(file: &mut OpenFile, changes: &[WriteChanges], mark: Option<Mark>) -> Result<(), Error> {
-    let transaction = file.begin_write()?;
-    let mut tables = Tables::open(&transaction, &mut file.large_keys)?;
-    changes.iter().try_for_each(|write| write(&mut tables))?;
-    let mut metadata = transaction.open_table(METADATA)?;
-    match mark.map(|mark| serde_json::to_string(&mark).expect("it consists of numbers")) {
-        Some(text) => metadata.insert(MARK, &*text)?,
-        None => metadata.remove(MARK)?,
-    };
-    drop((tables, metadata));
-    Ok(transaction.commit()?)
+    file.commit(|transaction, large_keys| {
+        let mut tables = Tables::open(transaction, large_keys)?;
+        changes.iter().try_for_each(|write| write(&mut tables))?;
+        let mut metadata = transaction.open_table(METADATA)?;
+        match mark.map(|mark| serde_json::to_string(&mark).expect("it consists of numbers")) {
+            Some(text) => metadata.insert(MARK, &*text)?,
+            None => metadata.remove(MARK)?,
+        };
+        Ok(())
+    })
 }
 
 fn corrupted(error: impl std::fmt::Display) -> Error {

@@ -13,6 +13,7 @@ use redb::{BackendError, StorageBackend};
 use super::*;
 use tearing::PowerCuts;
 
+mod damage;
 mod scenario;
 mod tearing;
 mod with_journal;
