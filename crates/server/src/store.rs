@@ -12,6 +12,7 @@ mod overlay;
 #[cfg(test)]
 mod power_cuts;
 mod rows;
+mod sector;
 #[cfg(test)]
 mod tests;
 pub(crate) mod unchanged;
@@ -54,10 +55,10 @@ const METADATA: TableDefinition<'_, &str, &str> = TableDefinition::new("about");
 /// For each sequence, the first number that is not reserved.
 const SEQUENCES: TableDefinition<'_, &str, u64> = TableDefinition::new("numbers");
 /// The file format that this version writes.
-pub(crate) const FORMAT: &str = "8";
-/// In the first format, no client id exceeds 16 bits. The others differ in checksums and in where large rows are, and
-/// have no journal.
-const OLDER_FORMATS: [&str; 7] = ["1", "2", "3", "4", "5", "6", "7"];
+pub(crate) const FORMAT: &str = "9";
+/// In the first format, no client id exceeds 16 bits. The others differ in checksums and in where large rows are. Only
+/// format 8 has a journal, and its sectors have no checksums.
+const OLDER_FORMATS: [&str; 8] = ["1", "2", "3", "4", "5", "6", "7", "8"];
 /// The older formats whose rows have checksums and need no migration.
 const CHECKED_FORMATS: &[&str] = OLDER_FORMATS.split_at(5).1;
 const FILE_NAME: &str = "shardscope.redb";

@@ -128,7 +128,6 @@ fn rows_survive_in_the_journal_until_a_close_deletes_it() -> Result<(), StoreErr
     Ok(())
 }
 
-/// Only damage to the last record looks like a power cut.
 #[test]
 fn a_journal_that_is_missing_old_or_damaged_is_refused() -> Result<(), StoreError> {
     let folder = tempfile::tempdir().expect("a temporary folder");
@@ -152,12 +151,30 @@ fn a_journal_that_is_missing_old_or_damaged_is_refused() -> Result<(), StoreErro
         bytes[whole.windows(row.len()).position(|it| it == row.as_bytes()).expect(row)] ^= 1;
         bytes
     };
-    for bytes in [old, whole[..whole.len() / 2].to_vec(), flipped("row 3"), flipped("row 4")] {
+    for bytes in [
+        old,
+        whole[..whole.len() / 2].to_vec(),
+        flipped("row 3"),
+        flipped("row 4"),
+        flipped("row 5"),
+    ] {
         fs::write(&path, bytes).expect("the folder is writable");
         assert!(refusal().contains("shardscope.journal is damaged"), "{}", refusal());
     }
     fs::write(&path, whole).expect("the folder is writable");
     with_disk(folder.path(), "n1", async |disk| assert_eq!(rows(disk), numbered_rows(0..6)))
+}
+
+/// `accept-old-data` learns the owner from this error.
+#[test]
+fn a_file_of_an_older_format_names_its_owner() -> Result<(), StoreError> {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    with_store(folder.path(), "n1", async |_, store, _: &Disk<_, String>| {
+        store.write(|file| write_metadata(file, "format", "8")).await
+    })?;
+    let opened = Store::open(folder.path(), "placement");
+    assert!(matches!(opened, Err(StoreError::WrongOwner { owner, .. }) if owner == "n1"));
+    Ok(())
 }
 
 /// Given a checkpoint that takes long: batches become durable meanwhile, and a row in the background only afterwards.

@@ -53,3 +53,33 @@ fn a_damaged_header_does_not_undo_a_commit() {
         }
     }
 }
+
+/// Given several records in each block, and a long one at the end.
+#[test]
+fn damage_to_the_journal_is_not_taken_for_a_power_cut() {
+    let mut scenario = Scenario::new();
+    scenario.restart(1 << 20);
+    let empty = scenario.disks[1].lock().0.clone();
+    for step in 1..=30 {
+        scenario.append(step, if step == 30 { 1_500 } else { 100 }, false);
+    }
+    let whole = scenario.disks[1].lock().0.clone();
+    for size in [4_096, 512, 16_384] {
+        for at in (4_096..whole.len()).step_by(size) {
+            let has_records = whole[at..at + size] != empty[at..at + size];
+            let other = if at == 4_096 { at + size } else { at - size };
+            let mut flipped = whole[at..at + size].to_vec();
+            flipped[3] ^= 1;
+            let misplaced = whole[other..other + size].to_vec();
+            for (kind, bytes) in
+                [("zeroed", vec![0; size]), ("flipped", flipped), ("misplaced", misplaced)]
+            {
+                let case = format!("{size} bytes at {at} are {kind}");
+                let is_refused = is_refused(&scenario, &case, |[_, journal]| {
+                    journal[at..at + size].copy_from_slice(&bytes)
+                });
+                assert!(has_records || !is_refused, "{case}, but they are unused");
+            }
+        }
+    }
+}

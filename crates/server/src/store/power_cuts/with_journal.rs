@@ -61,6 +61,26 @@ fn durable_batches_survive_a_power_cut_at_every_write_to_either_file() {
     assert!(tears.pages >= 100 && tears.records >= 20, "{tears:?}");
 }
 
+/// Given a ring that fills up in each lap, and whose oldest record begins at many offsets in its sector.
+#[test]
+fn a_full_journal_keeps_its_oldest_record() -> Result<(), redb::Error> {
+    let file = RecordedFile::default();
+    let mut journal = Journal::create(Box::new(file.clone()), u64::MAX)?;
+    for lap in 0..64 {
+        journal.append(&vec![7; lap * 8])?;
+        let (mark, mut written) = (journal.end(), Vec::new());
+        journal.release(mark);
+        for payload in [vec![1; 3_000 + lap], vec![2; lap], Vec::new()] {
+            while journal.append(&payload)? {
+                written.push(payload.clone());
+            }
+        }
+        assert!(journal::read(&file, mark)? == written, "lap {lap}");
+        journal.release(journal.end());
+    }
+    Ok(())
+}
+
 fn set_format(transaction: &WriteTransaction, format: &str) -> Result<(), redb::Error> {
     let mut metadata = transaction.open_table(METADATA)?;
     metadata.insert("owner", "n1")?;
