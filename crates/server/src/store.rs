@@ -204,6 +204,8 @@ impl Store {
     fn with_file(mut file: OpenFile, own: &str, is_corrupt: bool) -> Result<Self, StoreError> {
         let path = file.path.clone();
         let found = reading(&path, || read_or_create_metadata(&mut file, own, is_corrupt));
+        // From here on, an early return drops the database through `Files`.
+        let files = Arc::new(Files::new(file));
         let (owner, format) = found.map_err(|e| describe(&path, e))?;
         if format != FORMAT && !OLDER_FORMATS.contains(&&*format) {
             return Err(StoreError::Format(path, format));
@@ -213,7 +215,7 @@ impl Store {
         }
         Ok(Self {
             path: Rc::new(path),
-            files: Arc::new(Files::new(file)),
+            files,
             flush_delay: FlushDelay::default(),
             is_corrupt,
             is_unchanged: false,
@@ -313,11 +315,12 @@ impl Store {
         if has_damaged_key || self.is_corrupt && damaged.is_empty() {
             return Err(self.damaged());
         }
-        if self.is_corrupt {
-            // The damaged rows explain the wrong checksum, so the file may be written now.
-            let migrated =
-                self.files.database().as_mut().map(|file| write_metadata(file, "format", FORMAT));
-            migrated.transpose().map_err(|e| self.error(e))?;
+        // The damaged rows explain the wrong checksum, so a corrupt file of an older format can be migrated now.
+        if self.is_corrupt
+            && let Some(file) = &mut *self.files.database()
+        {
+            reading(&self.path, || write_metadata(file, "format", FORMAT))
+                .map_err(|e| self.error(e))?;
         }
         let recovered = mark.map_or(Ok(Vec::new()), read_journal)?;
         for change in recovered.iter().cloned() {
@@ -332,7 +335,7 @@ impl Store {
                 }
             }
         }
-        let started = self.files.start_journal(recovered, create_journal);
+        let started = reading(&self.path, || self.files.start_journal(recovered, create_journal));
         started.transpose().map_err(|e| self.error(e))?;
         Ok((batch, damaged))
     }

@@ -123,6 +123,18 @@ impl Files {
     }
 }
 
+impl Drop for Files {
+    fn drop(&mut self) {
+        // Redb commits when a database is dropped, so it can panic on a file that was just refused as damaged.
+        if !std::thread::panicking()
+            && let Ok(database) = self.database.get_mut()
+            && let Some(file) = database.take()
+        {
+            super::reading(&file.path, || drop(file.database));
+        }
+    }
+}
+
 /// Up to where the database has the changes of its journal; `None` if it needs no journal.
 pub(super) fn mark(database: &OpenFile) -> Result<Option<Mark>, Error> {
     let parse = |text: String| serde_json::from_str(&text).map_err(corrupted);

@@ -58,12 +58,12 @@ impl Store {
         })?;
         let open = || {
             let file = OpenFile::new(path.clone(), open_overlay(file)?);
-            Ok((is_corrupt(&path), read_metadata(&file, "owner")?, file))
+            Ok((is_corrupt(&path), read_metadata(&file, "owner")?.zip(Some(file))))
         };
-        let (is_corrupt, name, file) = reading(&path, open).map_err(|e| describe(&path, e))?;
+        let (is_corrupt, found) = reading(&path, open).map_err(|e| describe(&path, e))?;
         let damaged = || ReadError::Damaged(path.clone());
         // A process that is killed during its first start can leave a file without an owner.
-        let name = name.ok_or_else(|| if is_corrupt { damaged() } else { no_data() })?;
+        let (name, file) = found.ok_or_else(|| if is_corrupt { damaged() } else { no_data() })?;
         let store = Self { is_unchanged: true, ..Self::with_file(file, &name, is_corrupt)? };
         Ok((store, parse_owner(&name).ok_or_else(damaged)?))
     }
