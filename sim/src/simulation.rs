@@ -3,6 +3,8 @@
 //! It owns the cluster and the observer, counts steps and records commands.
 
 mod operations;
+#[cfg(test)]
+mod salvage_tests;
 mod simulated_cluster;
 mod usage;
 

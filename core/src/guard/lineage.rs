@@ -32,10 +32,20 @@ pub struct Lineage {
 /// A point in the history of a disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stamp {
-    disk: ReplicaId,
+    pub(super) disk: ReplicaId,
     joined: ReplicaId,
-    run: u64,
-    count: u64,
+    pub(super) run: u64,
+    pub(super) count: u64,
+}
+
+/// Divides a witness's stamps of a node by disk. For each disk, it has the end of every run that it knows of.
+pub(super) fn by_disk(stamps: &[Stamp]) -> impl Iterator<Item = &[Stamp]> {
+    stamps.chunk_by(|one, next| one.disk == next.disk)
+}
+
+/// The newest stamp of each disk.
+pub(crate) fn newest_stamps(stamps: &[Stamp]) -> Vec<Stamp> {
+    by_disk(stamps).filter_map(<[Stamp]>::last).copied().collect()
 }
 
 /// What the stamps of a witness say about a disk.
@@ -57,6 +67,13 @@ impl Lineage {
         Some(Stamp { disk: self.disk, joined: self.joined, run, count })
     }
 
+    /// The end of each run, oldest first. A list that lacks no run begins with the count 0.
+    pub(super) fn stamps(&self) -> Vec<Stamp> {
+        let beginning = (self.runs.len() < RUNS_MAX).then_some(&(0, 0));
+        let stamp = |&(run, count)| Stamp { disk: self.disk, joined: self.joined, run, count };
+        beginning.into_iter().chain(&self.runs).map(stamp).collect()
+    }
+
     pub(crate) fn advance(&mut self, run: u64) {
         let count = self.runs.last().map_or(1, |last| last.1 + 1);
         self.runs.pop_if(|last| last.0 == run);
@@ -74,6 +91,7 @@ impl Lineage {
     }
 
     pub(crate) fn judge(&self, stamps: &[Stamp]) -> Verdict {
+        let stamps = newest_stamps(stamps);
         if stamps.iter().any(|stamp| stamp.disk == self.disk && !self.includes(stamp)) {
             return Verdict::OldCopy;
         }
@@ -84,12 +102,15 @@ impl Lineage {
     /// Updates a witness's stamps of this node. Returns whether they have changed.
     pub(crate) fn record_in(&self, stamps: &mut Vec<Stamp>) -> bool {
         let is_news = |new: &Stamp| !stamps.contains(new) && self.judge(stamps) != Verdict::OldCopy;
-        let Some(new) = self.stamp().filter(is_news) else { return false };
-        stamps.retain(|stamp| stamp.disk != self.disk);
-        if stamps.len() == DISKS_MAX {
-            stamps.remove(0);
+        if !self.stamp().as_ref().is_some_and(is_news) {
+            return false;
         }
-        stamps.push(new);
+        stamps.retain(|stamp| stamp.disk != self.disk);
+        if by_disk(stamps).count() == DISKS_MAX {
+            let oldest = stamps[0].disk;
+            stamps.retain(|stamp| stamp.disk != oldest);
+        }
+        stamps.extend(self.stamps());
         true
     }
 

@@ -4,8 +4,10 @@
 //!   (`node/disk_check.rs`).
 //! * Placement stores its [`Ledger`] on a majority of the nodes (`placement/recovery.rs`).
 //!
-//! A host switches both on with `Node::guard_disk` and `Placement::guard_disk`.
+//! A host switches both on with `Node::guard_disk` and `Placement::guard_disk`. If its disks can be copied
+//! together, it must also keep processes apart whose [`History`] differs.
 
+mod history;
 mod ledger;
 mod lineage;
 
@@ -13,10 +15,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::id::ReplicaId;
 use crate::key::Descriptor;
+pub use history::{Halt, History};
 pub use ledger::Ledger;
 pub(crate) use ledger::{Drains, OpenMerge, Target};
-pub(crate) use lineage::Verdict;
 pub use lineage::{Lineage, Stamp};
+pub(crate) use lineage::{Verdict, newest_stamps};
 
 /// A message of the guards.
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -1,15 +1,17 @@
 //! Finds out whether the node's own disk is an old copy. Its replicas would then have forgotten votes and entries.
 //!
-//! Before the node starts any replica, it asks its witnesses. While it runs, it announces its progress to them, and
-//! their answers can still reveal an old copy. The node treats one like a lost disk, but keeps the rows until placement
-//! has replaced the replicas: they may be the last copy of a shard.
+//! Before the node starts any replica, it asks its witnesses. It treats an old copy like a lost disk, but keeps the rows
+//! until placement has replaced the replicas: they may be the last copy of a shard.
+//!
+//! While the node runs, it announces its progress. If only that reveals an old copy, the node halts (`halt.rs`).
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::Node;
 use crate::event::{EventKind, Origin};
-use crate::guard::{GuardMessage, Lineage, Stamp, Verdict};
+use crate::guard::{GuardMessage, Halt, History, Lineage, Stamp, Verdict};
 use crate::id::{NodeId, ReplicaId};
 use crate::message::Message;
 use crate::network::Envelope;
@@ -33,6 +35,10 @@ pub(super) struct DiskCheck {
     answered: RefCell<Vec<Endpoint>>,
     /// The guards' own writes are no progress. Otherwise idle nodes would keep each other busy.
     own_writes: Cell<u64>,
+    /// The lineage that a crash would leave, while a newer one is being flushed.
+    durable: RefCell<Option<Lineage>>,
+    /// A copy of the row `Halted`, because every message needs it.
+    pub(super) halt: Cell<Option<Halt>>,
 }
 
 impl Node {
@@ -61,16 +67,24 @@ impl Node {
         let (began, mut next_question) = (runtime.now(), runtime.now());
         check.answered.take();
         self.fence_off_lost_replicas();
-        while self.must_wait(runtime.now().since(began)) {
+        while self.halted().is_none() && self.must_wait(runtime.now().since(began)) {
             if runtime.now() >= next_question {
                 next_question = runtime.now() + INTERVAL;
                 self.tell_witnesses(&GuardMessage::AskStamps);
             }
             runtime.sleep(POLL_INTERVAL).await;
         }
+        // Whatever the node does from now on, its disk and its witnesses show that it has run.
+        if self.halted().is_none() {
+            self.advance_lineage(self.starts() + 1).await;
+            self.announce();
+        }
         // A split before this could give its child ids that the disk then refuses.
         if self.must_rejoin() {
             self.clone().join().await;
+        }
+        if self.halted().is_some() {
+            return;
         }
         check.is_waiting.set(false);
         self.start_replicas(Origin::Restart, &|_| false);
@@ -100,23 +114,43 @@ impl Node {
 
     async fn announce_progress(self) {
         let (context, check) = (&self.0.context, &self.0.disk_check);
-        let run =
-            context.runtime.rng("run", &[self.id().0.into(), self.starts().into()]).next_u64();
         let mut announced = None;
-        loop {
-            let progress = Some(self.disk().write_count() - check.own_writes.get());
-            let Some(mut lineage) = rows::lineage(self.disk()) else {
+        while self.halted().is_none() {
+            if rows::min_replica_id(self.disk()).is_none() {
                 context.runtime.sleep(POLL_INTERVAL).await;
                 continue;
-            };
-            if std::mem::replace(&mut announced, progress) != progress {
-                lineage.advance(run);
-                self.write_own_row(Part::Lineage, Row::Lineage(lineage.clone().into())).await;
-                check.answered.take();
             }
-            self.tell_witnesses(&GuardMessage::Announce(lineage.into()));
+            let progress = Some(self.disk().write_count() - check.own_writes.get());
+            if std::mem::replace(&mut announced, progress) != progress {
+                self.advance_lineage(self.starts()).await;
+            }
+            self.announce();
             context.runtime.sleep(INTERVAL).await;
         }
+    }
+
+    /// Counts a step of the run that belongs to this start of the node, and waits until that is durable.
+    async fn advance_lineage(&self, start: u32) {
+        let (context, check) = (&self.0.context, &self.0.disk_check);
+        let Some(mut lineage) = rows::lineage(self.disk()) else { return };
+        check.durable.replace(Some(lineage.clone()));
+        lineage.advance(context.runtime.rng("run", &[self.id().0.into(), start.into()]).next_u64());
+        self.write_own_row(Part::Lineage, Row::Lineage(lineage.into())).await;
+        check.durable.take();
+        check.answered.take();
+    }
+
+    fn announce(&self) {
+        if let Some(lineage) = rows::lineage(self.disk()) {
+            self.tell_witnesses(&GuardMessage::Announce(lineage.into()));
+        }
+    }
+
+    /// What the node knows about the past of all disks. No crash can undo any of it.
+    #[doc(hidden)]
+    pub fn history(&self) -> History {
+        let durable = self.0.disk_check.durable.borrow().clone();
+        rows::history_with(self.id(), self.disk(), durable.or_else(|| rows::lineage(self.disk())))
     }
 
     fn witnesses(&self) -> impl Iterator<Item = Endpoint> {
@@ -153,7 +187,8 @@ impl Node {
         }
         match lineage.judge(stamps) {
             Verdict::Current => {}
-            Verdict::OldCopy => self.distrust_disk(witness),
+            Verdict::OldCopy if self.is_checking_disk() => self.distrust_disk(witness),
+            Verdict::OldCopy => self.halt(Halt::UsedOldCopy(witness)),
             Verdict::SetAside(from) => self.refuse_ids_of_other_disk(lineage, from),
         }
     }
@@ -185,8 +220,10 @@ impl Node {
     }
 
     fn fence_off_lost_replicas(&self) {
-        for address in rows::live(self.id(), self.disk()) {
-            if !self.may_hold(address.replica) {
+        let mut shards = BTreeSet::new();
+        // A node runs one replica of a shard. An old copy that is trusted again can have a second one.
+        for address in rows::live(self.id(), self.disk()).into_iter().rev() {
+            if !self.may_hold(address.replica) || !shards.insert(address.shard) {
                 self.stop_replica(address);
                 self.fence(address);
             }

@@ -19,18 +19,12 @@ use crate::traffic::Endpoint;
 
 /// Timeout of a request to join. The node repeats the request at the same interval.
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
-/// The pause before a node joins again whose disk is an old copy. If placement's disk is old too, placement must first learn
-/// from the witness which ids were given out since. The witness may only just be starting.
-const WITNESS_DELAY: Duration = Duration::from_secs(2);
 
 impl Node {
     /// Asks placement until it answers. Until then the node accepts no message for a replica.
     pub(super) async fn join(self) {
         plant!(DiskLossForgotten => return self.set_min_replica_id(ReplicaId(1)));
         let context = &self.0.context;
-        if rows::is_distrusted(&context.disk) {
-            context.runtime.sleep(WITNESS_DELAY).await;
-        }
         let from = Endpoint::Node(context.node);
         let to = Endpoint::Placement;
         // With guards, placement may first have to store the id on other nodes.

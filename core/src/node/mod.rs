@@ -7,6 +7,7 @@ mod catalog;
 mod damage;
 mod disk_check;
 mod following;
+mod halt;
 mod health;
 mod heartbeat;
 mod join;
@@ -213,6 +214,7 @@ impl Node {
         context.network.attach(Endpoint::Node(context.node), Rc::new(move |e| node.receive(e)));
         if self.is_guarded() {
             self.0.disk_check.is_waiting.set(true);
+            self.0.disk_check.halt.set(rows::halt(&context.disk));
             context.trace.record(EventKind::DiskCheckStarted { node: context.node });
             context.spawn(self.clone().check_and_start());
         } else {

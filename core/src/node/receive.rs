@@ -23,6 +23,9 @@ const OFFER_RETRY: Duration = Duration::from_millis(10);
 
 impl Node {
     pub(super) fn receive(&self, envelope: Envelope<Message>) {
+        if self.halted().is_some() {
+            return;
+        }
         if self.status() == NodeStatus::Paused || self.waits_for_check(&envelope.payload) {
             let mut inbox = self.0.inbox.borrow_mut();
             if inbox.len() < INBOX_MAX {

@@ -2,7 +2,7 @@
 
 use super::Node;
 use crate::event::Refusal;
-use crate::guard::{GuardMessage, Inventory, Ledger, Lineage};
+use crate::guard::{GuardMessage, Inventory, Ledger, Lineage, newest_stamps};
 use crate::id::{NodeId, ReplicaId, ShardId};
 use crate::message::{Message, PlacementOrder};
 use crate::network::ReplyTo;
@@ -59,10 +59,11 @@ impl Node {
             Some(Row::Stamps(stamps)) => stamps,
             _ => Vec::new(),
         };
-        let known_disks = stamps.len();
+        let known_disks = newest_stamps(&stamps).len();
         if announced.is_some_and(|lineage| lineage.record_in(&mut stamps)) {
             drop(self.write_own_row(part, Row::Stamps(stamps.clone())));
         }
+        let stamps = newest_stamps(&stamps);
         // A new disk has no stamps of this node.
         if stamps.len() > known_disks {
             self.remind(to);

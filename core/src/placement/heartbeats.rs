@@ -185,10 +185,6 @@ impl Placement {
     async fn handle_join(self, reply_to: ReplyTo) {
         let allocated = pin!(async {
             self.wait_until_recovered().await;
-            if self.is_guarded() {
-                // If this disk is a backup, the original may have reserved the same ids, and given one to this node.
-                self.0.store.skip_reserved_replicas();
-            }
             let min_replica_id = self.0.store.allocate_replica();
             self.wait_until_recorded().await;
             self.0.network.reply(&reply_to, Message::JoinReply(min_replica_id));

@@ -1,8 +1,8 @@
 //! Lets placement start from an empty or an old disk.
 //!
-//! Before placement uses an id or freezes a shard, a majority of the nodes has stored its [`Ledger`]. After each start,
-//! it reads the ledger back from a majority, and changes nothing until then. If their ledger is newer than its own, it
-//! takes their plans. Descriptors need no ledger, because the nodes have them anyway.
+//! Before placement uses the id of a shard or replica, or freezes a shard, a majority of the nodes has stored its
+//! [`Ledger`]. After each start, it reads the ledger back from a majority, and changes nothing until then. If their ledger
+//! is newer than its own, it takes their plans. Descriptors need no ledger, because the nodes have them anyway.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -12,7 +12,7 @@ use litemap::LiteMap;
 
 use super::{ORDER_TTL, OWNER, Placement};
 use crate::event::EventKind;
-use crate::guard::{GuardMessage, Inventory, Ledger};
+use crate::guard::{GuardMessage, History, Inventory, Ledger};
 use crate::id::{NodeId, ShardId};
 use crate::message::Message;
 use crate::network::Envelope;
@@ -102,7 +102,31 @@ impl Placement {
         self.sync_all();
     }
 
-    /// Reserves ids for clients, none of them below `first`.
+    /// What placement knows about the past of the nodes' disks.
+    #[doc(hidden)]
+    pub fn history(&self) -> History {
+        self.0.store.history()
+    }
+
+    /// The first client id that is not reserved, as far as placement has heard.
+    #[doc(hidden)]
+    pub fn first_free_client_id(&self) -> u64 {
+        let collected = &self.0.recovery.borrow().collected;
+        collected.as_ref().map_or_else(|| self.0.store.ledger().client_ids, |it| it.client_ids)
+    }
+
+    /// Tells the nodes that the client ids below `end` are reserved, without waiting for them.
+    #[doc(hidden)]
+    pub fn announce_client_ids(&self, end: u64) {
+        let raised = Ledger { client_ids: end, ..Ledger::default() };
+        if let Some(collected) = &mut self.0.recovery.borrow_mut().collected {
+            return collected.absorb(raised);
+        }
+        self.0.store.raise_ledger(raised);
+        self.sync_all();
+    }
+
+    /// Reserves ids for clients on a majority of the nodes, none of them below `first`.
     #[doc(hidden)]
     pub async fn reserve_client_ids(&self, first: u64, count: u64) -> Range<u64> {
         self.wait_until_recovered().await;

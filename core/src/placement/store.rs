@@ -211,11 +211,6 @@ impl Store {
         replica
     }
 
-    /// Gives up the replica ids that are reserved but not allocated.
-    pub(super) fn skip_reserved_replicas(&self) {
-        self.replica_ids.recover(&self.disk);
-    }
-
     /// The last known descriptor of the shard.
     pub(super) fn shard(&self, shard: ShardId) -> Option<Arc<Descriptor>> {
         match self.disk.get(&PlacementRowKey::Shard(shard)) {

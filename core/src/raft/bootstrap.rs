@@ -13,7 +13,7 @@ use super::entry::Split;
 use super::rows::{
     catalog, is_damaged, is_initialized, may_be_elsewhere, min_replica_id, put_min_replica_id,
 };
-use super::state::ShardState;
+use super::state::{ShardState, Value};
 use super::types::{
     Membership, NodeBatch, NodeDisk, Part, Record, RecordState, ReplicaNode, ReplicaRows, Row,
     SnapshotMeta, StoredMembership, StoredSnapshot, Vote, log_id,
@@ -72,20 +72,37 @@ pub fn first_rows<'a>(
     let mut batch = NodeBatch::default();
     put_min_replica_id(&mut batch, ReplicaId(1));
     for descriptor in shards {
-        let Some(here) = descriptor.member_on(node) else {
-            continue;
-        };
-        let voters = descriptor.members.iter().map(|m| m.replica).collect();
-        let nodes =
-            descriptor.members.iter().map(|m| (m.replica, ReplicaNode { node: m.node })).collect();
         let state = ShardState::empty(descriptor.shard, descriptor.range, descriptor.epoch);
-        let vote = match first_leader(descriptor).filter(|_| elected) {
-            Some(leader) => Vote::new_committed(INITIAL_TERM, leader.replica),
-            None => first_vote(here.replica, None),
-        };
-        put_first_rows(&mut batch, here.replica, state, membership(vec![voters], nodes), vote);
+        put_first_shard(&mut batch, node, descriptor, state, elected);
     }
     batch
+}
+
+/// Adds the rows of one shard of a new cluster, if `node` is a member.
+#[doc(hidden)]
+pub fn put_first_shard(
+    batch: &mut NodeBatch,
+    node: NodeId,
+    shard: &Descriptor,
+    state: ShardState,
+    elected: bool,
+) {
+    let Some(here) = shard.member_on(node) else { return };
+    let voters = shard.members.iter().map(|m| m.replica).collect();
+    let nodes = shard.members.iter().map(|m| (m.replica, ReplicaNode { node: m.node })).collect();
+    let vote = match first_leader(shard).filter(|_| elected) {
+        Some(leader) => Vote::new_committed(INITIAL_TERM, leader.replica),
+        None => first_vote(here.replica, None),
+    };
+    put_first_rows(batch, here.replica, state, membership(vec![voters], nodes), vote);
+}
+
+/// Adds pairs to a shard of a new cluster.
+#[doc(hidden)]
+pub fn add_pairs(state: &mut ShardState, pairs: &[(Key, u64)]) {
+    let data = Arc::make_mut(&mut state.data);
+    data.extend(pairs.iter().map(|&(key, value)| (key, Value { value, index: INITIAL_INDEX })));
+    state.data_digest = data.digest();
 }
 
 /// Adds the first rows of `replica` to `batch`.

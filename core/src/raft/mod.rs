@@ -35,6 +35,8 @@ pub mod row_facts;
 #[doc(hidden)]
 pub mod rows;
 #[doc(hidden)]
+pub mod salvage;
+#[doc(hidden)]
 pub mod state;
 #[doc(hidden)]
 pub mod state_machine;

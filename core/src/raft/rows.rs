@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::types::{
     NodeBatch, NodeDisk, Part, Record, RecordState, ReplicaRows, Row, RowKey, StoredSnapshot,
 };
-use crate::guard::{Ledger, Lineage};
+use crate::guard::{Halt, History, Ledger, Lineage};
 use crate::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
 use crate::key::{Descriptor, Epoch, KeyRange};
 use crate::traffic::Endpoint;
@@ -62,9 +62,34 @@ pub(crate) fn distrust(disk: &NodeDisk, witness: Endpoint) -> NodeBatch {
     batch
 }
 
-/// Whether this disk was found to be an old copy, and has not joined since.
-pub(crate) fn is_distrusted(disk: &NodeDisk) -> bool {
-    min_replica_id(disk).is_none() && disk.get(&NODE.row(Part::Distrusted)).is_some()
+/// Why the node has stopped serving.
+pub(crate) fn halt(disk: &NodeDisk) -> Option<Halt> {
+    let Row::Halted(halt) = disk.get(&NODE.row(Part::Halted))? else { return None };
+    Some(halt)
+}
+
+/// What the disk of a stopped node says about the cluster's past.
+#[must_use]
+pub fn history(node: NodeId, disk: &NodeDisk) -> History {
+    history_with(node, disk, lineage(disk))
+}
+
+/// The same, with `own` as the lineage of the disk itself.
+pub(crate) fn history_with(node: NodeId, disk: &NodeDisk, own: Option<Lineage>) -> History {
+    let mut history = History::default();
+    let distrusted = match disk.get(&NODE.row(Part::Distrusted)) {
+        Some(Row::Distrusted(lineage, _)) => distrusted_by(disk).map(|_| *lineage),
+        _ => None,
+    };
+    own.into_iter().chain(distrusted).for_each(|lineage| history.add_lineage(node, &lineage));
+    disk.scan(NODE.row(Part::Lineage)..NODE.row(Part::Ledger), |rows| {
+        for (key, row) in rows {
+            if let (Part::Stamps(other), Row::Stamps(stamps)) = (key.part, row) {
+                history.add_stamps(other, Endpoint::Node(node), stamps);
+            }
+        }
+    });
+    history
 }
 
 /// The witness that has found this disk to be an old copy, until all replicas of that copy are destroyed.
@@ -78,7 +103,7 @@ pub fn distrusted_by(disk: &NodeDisk) -> Option<Endpoint> {
     catalog(disk).iter().any(is_old).then_some(witness)
 }
 
-/// The batch that reverses that verdict. A witness that still has its evidence repeats it.
+/// The batch that reverses that verdict, and ends a halt. A witness that still has its evidence repeats them.
 #[must_use]
 pub fn trust(disk: &NodeDisk) -> NodeBatch {
     let (key, mut batch) = (NODE.row(Part::Distrusted), NodeBatch::default());
@@ -87,14 +112,9 @@ pub fn trust(disk: &NodeDisk) -> NodeBatch {
     {
         put_min_replica_id(&mut batch, lineage.disk);
         batch.put(NODE.row(Part::Lineage), Row::Lineage(lineage)).delete_range(key..=key);
-        // A node runs one replica of a shard.
-        let all = live(NodeId(0), disk);
-        for old in all
-            .iter()
-            .filter(|old| all.iter().any(|new| new.shard == old.shard && new.replica > old.replica))
-        {
-            batch.delete_range(old.replica.rows());
-        }
+    }
+    if halt(disk).is_some() {
+        batch.delete_range(NODE.row(Part::Halted)..=NODE.row(Part::Halted));
     }
     batch
 }

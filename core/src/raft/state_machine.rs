@@ -160,7 +160,7 @@ impl StateMachine {
     }
 
     /// Applies an entry. Returns the result for its proposer, and a report for the node if there is one.
-    fn apply_entry(&self, entry: Entry) -> (Applied, Option<ToNode>) {
+    pub(super) fn apply_entry(&self, entry: Entry) -> (Applied, Option<ToNode>) {
         self.0.probe.record(|| Fact::Applied {
             address: self.0.address,
             at: point(Some(&entry.log_id)),

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::entry::{Applied, Proposal};
 use super::state::ShardState;
 use crate::disk::{Batch, Disk};
-use crate::guard::{Ledger, Lineage, Stamp};
+use crate::guard::{Halt, Ledger, Lineage, Stamp};
 use crate::id::{NodeId, ReplicaId, ShardId};
 use crate::key::Epoch;
 use crate::traffic::Endpoint;
@@ -128,6 +128,8 @@ pub enum Part {
     Ledger,
     /// The node's own row: the verdict that this disk is an old copy.
     Distrusted,
+    /// The node's own row: it has met another history.
+    Halted,
 }
 
 /// The content of a row.
@@ -149,12 +151,14 @@ pub enum Row {
     MinReplicaId(ReplicaId),
     /// The history of the disk.
     Lineage(Box<Lineage>),
-    /// The newest stamp of each disk of another node.
+    /// The end of each known run of each disk of another node.
     Stamps(Vec<Stamp>),
     /// A copy of placement's ledger.
     Ledger(Box<Ledger>),
     /// The history of an old copy, and the witness against it.
     Distrusted(Box<Lineage>, Endpoint),
+    /// Why the node has stopped serving.
+    Halted(Halt),
 }
 
 /// A replica in the node's catalog.

@@ -35,7 +35,7 @@ pub(crate) const FIRST_OWN_ID: u64 = 1 << 32;
 /// How many operations a session with a shared id can number.
 pub(crate) const SERIALS_PER_SESSION: u64 = 1 << 20;
 
-/// Sessions of clients that only read begin here. Placement allocates no such number.
+/// Sessions of clients that only read begin here.
 const FIRST_READER: u64 = 1 << 40;
 
 /// Why an operation did not succeed, or may not have.

@@ -1,7 +1,9 @@
 //! The commands that run and use a cluster, shared by the programs `shardscope-server` and `shardscope`.
 
+mod backup;
 mod change;
 mod drain;
+mod operator;
 mod parse;
 mod status;
 
@@ -25,8 +27,7 @@ use crate::admin::AdminRequest;
 use crate::node::{NodeConfig, ProcessConfig};
 use crate::placement::PlacementConfig;
 use crate::secret::Secret;
-use crate::status::Health;
-use crate::{client, cluster, create, node, placement};
+use crate::{client, cluster, node, placement};
 
 /// A sharded key-value store whose keys and values are integers from 0 to 2^64 - 2.
 ///
@@ -116,17 +117,6 @@ pub enum Command {
         #[command(flatten)]
         placement: PlacementConfig,
     },
-    /// Create the data folders of a new cluster
-    Create {
-        /// A new folder, which gets a subfolder for placement and one for each of the first nodes
-        folder: PathBuf,
-        /// The number of replicas of each shard; they are placed on n1, n2 and so on
-        #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..=9))]
-        voters: u16,
-        /// The number of shards, which divide the keys equally
-        #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..))]
-        shards: u16,
-    },
     /// Run a node
     Node {
         /// The number of the node: its position in --peers, as `1` or `n1`
@@ -190,25 +180,35 @@ pub enum Command {
         #[arg(value_parser = parse::integer, default_value_t = u64::MAX - 1)]
         last: u64,
     },
-    /// Show all shards, and what is wrong with the cluster; fail if anything is
-    Status {
-        /// Print JSON
-        #[arg(long)]
-        json: bool,
-    },
-    /// Changes a shard.
+    /// Creates, inspects or changes a cluster.
     #[command(flatten)]
-    Change(change::ChangeCommand),
-    /// Let stopped nodes use restored folders that they have rejected as old copies
+    Change(operator::OperatorCommand),
+    /// Let stopped nodes use folders that they have rejected as old copies, or as one of two histories
     ///
-    /// First move placement's folder aside, and all others that are newer than the backup. Otherwise the nodes reject
-    /// their data again. Writes that only those folders had are lost.
+    /// First stop all processes, and move aside placement's folder and all that are newer or from the other history.
+    /// Otherwise the nodes reject their data again. The cluster continues without the writes that only those folders have.
     AcceptOldData {
         /// The folders of the nodes
         #[arg(required = true, value_name = "FOLDER")]
         folders: Vec<PathBuf>,
     },
-    // For callers of `run`. The command line parses these four as `Change`.
+    // For callers of `run`. The command line parses these as `Change`.
+    /// Creates an empty cluster.
+    #[command(skip)]
+    Create {
+        /// A new folder.
+        folder: PathBuf,
+        /// The number of replicas of each shard.
+        voters: u16,
+        /// The number of shards.
+        shards: u16,
+    },
+    /// Prints the status.
+    #[command(skip)]
+    Status {
+        /// Whether to print JSON.
+        json: bool,
+    },
     #[doc(hidden)]
     #[command(skip)]
     Split { key: u64 },
@@ -303,12 +303,8 @@ async fn execute_command(command: Command, addresses: &Addresses) -> CommandResu
             Ok(ExitCode::SUCCESS)
         }
         Command::Create { folder, voters, shards } => {
-            create::create(&folder, shards, voters, create::ALL_KEYS).await?;
-            println!(
-                "Created a cluster in {}. Now start placement and the nodes.",
-                folder.display()
-            );
-            Ok(ExitCode::SUCCESS)
+            let create = backup::CreateArgs { folder, voters, shards, nodes: None, from: None };
+            create.run().await.map(|()| ExitCode::SUCCESS)
         }
         Command::Node { id, config, process } => {
             let id = NodeId(id);
@@ -340,9 +336,9 @@ async fn execute_command(command: Command, addresses: &Addresses) -> CommandResu
         Command::Scan { first, last } => {
             execute(addresses, first, Operation::Scan { end: Key(last + 1) }).await
         }
-        Command::Status { json } => show_status(addresses, json).await,
+        Command::Status { json } => status::StatusArgs { json, wait: None }.run(addresses).await,
         Command::AcceptOldData { folders } => accept_old_data(&folders).await,
-        Command::Change(change) => change.run(addresses).await.map(|()| ExitCode::SUCCESS),
+        Command::Change(command) => command.run(addresses).await,
         Command::Split { key } => request(addresses, AdminRequest::Split { key: Key(key) }).await,
         Command::Merge { shard, neighbour: with } => {
             request(addresses, AdminRequest::Merge { shard, with }).await
@@ -406,16 +402,6 @@ fn value_or_none(value: Option<u64>) -> String {
 async fn request(addresses: &Addresses, request: AdminRequest) -> CommandResult {
     change::run(addresses, request, change::Wait::default()).await?;
     Ok(ExitCode::SUCCESS)
-}
-
-async fn show_status(addresses: &Addresses, as_json: bool) -> CommandResult {
-    let health = Health::read(addresses).await?;
-    if as_json {
-        println!("{:#}", status::to_json(&health));
-    } else {
-        status::print(&health);
-    }
-    Ok(if health.problems.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
 async fn accept_old_data(folders: &[PathBuf]) -> CommandResult {

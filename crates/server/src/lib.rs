@@ -12,10 +12,12 @@
 //! slow_link                 a slow network for fault tests
 //! node, placement, client   the three kinds of process
 //! create                    writes the data folders of a new cluster
+//! backup                    writes a backup file, from a running cluster or from stopped folders
 //! host                      runs the layer's runtime as a tokio task, on the machine's clock
 //! wire                      carries the layer's messages over TCP
 //! admin                     requests to placement: status, split, move, transfer
 //! status                    asks all processes, and judges the health of the cluster
+//! histories                 sorts processes by the history of the cluster that they have
 //! watch                     watches the events and the status of a process
 //! metrics                   serves metrics to Prometheus
 //! process                   startup code that node and placement share
@@ -31,6 +33,7 @@
 
 pub mod addresses;
 pub mod admin;
+mod backup;
 mod blocking;
 pub mod client;
 pub mod cluster;
@@ -41,6 +44,7 @@ mod flight;
 #[cfg(test)]
 mod formats;
 pub mod frame;
+mod histories;
 pub mod host;
 mod metrics;
 pub mod node;

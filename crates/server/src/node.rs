@@ -8,6 +8,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use shardscope_core::event::{Event, EventKind, Origin};
+use shardscope_core::guard::{Halt, History};
 use shardscope_core::id::{NodeId, ReplicaId};
 use shardscope_core::node::{Node, NodeOptions};
 use shardscope_core::probe::Probe;
@@ -22,12 +23,13 @@ use tracing::{debug, error, info, warn};
 
 use crate::addresses::Addresses;
 use crate::frame::inspection::Inspection;
-use crate::host::{Host, stop_signal};
+use crate::frame::supplement::{Details, Greeting};
+use crate::host::{Host, RuntimeHandle, stop_signal};
 pub use crate::process::{ProcessConfig, ServeError};
-use crate::process::{admission, bind, parent_ended};
+use crate::process::{admission, bind, parent_ended, scarce_bytes};
 use crate::store::{DiskFailure, OpenedDisk, Store, StoreError};
 use crate::watch::ProcessStatus;
-use crate::wire::{Services, WatchSource};
+use crate::wire::{HistoryOwner, Services, WatchSource};
 use crate::{flight, metrics};
 
 #[doc(hidden)]
@@ -132,9 +134,12 @@ pub async fn run(
         node.guard_disk(addresses.node_count());
         node.start(Origin::Restart, |_| false);
     });
+    log_halt(&node);
+    host.wire.set_history_owner(HostedNode(node.clone(), host.handle.clone()));
+    let (folder, known_nodes) = (process.folder.clone(), addresses.node_count());
     let (inspected, stopping) = (node.clone(), node.clone());
     let serves_clients = Rc::new(once_started(node.clone()));
-    let inspect = Rc::new(move || inspect(&inspected));
+    let inspect = Rc::new(move || inspect(&inspected, &folder, known_nodes));
     let status = move || ProcessStatus::Node(node.report(LOG_ENTRIES_SHOWN));
     let watch = WatchSource::new(host.trace.clone(), status)?;
     metrics::start(process, &host.wire, &watch).await?;
@@ -151,7 +156,7 @@ fn once_started(node: Node) -> impl Fn() -> bool {
     let has_started = Cell::new(false);
     move || {
         has_started.update(|before| before || node.has_started());
-        has_started.get()
+        has_started.get() && node.halted().is_none()
     }
 }
 
@@ -167,9 +172,51 @@ async fn hand_over(host: &Host, node: Node) {
     }
 }
 
-fn inspect(node: &Node) -> Inspection {
+struct HostedNode(Node, RuntimeHandle);
+
+impl HistoryOwner for HostedNode {
+    fn greeting(&self) -> Greeting {
+        greeting(&self.0)
+    }
+
+    fn meet(&self, peer: Endpoint, history: &History, is_fork: bool) -> bool {
+        let (Self(node, handle), mut has_given_up) = (self, false);
+        handle.run_as(Owner::WORLD, || has_given_up = node.meet(peer, history, is_fork));
+        if has_given_up {
+            log_halt(node);
+        }
+        has_given_up
+    }
+}
+
+fn greeting(node: &Node) -> Greeting {
+    Greeting { history: node.history(), is_halted: node.halted().is_some() }
+}
+
+fn log_halt(node: &Node) {
+    if let Some(halt) = node.halted() {
+        error!("{}. Run `status` to see what to do", describe_halt(node.id(), halt));
+    }
+}
+
+fn describe_halt(node: NodeId, halt: Halt) -> String {
+    match halt {
+        Halt::UsedOldCopy(witness) => format!(
+            "{node} has only an old copy of its folder: {witness} has seen a later state. The copy may have new \
+             writes, so {node} keeps it, and has stopped serving"
+        ),
+        Halt::OtherHistory(peer) => format!(
+            "{node} has met {peer}, which had another history of the cluster. {node} keeps its data, and has \
+             stopped serving"
+        ),
+    }
+}
+
+fn inspect(node: &Node, folder: &Path, known_nodes: u16) -> Inspection {
     let (id, replicas) = (node.id(), node.replica_statuses());
-    let obstacle = if node.is_checking_disk() {
+    let obstacle = if let Some(halt) = node.halted() {
+        Some(describe_halt(id, halt))
+    } else if node.is_checking_disk() {
         Some(format!("{id} waits for other processes to confirm that its folder is no old copy"))
     } else {
         node.is_stalled().then(|| format!("{id} is stuck: it cannot store or apply entries"))
@@ -183,11 +230,17 @@ fn inspect(node: &Node) -> Inspection {
         damaged: node.damaged(),
         distrusted_by: rows::distrusted_by(node.disk()),
         frozen,
+        details: Some(Box::new(Details {
+            own: greeting(node),
+            known_nodes,
+            scarce_bytes: scarce_bytes(folder),
+            ..Details::default()
+        })),
         ..Inspection::default()
     }
 }
 
-/// Makes the stopped node in `folder` forget that its data are an old copy. Returns a sentence for the user.
+/// Makes the stopped node in `folder` use its data again. Returns a sentence for the user.
 pub(crate) async fn accept_old_data(folder: &Path) -> Result<String, Box<dyn std::error::Error>> {
     if !Store::exists_in(folder) {
         return Err(format!(
@@ -206,13 +259,18 @@ pub(crate) async fn accept_old_data(folder: &Path) -> Result<String, Box<dyn std
     let (host, store) = (Host::new(Endpoint::Placement)?, Store::open(folder, &owner)?);
     let (disk, failure): (NodeDisk, _) = store.open_disk(host.handle.clone(), Owner::WORLD)?;
     let witness = rows::distrusted_by(&disk);
+    let trust = rows::trust(&disk);
+    let is_changed = !trust.is_empty();
     tokio::select! {
-        () = disk.write_durable(rows::trust(&disk)) => store.close().await?,
+        () = disk.write_durable(trust) => store.close().await?,
         error = failure.wait() => return Err(error.into()),
     }
     Ok(match witness {
         Some(witness) => format!(
             "{owner} will use its data again, once all newer folders are gone, such as that of {witness}"
+        ),
+        None if is_changed => format!(
+            "{owner} will use its data again, once all folders of the other history are gone"
         ),
         None => format!("{owner} needs no change"),
     })

@@ -5,6 +5,7 @@ mod requests;
 mod sessions;
 
 use std::cell::RefCell;
+use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -22,13 +23,14 @@ use self::sessions::Sessions;
 use crate::addresses::Addresses;
 use crate::frame::MOVABLE_KEYS_MAX;
 use crate::frame::inspection::Inspection;
+use crate::frame::supplement::{Details, Greeting};
 use crate::host::Host;
 use crate::metrics;
 use crate::node::run_until_stopped;
-use crate::process::{ProcessConfig, ServeError, admission, bind};
+use crate::process::{ProcessConfig, ServeError, admission, bind, scarce_bytes};
 use crate::store::Store;
 use crate::watch::ProcessStatus;
-use crate::wire::{Services, WatchSource};
+use crate::wire::{HistoryOwner, Services, WatchSource};
 
 /// Maximum number of waiting requests. Most come from clients that are about to write and need a session.
 const PENDING_REQUESTS_MAX: usize = 256;
@@ -180,18 +182,17 @@ pub async fn run(
     let watch = WatchSource::new(host.trace.clone(), move || status(&observed))?;
     metrics::start(process, &host.wire, &watch).await?;
     let (sender, requests) = mpsc::channel(PENDING_REQUESTS_MAX);
-    let inspected = placement.clone();
-    let inspect = Rc::new(move || Inspection {
-        obstacle: inspected.awaited_nodes().map(|waiting| format!("placement is {waiting}")),
-        ..Inspection::default()
-    });
+    host.wire.set_history_owner(placement.clone());
+    let (inspected, folder, known_nodes) =
+        (placement.clone(), process.folder.clone(), addresses.node_count());
+    let inspect = Rc::new(move || inspect(&inspected, &folder, known_nodes));
     let handler = Rc::new(AdminHandler {
         placement: placement.clone(),
         disk,
         wire: host.wire.clone(),
         handle: host.handle.clone(),
         node_count: addresses.node_count(),
-        sessions: Sessions::default(),
+        sessions: Sessions::new(host.runtime.rng("sessions", &[])),
         merge_gate,
         failures: RefCell::default(),
     });
@@ -206,6 +207,27 @@ pub async fn run(
     tokio::select! {
         result = run_until_stopped(&host, &failure, &store, async {}, |event| handler.note_failure(&event.kind)) => result,
         Err(error) = handler.sessions.refill(&store, &placement, (&host.handle, &host.wire), !has_rows) => Err(error.into()),
+    }
+}
+
+impl HistoryOwner for Placement {
+    fn greeting(&self) -> Greeting {
+        Greeting { history: self.history(), is_halted: false }
+    }
+}
+
+fn inspect(placement: &Placement, folder: &Path, known_nodes: u16) -> Inspection {
+    let shards = placement.shards().into_iter().map(|it| it.descriptor.shard);
+    let wanted = |shard| Some((shard, placement.target(shard)?.voters.len()));
+    Inspection {
+        obstacle: placement.awaited_nodes().map(|waiting| format!("placement is {waiting}")),
+        details: Some(Box::new(Details {
+            own: placement.greeting(),
+            known_nodes,
+            scarce_bytes: scarce_bytes(folder),
+            wanted_voters: shards.filter_map(wanted).collect(),
+        })),
+        ..Inspection::default()
     }
 }
 

@@ -1,6 +1,6 @@
 //! Startup code that the node and placement processes share.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use thiserror::Error;
 use tokio::net::TcpListener;
@@ -82,8 +82,34 @@ pub(crate) fn admission(
     ))
 }
 
+/// The free bytes of the folder's disk, if it is nearly full.
+pub(crate) fn scarce_bytes(folder: &Path) -> Option<u64> {
+    let disk = fs4::statvfs(folder).ok()?;
+    let files = folder.read_dir().ok()?.flatten().filter_map(|file| file.metadata().ok());
+    let used = files.map(|file| file.len()).sum();
+    is_scarce(disk.available_space(), disk.total_space(), used).then(|| disk.available_space())
+}
+
+/// A database file can double in one step, and other programs need room too.
+fn is_scarce(free: u64, total: u64, folder_bytes: u64) -> bool {
+    free < folder_bytes.max((total / 10).min(1 << 30))
+}
+
 /// Binds a listener to `address`.
 pub(crate) async fn bind(address: &HostPort) -> Result<TcpListener, ServeError> {
     let listener = TcpListener::bind(address.as_str()).await;
     listener.map_err(|error| ServeError::Listen(address.clone(), error))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_disk_is_nearly_full_by_its_own_size_or_by_that_of_the_data() {
+        let is_scarce =
+            |[free, total, used]: [u64; 3]| super::is_scarce(free << 20, total << 20, used << 20);
+        assert!(
+            [[9, 100, 1], [900, 500_000, 1], [3_000, 500_000, 4_000]].into_iter().all(is_scarce)
+        );
+        assert!(![[20, 100, 1], [3_000, 500_000, 1_000]].into_iter().any(is_scarce));
+    }
 }

@@ -1,17 +1,19 @@
 //! The health of a cluster, from what its processes say about themselves. Placement's own view can be seconds old.
 
+mod processes;
+mod shard;
+
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::time::Duration;
 
 use futures::future::join_all;
 use shardscope_core::id::{NodeId, ShardId};
-use shardscope_core::key::{Descriptor, KeyRange, Member};
+use shardscope_core::key::{Descriptor, KeyRange};
 use shardscope_core::node::status::shards as newest_shards;
 use shardscope_core::placement::{DrainProgress, NodeState};
-use shardscope_core::replica::ReplicaStatus;
 use shardscope_core::traffic::Endpoint;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 use crate::addresses::{Addresses, HostPort};
 use crate::admin::{self, AdminRequest, AdminResponse, ClusterStatus, RequestError};
@@ -19,15 +21,16 @@ use crate::create::ALL_KEYS;
 use crate::frame::identity::Identity;
 use crate::frame::inspection::Inspection;
 use crate::frame::watch::{ProcessStatus, WatchCursor, WatchUpdate};
-use crate::frame::{Frame, FrameError, MOVABLE_KEYS_MAX};
-use crate::node::ELECTION_TIMEOUT_MS;
+use crate::frame::{Frame, FrameError};
 use crate::secret::Secret;
 use crate::wire::{CloseReason, Connection};
+use processes::AllDetails;
+pub(crate) use shard::ShardHealth;
 
 /// A process that takes longer to answer counts as not responding.
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
-/// After this time without contact, a leader has lost its quorum, or a follower its leader.
-const SILENCE_MAX: Duration = Duration::from_millis(ELECTION_TIMEOUT_MS.1);
+/// Under load, every follower lacks the newest entries. It has caught up if it gets them within this time.
+const CATCH_UP_WITHIN: Duration = Duration::from_millis(500);
 
 pub(crate) struct Health {
     pub(crate) identity: Identity,
@@ -41,19 +44,8 @@ pub(crate) struct Health {
     pub(crate) note: String,
     /// Everything that is wrong, as sentences. A spare node that does not respond is no problem.
     pub(crate) problems: Vec<String>,
-}
-
-pub(crate) struct ShardHealth {
-    pub(crate) descriptor: Descriptor,
-    pub(crate) leader: Option<NodeId>,
-    /// The number of keys on its leader.
-    pub(crate) keys: Option<u64>,
-    /// Why the shard cannot be written.
-    pub(crate) obstacle: Option<String>,
-    /// For each member, how many of its leader's entries it has not confirmed.
-    pub(crate) lags: Vec<Option<u64>>,
-    /// For each member, what is wrong with it.
-    pub(crate) faults: Vec<Option<String>>,
+    /// What to do if the cluster cannot recover by itself.
+    pub(crate) advice: Option<&'static str>,
 }
 
 /// What a node has answered.
@@ -72,6 +64,23 @@ impl Health {
     /// # Errors
     /// If placement refuses the connection, no process answers, or the addresses are not those of the cluster.
     pub(crate) async fn read(addresses: &Addresses) -> Result<Self, Box<dyn Error>> {
+        let first = Self::read_once(addresses).await?;
+        if first.shards.iter().all(|shard| shard.voters_behind(shard.last_log).next().is_none()) {
+            return Ok(first);
+        }
+        let goals: BTreeMap<_, _> =
+            first.shards.iter().map(|it| (it.descriptor.shard, it.last_log)).collect();
+        sleep(CATCH_UP_WITHIN).await;
+        let mut second = Self::read_once(addresses).await?;
+        for shard in &second.shards {
+            // A shard that had no leader has no goal yet.
+            let goal = goals.get(&shard.descriptor.shard).filter(|goal| **goal > 0);
+            second.problems.extend(shard.voters_behind(*goal.unwrap_or(&shard.last_log)));
+        }
+        Ok(second)
+    }
+
+    async fn read_once(addresses: &Addresses) -> Result<Self, Box<dyn Error>> {
         let ask = async |(process, address)| {
             Some((
                 process,
@@ -140,7 +149,8 @@ impl Health {
             .unwrap_or_default();
         let placement = all.get(&Endpoint::Placement).and_then(Option::as_ref);
         let is_placement_ready = placement.is_none_or(|it| it.obstacle.is_none());
-        let (mut answers, mut problems) = (Answers::new(), Vec::new());
+        let (mut answers, mut details, mut problems) =
+            (Answers::new(), AllDetails::new(), Vec::new());
         for (process, inspection) in all {
             let answer = match inspection {
                 Some(it) if it.identity.conflicts_with(identity) => {
@@ -150,8 +160,9 @@ impl Health {
                     ));
                     Answer::Stranger
                 }
-                Some(it) => {
+                Some(mut it) => {
                     problems.extend(it.obstacle.clone());
+                    details.extend(it.details.take().map(|details| (process, details)));
                     Answer::Report(it)
                 }
                 None => Answer::Alive,
@@ -160,6 +171,13 @@ impl Health {
                 answers.insert(node, answer);
             }
         }
+        problems.extend(processes::problems(&details));
+        let targets = details.get(&Endpoint::Placement).map(|it| &it.wanted_voters);
+        // Without its targets, only an idle placement shows that no voter is missing.
+        if targets.is_none() && listing.as_ref().is_some_and(|it| !it.note.is_empty()) {
+            problems.push("placement is not idle, so shards may lack voters".into());
+        }
+        let wanted: BTreeMap<_, _> = targets.into_iter().flatten().copied().collect();
         let ClusterStatus { shards: listed, silent_nodes, note } = listing.unwrap_or_else(|| {
             problems.push("placement does not respond, so no new client can write".into());
             ClusterStatus {
@@ -180,14 +198,10 @@ impl Health {
         for gap in &keys_without_shard {
             problems.push(format!("keys {} to {} belong to no known shard", gap.start, gap.last()));
         }
-        let writable = shards.iter().filter(|shard| shard.obstacle.is_none());
-        problems.extend(overlaps(writable.map(|shard| &shard.descriptor)));
-        problems.extend(shards.iter().flat_map(ShardHealth::problems));
-        for fault in shards.iter().flat_map(|shard| shard.faults.iter().flatten()) {
-            if !problems.contains(fault) {
-                problems.push(fault.clone());
-            }
-        }
+        add_shard_problems(&mut problems, &shards, &wanted);
+        problems.extend(unlisted_old_copies(&answers, &shards));
+        let has_dead_keys =
+            !keys_without_shard.is_empty() || shards.iter().any(|it| !it.has_majority);
         let is_silent = |node: &NodeId| {
             !answers.contains_key(node) || is_placement_ready && silent_nodes.contains(node)
         };
@@ -202,101 +216,44 @@ impl Health {
             not_responding,
             note,
             problems,
+            advice: processes::advice(&details, has_dead_keys),
         }
     }
 }
 
-impl ShardHealth {
-    fn of(descriptor: Descriptor, answers: &Answers, listed_leader: Option<NodeId>) -> Self {
-        let Descriptor { shard, members, .. } = &descriptor;
-        let running = |member: &Member| match answers.get(&member.node)? {
-            Answer::Report(it) => {
-                it.replicas.iter().find(|it| it.address.replica == member.replica)
-            }
-            _ => None,
+/// A sentence for each node with old replicas, if none of them is a member of a known shard.
+fn unlisted_old_copies(answers: &Answers, shards: &[ShardHealth]) -> Vec<String> {
+    let describe = |(node, answer): (&NodeId, &Answer)| {
+        let Answer::Report(Inspection { distrusted_by: Some(witness), damaged, .. }) = answer
+        else {
+            return None;
         };
-        let term = |replica: &&ReplicaStatus| replica.raft.as_ref().map(|raft| raft.term);
-        let leader = members.iter().filter_map(running).filter(|it| it.leads()).max_by_key(term);
-        let unseen_leader =
-            listed_leader.filter(|node| matches!(answers.get(node), Some(Answer::Alive)));
-        let fault = |member: &Member| {
-            fault_of(*member, *shard, answers.get(&member.node), running(member), leader)
-        };
-        let faults: Vec<_> = members.iter().map(fault).collect();
-        let voters = members.iter().filter(|member| member.voter).count();
-        let working =
-            members.iter().zip(&faults).filter(|(it, fault)| it.voter && fault.is_none()).count();
-        let is_frozen = |node| matches!(answers.get(&node), Some(Answer::Report(it)) if it.frozen.contains(shard));
-        let obstacle = match leader {
-            _ if (voters, working) == (1, 0) => Some("its only voter is unavailable".into()),
-            _ if 2 * working <= voters => Some(format!(
-                "it needs {} of its {voters} voters, and has {working}",
-                voters / 2 + 1
-            )),
-            None => unseen_leader.is_none().then(|| "it has no leader".into()),
-            Some(it) if it.descriptor.as_ref().is_some_and(|own| own.range != descriptor.range) => {
-                Some("its leader has not applied its last split or merge".into())
-            }
-            Some(it) if is_frozen(it.address.node) => Some("it is frozen for a merge".into()),
-            Some(it) => (voters > 1 && !it.is_asleep && !is_recent(it.since_quorum_ack))
-                .then(|| "no majority answers its leader".into()),
-        };
-        let lag = |member: &Member| {
-            let (raft, own) = (leader?.raft.as_ref()?, running(member)?.raft.as_ref()?);
-            let matched = raft.matched.iter().find(|(replica, _)| *replica == member.replica);
-            Some(raft.last_log.saturating_sub(matched.map_or(own.last_log, |(_, index)| *index)))
-        };
-        let lags = members.iter().map(lag).collect();
-        let keys = leader.map(|it| it.keys);
-        let leader = leader.map(|it| it.address.node).or(unseen_leader);
-        Self { descriptor, leader, keys, obstacle, lags, faults }
-    }
-
-    fn problems(&self) -> impl Iterator<Item = String> {
-        let name = self.descriptor.shard;
-        let too_many = self.keys.filter(|keys| *keys > MOVABLE_KEYS_MAX);
-        let size = too_many.map(|keys| {
-            format!("{name} has {keys} keys, and may be too large to get new replicas: split it")
-        });
-        self.obstacle.iter().map(move |why| format!("{name} cannot be written: {why}")).chain(size)
-    }
-}
-
-fn is_recent(since: Option<Duration>) -> bool {
-    since.is_some_and(|since| since <= SILENCE_MAX)
-}
-
-/// What is wrong with a member, as a sentence.
-fn fault_of(
-    member: Member,
-    shard: ShardId,
-    answer: Option<&Answer>,
-    replica: Option<&ReplicaStatus>,
-    leader: Option<&ReplicaStatus>,
-) -> Option<String> {
-    let what = match (answer, replica.filter(|it| it.descriptor.is_some())) {
-        (None, _) => "does not respond".into(),
-        (Some(Answer::Alive), _) => return None,
-        (Some(Answer::Report(Inspection { obstacle: Some(why), .. })), _) => {
-            return Some(why.clone());
-        }
-        (Some(Answer::Report(it)), None) if it.damaged.contains(&member.replica) => {
-            match it.distrusted_by {
-                Some(witness) => {
-                    format!("has only an old copy of {shard}: {witness} has seen a later state")
-                }
-                None => format!("has no usable copy of {shard}"),
-            }
-        }
-        // A new learner begins without data.
-        (_, None) => member.voter.then(|| format!("lacks the data of {shard}"))?,
-        (_, Some(it)) => {
-            let expects_heartbeats = !it.is_asleep && !it.leads() && !leader?.is_asleep;
-            (expects_heartbeats && !is_recent(it.since_leader_message))
-                .then(|| format!("does not hear from the leader of {shard}"))?
-        }
+        let mut members = shards.iter().flat_map(|shard| &shard.descriptor.members);
+        (!members.any(|member| damaged.contains(&member.replica))).then(|| {
+            format!("{node} has only an old copy of some shards: {witness} has seen a later state")
+        })
     };
-    Some(format!("{} {what}", member.node))
+    answers.iter().filter_map(describe).collect()
+}
+
+/// Adds the problems of shards and replicas.
+fn add_shard_problems(
+    problems: &mut Vec<String>,
+    shards: &[ShardHealth],
+    wanted_voters: &BTreeMap<ShardId, usize>,
+) {
+    let writable = shards.iter().filter(|shard| shard.obstacle.is_none());
+    problems.extend(overlaps(writable.map(|shard| &shard.descriptor)));
+    for shard in shards {
+        problems.extend(
+            shard.problems(wanted_voters.get(&shard.descriptor.shard).copied().unwrap_or(0)),
+        );
+    }
+    for fault in shards.iter().flat_map(|shard| shard.faults.iter().flatten()) {
+        if !problems.contains(fault) {
+            problems.push(fault.clone());
+        }
+    }
 }
 
 fn reports(answers: &Answers) -> impl Iterator<Item = &Inspection> {
@@ -306,7 +263,7 @@ fn reports(answers: &Answers) -> impl Iterator<Item = &Inspection> {
 }
 
 /// The keys outside of these ranges, which are sorted.
-fn gaps(ranges: impl Iterator<Item = KeyRange>) -> Vec<KeyRange> {
+pub(crate) fn gaps(ranges: impl Iterator<Item = KeyRange>) -> Vec<KeyRange> {
     let (mut gaps, mut start) = (Vec::new(), ALL_KEYS.start);
     for range in ranges.chain([KeyRange { start: ALL_KEYS.end, ..ALL_KEYS }]) {
         if start < range.start {
@@ -323,7 +280,7 @@ fn overlaps<'a>(shards: impl Iterator<Item = &'a Descriptor>) -> Vec<String> {
     for next in shards {
         if let Some(Descriptor { shard, .. }) = widest.filter(|it| it.range.overlaps(&next.range)) {
             found.push(format!(
-                "{shard} and {} both serve key {}: restore all folders from one backup",
+                "{shard} and {} both serve key {}: make a new cluster from a backup",
                 next.shard, next.range.start
             ));
         }
@@ -341,7 +298,9 @@ async fn inspect(address: &HostPort, secret: &Secret) -> Result<Option<Inspectio
             sent => sent?,
         }
         return Ok(match connection.receive().await? {
-            Frame::Inspection(inspection) => Some(inspection),
+            Frame::Inspection(inspection) => {
+                Some(Inspection { details: connection.receive_supplement().await?, ..inspection })
+            }
             Frame::WatchUpdate(WatchUpdate { status: ProcessStatus::Node(report), .. }) => {
                 Some(Inspection {
                     identity: Identity::Legacy,

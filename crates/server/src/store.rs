@@ -42,10 +42,12 @@ use crate::blocking::run_blocking;
 use crate::frame::identity::Identity;
 use crate::host::RuntimeHandle;
 use files::Files;
-use folder::{sync_ancestors, sync_name};
+use folder::sync_ancestors;
+pub(crate) use folder::sync_name;
 use journal::Journal;
 use medium::FileMedium;
 use rows::LargeKeys;
+pub(crate) use unchanged::ReadError;
 
 #[doc(hidden)]
 pub use crate::deprecated::store::*;

@@ -2,12 +2,14 @@
 //!
 //! The tests wait for conditions, not for fixed times. Each condition must hold within a minute.
 
+mod backups;
 mod cluster;
 mod counters;
 mod flight;
 mod maintenance;
 mod merges;
 mod mistakes;
+mod restores;
 mod status;
 mod upgrade;
 mod waiting;

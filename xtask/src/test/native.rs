@@ -55,12 +55,14 @@ pub(crate) const DATABASES_MANIFEST: &str = "tests/databases/Cargo.toml";
 /// They share most of their build with the example.
 const DATABASES: [&str; 5] = [EXAMPLE[0], DATABASES_MANIFEST, EXAMPLE[2], EXAMPLE[3], EXAMPLE[4]];
 
-/// The commits of the servers from which a running cluster can be upgraded. They send frames of formats 2, 4 and 7.
-const OLD_COMMITS: [&str; 3] = ["9a94c08", "4009e41", "0b14323"];
+/// The commits of the servers from which a running cluster can be upgraded. They send frames of formats 2, 4, 7 and 9.
+const OLD_COMMITS: [&str; 4] = ["9a94c08", "4009e41", "0b14323", "f8dd8bf"];
 /// The names of the tests that need that server contain this.
 const UPGRADE_TESTS: &str = "upgrade::";
 /// The names of the tests that take a minute or more contain one of these. They run only at night.
-const LONGEST_TESTS: [&str; 4] = [
+const LONGEST_TESTS: [&str; 6] = [
+    "every_subset_of_folders",
+    "ten_million_keys",
     "the_oldest_dependencies_are_enough",
     "two_hundred_runs",
     "two_thousand_recorded_runs",
@@ -198,11 +200,11 @@ pub(super) fn databases(context: &Context<'_>) -> Result<Tally> {
 
 pub(super) fn upgrades(&Context { project, .. }: &Context<'_>) -> Result<Tally> {
     let (runner, command) = test_command(project, &WORKSPACE, &["--ignored", UPGRADE_TESTS])?;
-    let [first, second, third] = OLD_COMMITS.map(|commit| {
+    let [first, second, third, fourth] = OLD_COMMITS.map(|commit| {
         let old = history::sources(project, commit)?.join("target/debug").join(SERVER);
         Tally::of(&command.env("SHARDSCOPE_OLD_SERVER", old), runner).map(Tally::settled)
     });
-    Ok(first? + second? + third?)
+    Ok(first? + second? + third? + fourth?)
 }
 
 /// Kills, pauses and isolates real processes for a minute, while clients check their replies.

@@ -4,10 +4,11 @@ use std::sync::Arc;
 
 use super::{MergeIntent, PlacementRow as Row, PlacementRowKey as RowKey, Store};
 use crate::disk::Batch;
-use crate::guard::{Drains, Ledger, Lineage, OpenMerge, Stamp, Target};
+use crate::guard::{Drains, History, Ledger, Lineage, OpenMerge, Stamp, Target, newest_stamps};
 use crate::id::{NodeId, ReplicaId, ShardId};
 use crate::placement::plan::Layout;
 use crate::raft::entry::Merge;
+use crate::traffic::Endpoint;
 
 impl Store {
     /// Whether the disk has never reserved an id.
@@ -118,7 +119,7 @@ impl Store {
         self.disk.write(batch, None);
     }
 
-    /// The stamps of a node's disks, after recording the one that it has `announced`.
+    /// The newest stamps of a node's disks, after recording the one that it has `announced`.
     pub(crate) fn stamps(&self, node: NodeId, announced: Option<&Lineage>) -> Vec<Stamp> {
         let mut stamps = match self.disk.get(&RowKey::Stamps(node)) {
             Some(Row::Stamps(stamps)) => stamps,
@@ -129,6 +130,18 @@ impl Store {
             batch.put(RowKey::Stamps(node), Row::Stamps(stamps.clone()));
             drop(self.disk.write_durable(batch));
         }
-        stamps
+        newest_stamps(&stamps)
+    }
+
+    pub(crate) fn history(&self) -> History {
+        let mut history = History::default();
+        self.disk.scan(RowKey::Stamps(NodeId(0)).., |rows| {
+            for row in rows {
+                if let (RowKey::Stamps(node), Row::Stamps(stamps)) = row {
+                    history.add_stamps(*node, Endpoint::Placement, stamps);
+                }
+            }
+        });
+        history
     }
 }

@@ -42,7 +42,7 @@ impl StateMachine {
 
     /// Whether `entry` absorbs a shard of which this node has no frozen copy. Every member had one before the entry was
     /// proposed, but its rows may have been damaged since.
-    pub(super) fn lacks_copy_for(&self, entry: &Entry) -> bool {
+    pub(crate) fn lacks_copy_for(&self, entry: &Entry) -> bool {
         matches!(&entry.payload, EntryPayload::Normal(Proposal::Merge(MergeStep::Absorb, merge))
             if self.can_apply(MergeStep::Absorb, merge) && self.frozen_copy(merge).is_none())
     }

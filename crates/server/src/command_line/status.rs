@@ -1,16 +1,69 @@
 //! Prints the health of a cluster.
 
+use std::process::ExitCode;
+use std::time::{Duration, Instant};
+
+use clap::Args;
 use serde_json::{Value, json};
 use shardscope_core::id::NodeId;
 use shardscope_core::key::{Descriptor, KeyRange, Member};
 use shardscope_core::placement::NodeState;
-use shardscope_io::println;
+use shardscope_io::{eprintln, println};
 
+use super::CommandResult;
+use crate::addresses::Addresses;
+use crate::admin::RequestError;
 use crate::frame::identity::Identity;
 use crate::status::{Health, ShardHealth};
 
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// While it waits, the command names one problem at this interval.
+const REPORT_INTERVAL: Duration = Duration::from_secs(5);
+
+/// The arguments of `status`.
+#[derive(Args)]
+pub struct StatusArgs {
+    /// Print JSON
+    #[arg(long)]
+    pub(super) json: bool,
+    /// Wait until nothing is wrong, for at most this many seconds (120 if left out)
+    #[arg(long, value_name = "SECONDS", num_args = 0..=1, default_missing_value = "120")]
+    pub(super) wait: Option<u32>,
+}
+
+impl StatusArgs {
+    pub(super) async fn run(self, addresses: &Addresses) -> CommandResult {
+        let (started, mut reported) = (Instant::now(), Instant::now());
+        let health = loop {
+            let health = Health::read(addresses).await;
+            let awaited = match &health {
+                Ok(health) => health.problems.first().cloned(),
+                // Other errors are mistakes in the arguments.
+                Err(error) => matches!(
+                    error.downcast_ref(),
+                    Some(RequestError::Unreachable(..) | RequestError::NoAnswer(_))
+                )
+                .then(|| error.to_string()),
+            };
+            let has_time = started.elapsed().as_secs() < self.wait.unwrap_or(0).into();
+            let Some(awaited) = awaited.filter(|_| has_time) else { break health? };
+            if reported.elapsed() >= REPORT_INTERVAL {
+                eprintln!("waiting: {awaited}");
+                reported = Instant::now();
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        };
+        if self.json {
+            println!("{:#}", to_json(&health));
+        } else {
+            print(&health);
+        }
+        Ok(if health.problems.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    }
+}
+
 /// The status for scripts. Its names are stable.
-pub(super) fn to_json(health: &Health) -> Value {
+fn to_json(health: &Health) -> Value {
     let shard = |health: &ShardHealth| {
         let Descriptor { shard, range, members, .. } = &health.descriptor;
         let nodes = |voter| -> Vec<u16> {
@@ -48,10 +101,11 @@ pub(super) fn to_json(health: &Health) -> Value {
         "nodes": health.states.iter().map(node).collect::<Vec<_>>(),
         "placement": health.note,
         "problems": health.problems,
+        "advice": health.advice,
     })
 }
 
-pub(super) fn print(health: &Health) {
+fn print(health: &Health) {
     let header = ["shard", "leader", "nodes", "keys", "writable", "lag"].map(String::from);
     let rows: Vec<_> = [header].into_iter().chain(health.shards.iter().map(row)).collect();
     let [nodes_width, keys_width] =
@@ -79,6 +133,9 @@ pub(super) fn print(health: &Health) {
     println!("placement: {}", if health.note.is_empty() { "idle" } else { &health.note });
     for problem in &health.problems {
         println!("problem: {problem}");
+    }
+    if let Some(advice) = health.advice {
+        println!("{advice}");
     }
 }
 

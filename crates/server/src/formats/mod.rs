@@ -23,6 +23,7 @@ use shardscope_core::runtime::Owner;
 use shardscope_core::traffic::Endpoint;
 use tokio::task::LocalSet;
 
+use crate::frame::supplement::{Details, Greeting};
 use crate::frame::{Frame, VERSION};
 use crate::host::Host;
 use crate::store::{FORMAT, Store, Stored};
@@ -101,6 +102,16 @@ where
     keys.chain(rows).collect()
 }
 
+fn supplements<T: Serialize + DeserializeOwned>() -> impl Iterator<Item = Line> {
+    samples::<T>().into_iter().map(|(variants, supplement)| {
+        Line::new(
+            "supplement",
+            &variants,
+            &postcard::to_stdvec(&supplement).expect("it can be encoded"),
+        )
+    })
+}
+
 #[test]
 fn frames_change_only_with_a_new_number() {
     let frames = samples::<Frame>().into_iter().map(|(variants, frame)| {
@@ -111,7 +122,8 @@ fn frames_change_only_with_a_new_number() {
         );
         Line::new("frame", &variants, &bytes)
     });
-    let frames: Vec<Line> = frames.collect();
+    let frames: Vec<Line> =
+        frames.chain(supplements::<Greeting>()).chain(supplements::<Details>()).collect();
     compare("wire", &VERSION.to_string(), "`VERSION` in crates/server/src/frame/mod.rs", &frames);
 }
 
@@ -126,11 +138,11 @@ fn frames_of_version_2_are_understood() {
     }
 }
 
-/// Given frames that a program with format 4 to 8 has encoded: this version reads them, and sends that program the
+/// Given frames that a program with format 4 to 9 has encoded: this version reads them, and sends that program the
 /// same bytes and no other kind of frame.
 #[test]
-fn frames_of_versions_4_to_8_are_understood() {
-    [4, 5, 6, 7, 8].into_iter().for_each(understand_frames);
+fn frames_of_versions_4_to_9_are_understood() {
+    (4..=9).for_each(understand_frames);
 }
 
 fn understand_frames(version: u8) {
@@ -300,6 +312,7 @@ fn the_documentation_names_the_formats() {
     let docs = fs::read_to_string(docs).expect("the file exists");
     for (file, number) in [
         ("crates/server/src/store.rs", FORMAT),
+        ("crates/server/src/backup/file.rs", &crate::backup::file::FORMAT.to_string()),
         ("crates/server/src/frame/mod.rs", &VERSION.to_string()),
     ] {
         let row = format!("(`{file}`) | {number} |");

@@ -6,6 +6,7 @@ use shardscope_core::replica::ReplicaStatus;
 use shardscope_core::traffic::Endpoint;
 
 use super::identity::Identity;
+use super::supplement::Details;
 
 /// The state of a process. Placement has no replicas.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -22,4 +23,7 @@ pub struct Inspection {
     pub(crate) distrusted_by: Option<Endpoint>,
     /// The shards that are frozen for a merge.
     pub(crate) frozen: Vec<ShardId>,
+    /// Sent separately; `None` for an older version.
+    #[serde(skip)]
+    pub(crate) details: Option<Box<Details>>,
 }

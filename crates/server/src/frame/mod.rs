@@ -7,6 +7,7 @@
 pub mod admin;
 pub(crate) mod identity;
 pub(crate) mod inspection;
+pub(crate) mod supplement;
 pub mod watch;
 
 use std::collections::BTreeSet;
@@ -31,9 +32,9 @@ use crate::secret::Challenge;
 #[doc(hidden)]
 pub use crate::deprecated::frame::*;
 
-/// The protocol version. A process also understands version 2 (`wire/version_2.rs`) and versions 4 to 8
+/// The protocol version. A process also understands version 2 (`wire/version_2.rs`) and versions 4 to 9
 /// (`wire/version_4.rs`), but no others.
-pub const VERSION: u8 = 9;
+pub const VERSION: u8 = 10;
 
 /// The oldest version whose frames are decoded like the current ones. Later versions only add variants.
 pub(crate) const VERSION_4: u8 = 4;

@@ -82,7 +82,7 @@ impl AdminHandler {
             }
             AdminRequest::AllocateSession => {
                 return self
-                    .wait_for(|| self.sessions.allocate(&self.wire))
+                    .wait_for(|| self.sessions.allocate(&self.placement, &self.wire))
                     .await
                     .map(AdminResponse::Session);
             }

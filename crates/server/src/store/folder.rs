@@ -11,7 +11,7 @@ thread_local! {
 }
 
 /// Makes the name of a new file durable.
-pub(super) fn sync_name(path: &Path) -> io::Result<()> {
+pub(crate) fn sync_name(path: &Path) -> io::Result<()> {
     sync(&path.with_file_name("."))
 }
 

@@ -8,6 +8,8 @@ use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use futures::{SinkExt, StreamExt};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use shardscope_core::traffic::Endpoint;
 use socket2::SockRef;
 use thiserror::Error;
@@ -25,6 +27,7 @@ use super::{version_2, version_4};
 use crate::addresses::HostPort;
 use crate::frame::admin::AdminRequest;
 use crate::frame::identity::Identity;
+use crate::frame::inspection::Inspection;
 use crate::frame::{
     FRAME_BYTES_MAX, Frame, FrameError, HANDSHAKE_FRAME_BYTES_MAX, VERSION, VERSION_4, codec,
 };
@@ -240,10 +243,46 @@ impl Connection {
         }
     }
 
+    /// Sends a supplement, if the other process expects it.
+    pub(super) async fn send_supplement(
+        &mut self,
+        supplement: &impl Serialize,
+    ) -> Result<(), CloseReason> {
+        if self.version < version_4::SUPPLEMENTS_SINCE {
+            return Ok(());
+        }
+        self.send_bytes(postcard::to_stdvec(supplement).map_err(FrameError::from)?.into()).await
+    }
+
+    /// Receives a supplement, if the other process sends it.
+    pub(crate) async fn receive_supplement<T: DeserializeOwned>(
+        &mut self,
+    ) -> Result<Option<T>, CloseReason> {
+        if self.version < version_4::SUPPLEMENTS_SINCE {
+            return Ok(None);
+        }
+        let bytes = receive_bytes(&mut self.frames).await?;
+        Ok(Some(postcard::from_bytes(&bytes).map_err(FrameError::from)?))
+    }
+
+    /// Answers the command `status`.
+    pub(super) async fn send_inspection(
+        mut self,
+        mut inspection: Inspection,
+    ) -> Result<(), CloseReason> {
+        let details = inspection.details.take().unwrap_or_default();
+        self.send(&Frame::Inspection(inspection)).await?;
+        self.send_supplement(&details).await
+    }
+
     /// Sends a frame.
     pub(crate) async fn send(&mut self, frame: &Frame) -> Result<(), CloseReason> {
         let bytes = translate(self.version, frame.to_bytes()?)?
             .ok_or(FrameError::Unsupported(self.version))?;
+        self.send_bytes(bytes).await
+    }
+
+    async fn send_bytes(&mut self, bytes: Bytes) -> Result<(), CloseReason> {
         let sent = timeout(WRITE_TIMEOUT, self.sink.send(bytes)).await;
         Ok(sent.map_err(|_| CloseReason::Stalled)??)
     }

@@ -8,6 +8,7 @@
 mod admission;
 mod client_calls;
 mod connection;
+mod history_check;
 mod outbox;
 mod parts;
 mod permissions;
@@ -40,6 +41,8 @@ use crate::secret::{Secret, Side};
 pub(crate) use admission::Admission;
 pub use connection::CloseReason;
 pub(crate) use connection::{Connection, WRITE_TIMEOUT};
+pub(crate) use history_check::HistoryOwner;
+use history_check::{Clearance, HistoryCheck};
 pub(crate) use outbox::Outbox;
 use permissions::is_client;
 pub(crate) use watch_source::{WatchSource, expect_heartbeat};
@@ -77,6 +80,7 @@ struct WireState {
     cut_off: RefCell<BTreeSet<Endpoint>>,
     observer: RefCell<MessageObserver>,
     admission: RefCell<Rc<Admission>>,
+    history_check: HistoryCheck,
     abandon: RefCell<Option<AbandonCall>>,
 }
 
@@ -131,6 +135,7 @@ impl TcpWire {
             sent: RefCell::default(),
             cut_off: RefCell::default(),
             admission: RefCell::default(),
+            history_check: HistoryCheck::default(),
             abandon: RefCell::default(),
             observer: RefCell::new(Box::new(|_| ())),
         }))
@@ -152,6 +157,10 @@ impl TcpWire {
 
     pub(crate) fn set_admission(&self, admission: Admission) {
         self.0.admission.replace(Rc::new(admission));
+    }
+
+    pub(crate) fn set_history_owner(&self, owner: impl HistoryOwner + 'static) {
+        self.0.history_check.owner.replace(Some(Box::new(owner)));
     }
 
     pub(crate) fn admission(&self) -> Rc<Admission> {
@@ -235,24 +244,31 @@ impl TcpWire {
         peer: Endpoint,
         address: &HostPort,
         secret: &Secret,
-    ) -> Result<Connection, CloseReason> {
+    ) -> Result<(Connection, Clearance), CloseReason> {
         let mut connection = Connection::connect(address, secret).await?;
         connection.send(&Frame::Hello { from: self.0.own, to: peer }).await?;
-        self.admit(&mut connection, peer).await?;
-        Ok(connection)
+        self.admit(connection, peer).await
     }
 
-    async fn admit(&self, connection: &mut Connection, peer: Endpoint) -> Result<(), CloseReason> {
+    async fn admit(
+        &self,
+        mut connection: Connection,
+        peer: Endpoint,
+    ) -> Result<(Connection, Clearance), CloseReason> {
         let admission = self.admission();
         let claimed = connection.exchange_identities(admission.identity()).await?;
-        admission.admit(self.0.own, peer, claimed).await
+        admission.admit(self.0.own, peer, claimed).await?;
+        let is_connected = |other| self.version_of(other).is_some();
+        let clearance =
+            self.0.history_check.run(&mut connection, (self.0.own, peer), is_connected).await?;
+        Ok((connection, clearance))
     }
 
     /// Exchanges messages with `peer` until the connection ends. The first frame that arrives resets the reconnect
     /// delay.
     async fn exchange(
         &self,
-        connection: Connection,
+        (connection, clearance): (Connection, Clearance),
         peer: Endpoint,
         link: &Link,
         delay: &mut Duration,
@@ -263,7 +279,11 @@ impl TcpWire {
             *delay = RECONNECT_DELAY_MIN;
             self.receive(peer, link, frame)
         };
-        let reason = connection.run(&link.outbox, !is_client(peer), on_frame).await;
+        let reason = tokio::select! {
+            biased;
+            reason = clearance.expired() => reason,
+            reason = connection.run(&link.outbox, !is_client(peer), on_frame) => reason,
+        };
         link.version.set(None);
         self.abandon_calls(link);
         reason
@@ -349,8 +369,8 @@ impl TcpWire {
             }
             // Placement's orders count only on a connection that this process has opened to placement's address.
             (Ok(Frame::Hello { from, to }), _) if to == self.0.own && connects_to(from, to) => {
-                match self.admit(&mut connection, from).await {
-                    Ok(()) => self.accept_peer(connection, from).await,
+                match self.admit(connection, from).await {
+                    Ok(connection) => self.accept_peer(connection, from).await,
                     Err(reason) => reason,
                 }
             }
@@ -373,11 +393,7 @@ impl TcpWire {
                     identity: self.admission().identity(),
                     ..inspect()
                 };
-                connection
-                    .send(&Frame::Inspection(inspection))
-                    .await
-                    .err()
-                    .unwrap_or(CloseReason::Answered)
+                connection.send_inspection(inspection).await.err().unwrap_or(CloseReason::Answered)
             }
             (Ok(Frame::CutLinks(cut_off)), _) if breakable.is_some() => {
                 self.0.cut_off.replace(cut_off);
@@ -395,12 +411,16 @@ impl TcpWire {
     }
 
     /// Exchanges messages with `peer` over this connection, which replaces an older one.
-    async fn accept_peer(&self, connection: Connection, peer: Endpoint) -> CloseReason {
+    async fn accept_peer(
+        &self,
+        connection: (Connection, Clearance),
+        peer: Endpoint,
+    ) -> CloseReason {
         if is_client(peer) {
             self.0.links.borrow_mut().entry(peer).or_default();
         }
         let Some(link) = self.0.links.borrow().get(&peer).cloned() else {
-            warn!("{peer} has connected, but it is not in this process's list of addresses");
+            warn!("{peer} has connected, but it is not in this process's --peers");
             return CloseReason::UnexpectedFrame;
         };
         let (wire, peer_link) = (self.clone(), link.clone());

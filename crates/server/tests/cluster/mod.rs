@@ -1,10 +1,12 @@
 //! A cluster of real processes in a temporary folder, and helpers to use it.
 
-use std::fs;
+pub(crate) mod folders;
+
+use std::fs::{self, File};
 use std::io::{self, Write};
 use std::net::{TcpListener, TcpStream};
 use std::process::{Child, Command};
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::Mutex;
 use std::thread::JoinHandle;
 
 use shardscope_core::id::NodeId;
@@ -41,6 +43,13 @@ impl Cluster {
 
     /// The same with another program.
     pub(crate) fn start_with(program: &str) -> Self {
+        let mut cluster = Self::create(program, &[]);
+        cluster.processes.start_all().expect("the program runs");
+        cluster
+    }
+
+    /// Runs `create` with these options, and starts nothing.
+    pub(crate) fn create(program: &str, options: &[&str]) -> Self {
         let folder = Folder::new();
         let address =
             |port: u16| format!("127.0.0.1:{port}").parse().expect("the address is valid");
@@ -52,9 +61,8 @@ impl Cluster {
         let (data, addresses) =
             (folder.path().join("data"), Addresses { nodes, placement, secret });
         let processes = Processes::new(program.into(), data.clone(), addresses);
-        let mut cluster = Self { processes, _folder: folder };
-        cluster.run(&["create", &data.display().to_string()]);
-        cluster.processes.start_all().expect("the program runs");
+        let cluster = Self { processes, _folder: folder };
+        cluster.run(&[&["create", &data.display().to_string()], options].concat());
         cluster
     }
 
@@ -83,6 +91,18 @@ impl Cluster {
         let output = self.processes.command().args(args).output().expect("the program runs");
         assert!(!output.status.success(), "{args:?}: {}", text(&output.stdout));
         text(&output.stderr)
+    }
+
+    pub(crate) fn put(&self, key: u64, value: u64) {
+        assert_eq!(self.run(&["put", &key.to_string(), &value.to_string()]), "done");
+    }
+
+    pub(crate) fn wait_until_healthy(&self) {
+        self.wait_until("the cluster is healthy", Status::is_healthy);
+    }
+
+    pub(crate) fn wait_for_log(&self, process: Endpoint, text: &str) {
+        self.wait_until(text, |_| self.log_of(process).contains(text));
     }
 
     pub(crate) fn scan(&self) -> Vec<(u64, u64)> {
@@ -190,7 +210,7 @@ pub(crate) fn largest_memory(pid: u32) -> Option<u64> {
 }
 
 /// A process that is killed when this is dropped.
-pub(crate) struct Running(Child);
+pub(crate) struct Running(pub(crate) Child);
 
 impl Running {
     pub(crate) fn start(command: &mut Command) -> Self {
@@ -216,16 +236,19 @@ pub(crate) fn http_get(address: &str, path: &str) -> io::Result<String> {
 /// Finds consecutive free ports. They are below the range that systems use for outgoing connections: such a connection
 /// could take the port of a node that is down, or even connect to itself.
 pub(crate) fn free_ports(count: u16) -> Vec<u16> {
-    // Tests run in parallel, so each attempt uses another range.
-    static ATTEMPTS: AtomicU32 = AtomicU32::new(0);
+    // A port also looks free while the process of another test is down. So a test locks its range until it ends.
+    static LOCKS: Mutex<Vec<File>> = Mutex::new(Vec::new());
+    const RANGE: u16 = 10;
+    assert!(count <= RANGE);
     let is_free = |port: &u16| TcpListener::bind(("127.0.0.1", *port)).is_ok();
-    for _ in 0..1_000 {
-        let range = std::process::id() * 17 + ATTEMPTS.fetch_add(1, Ordering::Relaxed);
-        let first = 20_000 + u16::try_from(range % 1_000).unwrap_or(0) * count;
-        let ports: Vec<u16> = (first..first + count).collect();
-        if ports.iter().all(is_free) {
+    for first in (24_000..30_000).step_by(RANGE.into()) {
+        let lock = File::create(format!("{}/ports-{first}", env!("CARGO_TARGET_TMPDIR")));
+        let (lock, ports) =
+            (lock.expect("a writable folder"), Vec::from_iter(first..first + count));
+        if lock.try_lock().is_ok() && ports.iter().all(is_free) {
+            LOCKS.lock().expect("no panic").push(lock);
             return ports;
         }
     }
-    panic!("found no free ports in 1,000 attempts");
+    panic!("found no free ports");
 }

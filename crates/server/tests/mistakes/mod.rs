@@ -2,65 +2,14 @@
 
 use std::fs;
 use std::net::TcpListener;
-use std::path::{Path, PathBuf};
 
 use shardscope_core::traffic::Endpoint::{self, Placement};
 
-use crate::cluster::{Cluster, Running, Status, node};
+use crate::cluster::folders::{copy, everyone};
+use crate::cluster::{Cluster, Running, node};
 use crate::waiting::wait_for;
 
 const FILE: &str = "shardscope.redb";
-
-impl Cluster {
-    fn put(&self, key: u64, value: u64) {
-        assert_eq!(self.run(&["put", &key.to_string(), &value.to_string()]), "done");
-    }
-
-    fn wait_until_healthy(&self) {
-        self.wait_until("the cluster is healthy", Status::is_healthy);
-    }
-
-    fn wait_for_log(&self, process: Endpoint, text: &str) {
-        self.wait_until(text, |_| self.log_of(process).contains(text));
-    }
-
-    /// Stops all processes, copies their folders, and starts them again.
-    fn back_up(&mut self, name: &str) -> PathBuf {
-        self.wait_until_healthy();
-        self.processes.stop_all();
-        let backup = self.processes.folder().with_file_name(name);
-        for process in everyone() {
-            copy(&self.processes.data_folder(process), &backup.join(process.to_string()));
-        }
-        self.processes.start_all().expect("the processes start");
-        backup
-    }
-
-    /// Restarts processes with their folders from `backup`, or with empty ones.
-    fn replace(&mut self, processes: &[Endpoint], backup: Option<&Path>) {
-        for process in processes {
-            self.processes.kill(*process);
-            let folder = self.processes.data_folder(*process);
-            fs::remove_dir_all(&folder).expect("the folder exists");
-            if let Some(backup) = backup {
-                copy(&backup.join(process.to_string()), &folder);
-            }
-        }
-        processes.iter().for_each(|it| self.processes.start(*it).expect("the process starts"));
-    }
-}
-
-fn everyone() -> Vec<Endpoint> {
-    (1..=5).map(node).chain([Placement]).collect()
-}
-
-fn copy(from: &Path, to: &Path) {
-    fs::create_dir_all(to).expect("a writable folder");
-    for file in fs::read_dir(from).expect("the folder exists") {
-        let name = file.expect("it is readable").file_name();
-        fs::copy(from.join(&name), to.join(&name)).expect("the file exists");
-    }
-}
 
 /// pd#2576. The second shard is only on a node that is down, so no replica that placement can see has its name.
 #[test]
@@ -223,13 +172,7 @@ fn a_forgotten_folder_destroys_nothing_in_the_restored_ones() {
     cluster.replace(&everyone()[1..], Some(&backup));
     cluster
         .wait_until("placement has heard from all", |it| it.says("no leader of shard_a answers"));
-    cluster.processes.stop_all();
-    for id in 2..=5 {
-        let folder = cluster.processes.data_folder(node(id));
-        cluster.run(&["accept-old-data", &folder.display().to_string()]);
-    }
-    cluster.replace(&[node(1), Placement], None);
-    cluster.processes.start_all().expect("the processes start");
+    cluster.accept_only(&[2, 3, 4, 5]);
     assert_eq!(cluster.scan(), [(600, 6)]);
 }
 
@@ -247,24 +190,14 @@ fn a_forgotten_folder_that_starts_late_does_not_take_over() {
     cluster.processes.stop_all();
     cluster.replace(&[node(1), node(2), node(3), node(4), Placement], Some(&backup));
     cluster.put(3, 3);
-    let last_id = |cluster: &Cluster, before: &str| -> u64 {
-        let log = cluster.log_of(node(4));
-        let (_, rest) = log.rsplit_once(before).expect(before);
-        rest[..rest.find([' ', ',']).expect("text follows")].parse().expect("a number")
-    };
-    let (had, first) =
-        (last_id(&cluster, "created shard_a r"), last_id(&cluster, "replicas from r"));
     cluster.processes.start(node(5)).expect("the process starts");
-    cluster.wait_until("n4 has joined again", |_| last_id(&cluster, "replicas from r") > first);
-    assert!(last_id(&cluster, "replicas from r") > had, "{}", cluster.log_of(node(4)));
-    cluster.wait_until("nobody serves", |it| it.says("shard_a cannot be written"));
-    cluster.processes.stop_all();
-    for id in 1..=4 {
-        let folder = cluster.processes.data_folder(node(id));
-        cluster.run(&["accept-old-data", &folder.display().to_string()]);
-    }
-    cluster.replace(&[node(5), Placement], None);
-    cluster.processes.start_all().expect("the processes start");
+    cluster.wait_until("nobody serves", |it| {
+        it.says("shard_a cannot be written")
+            && it.says("n4 keeps it")
+            && it.says("n5 keeps its data")
+    });
+    assert_eq!(cluster.log_of(node(4)).matches("created shard_a").count(), 1);
+    cluster.accept_only(&[1, 2, 3, 4]);
     assert_eq!(cluster.scan(), [(1, 1), (3, 3)]);
 }
 

@@ -1,9 +1,13 @@
 //! Commands say what has happened, and fail if it is not what the user wanted.
 
-use serde_json::{Value, json};
-use shardscope_server::addresses::HostPort;
+use std::time::Duration;
 
-use crate::cluster::{Cluster, Status, node};
+use serde_json::{Value, json};
+use shardscope_server::addresses::{Addresses, HostPort};
+use shardscope_server::node::NodeConfig;
+use shardscope_server::wire::slow_disk;
+
+use crate::cluster::{Cluster, PROGRAM, Running, Status, free_ports, node, run_clients};
 
 #[test]
 fn status_fails_and_says_why_when_a_shard_has_no_quorum() {
@@ -79,4 +83,55 @@ fn changes_end_with_their_result_and_warn_of_fewer_voters() {
     );
     assert!(cluster.refusal(&["scan", "10", "1"]).contains("scan 1 10"));
     assert!(cluster.refusal(&["put", "foo", "bar"]).contains("keys and values are integers"));
+}
+
+#[test]
+fn disks_can_be_replaced_in_turn_with_status_as_the_gate() {
+    let mut cluster = Cluster::create(PROGRAM, &["--shards=30"]);
+    cluster.processes.start_all().expect("the processes start");
+    cluster.put(1, 1);
+    cluster.insist(&["status"]);
+    for id in 1..=3 {
+        cluster.replace(&[node(id)], None);
+        let status: Value = cluster.insist(&["status", "--json"]).parse().expect("it prints JSON");
+        for shard in status["shards"].as_array().expect("a list") {
+            assert_eq!(shard["voters"].as_array().map(Vec::len), Some(3), "{shard}");
+        }
+    }
+    assert_eq!(cluster.scan(), [(1, 1)]);
+}
+
+#[test]
+fn status_fails_while_a_voter_is_behind() {
+    let mut cluster = Cluster::create(PROGRAM, &[]);
+    cluster.processes.set_node_config(NodeConfig { breakable: true, ..NodeConfig::default() });
+    cluster.processes.start_all().expect("the processes start");
+    cluster.run(&["status", "--wait"]);
+    cluster.insist(&["transfer", "a", "1", "--wait"]);
+    let delay = async |all: Addresses| {
+        slow_disk(&all.nodes[2], &all.secret, Duration::from_secs(1)).await.is_ok()
+    };
+    assert!(run_clients(cluster.processes.addresses(), delay).join().expect("no panic"));
+    cluster.wait_until("n3 is named", |it| {
+        cluster.put(1, 1);
+        it.says("n3 has not caught up with shard_a")
+    });
+    cluster.run(&["status", "--wait"]);
+}
+
+#[test]
+fn status_names_a_node_that_its_peers_do_not_know() {
+    let cluster = Cluster::start();
+    let known = cluster.processes.addresses().nodes.iter().map(|it| format!("{it},"));
+    let peers = format!("--peers={}127.0.0.1:{}", known.collect::<String>(), free_ports(1)[0]);
+    let start = ["node", "--id=6", "--data", &cluster.path("n6"), &peers];
+    let _n6 = Running::start(cluster.processes.command().args(start));
+    crate::waiting::wait_for("n6 is named", || {
+        let output =
+            cluster.processes.command().args(["status", &peers]).output().expect("it runs");
+        let text = String::from_utf8_lossy(&output.stdout).into_owned();
+        text.contains("problem: n6 is unknown to n1, n2, n3, n4, n5, placement")
+            .then_some(())
+            .ok_or(text)
+    });
 }

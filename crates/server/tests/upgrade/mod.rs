@@ -1,6 +1,6 @@
-//! Upgrades a cluster that sends frames of format 2, 4 or 7, process by process while clients write.
+//! Upgrades a cluster that sends frames of format 2, 4, 7 or 9, process by process while clients write.
 //!
-//! These tests need the old program in `SHARDSCOPE_OLD_SERVER`. `cargo xtask test --all` builds all three and runs them with
+//! These tests need the old program in `SHARDSCOPE_OLD_SERVER`. `cargo xtask test --all` builds all four and runs them with
 //! each.
 //!
 //! They inject no faults. `cargo xtask torture --upgrade-from` does, but no suite runs it.
@@ -83,7 +83,7 @@ fn upgrade(order: impl Iterator<Item = Endpoint>) {
     }
     assert_eq!(cluster.run(&["get", "1500"]), "7");
     for id in 1..=5 {
-        assert!(cluster.log_of(node(id)).contains("its folder now belongs to cluster "), "n{id}");
+        assert!(cluster.log_of(node(id)).contains(" belongs to cluster "), "n{id}");
     }
 
     let addresses = cluster.processes.addresses();

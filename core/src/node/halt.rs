@@ -1,0 +1,45 @@
+//! Stops a node that has met another history of its cluster (`guard/history.rs`).
+//!
+//! Only an operator knows which history is wanted. So the node stops its replicas and ignores all messages, even after a
+//! restart, until `rows::trust` is applied to its disk.
+
+use super::Node;
+use crate::event::EventKind;
+use crate::guard::{Halt, History};
+use crate::raft::rows;
+use crate::raft::types::{Part, Row};
+use crate::traffic::Endpoint;
+
+impl Node {
+    /// Judges the node's disk by the history of `peer`. The host calls this before it delivers any message of that
+    /// process, and says whether their histories fork. Returns whether the node has given up its replicas.
+    #[doc(hidden)]
+    pub fn meet(&self, peer: Endpoint, history: &History, is_fork: bool) -> bool {
+        let lineage = rows::lineage(self.disk()).filter(|_| self.halted().is_none());
+        let Some(lineage) = lineage else { return false };
+        match history.witness_against(self.id(), &lineage) {
+            Some((witness, is_unused)) if is_unused && !is_fork => self.distrust_disk(witness),
+            Some((witness, _)) => self.halt(Halt::UsedOldCopy(witness)),
+            None if is_fork => self.halt(Halt::OtherHistory(peer)),
+            None => return false,
+        }
+        true
+    }
+
+    /// Why the node has stopped serving.
+    #[doc(hidden)]
+    pub fn halted(&self) -> Option<Halt> {
+        self.0.disk_check.halt.get()
+    }
+
+    pub(super) fn halt(&self, halt: Halt) {
+        if let Halt::UsedOldCopy(witness) = halt {
+            self.0.context.trace.record(EventKind::OldDiskFound { node: self.id(), witness });
+        }
+        self.0.disk_check.halt.set(Some(halt));
+        drop(self.write_own_row(Part::Halted, Row::Halted(halt)));
+        for replica in self.replicas() {
+            self.stop_replica(replica.address());
+        }
+    }
+}

@@ -1,0 +1,116 @@
+//! Backs up the folders of stopped nodes, and changes none of them.
+
+use std::error::Error;
+use std::path::{Path, PathBuf};
+
+use shardscope_core::guard::History;
+use shardscope_core::raft::rows;
+use shardscope_core::raft::salvage::{Salvaged, StoppedNode, salvage};
+use shardscope_core::raft::types::{NodeDisk, RowKey};
+use shardscope_core::runtime::Owner;
+use shardscope_core::traffic::Endpoint;
+use shardscope_io::eprintln;
+use tokio::task::yield_now;
+
+use super::file::{Coverage, Ranges, Writer};
+use crate::frame::identity::Identity;
+use crate::histories;
+use crate::host::Host;
+use crate::status::gaps;
+use crate::store::{OpenedDisk, ReadError, Store};
+
+/// Where a node's data come from.
+struct Source {
+    folder: PathBuf,
+    identity: Identity,
+    history: History,
+}
+
+pub(crate) async fn write(
+    folders: &[PathBuf],
+    writer: &mut Writer,
+) -> Result<Ranges, Box<dyn Error>> {
+    let (host, mut found) = (Host::new(Endpoint::Placement)?, Vec::new());
+    for folder in folders.iter().flat_map(|folder| folders_in(folder)) {
+        found.extend(read(folder, &host)?);
+        // Lets Ctrl-C take effect.
+        yield_now().await;
+    }
+    let (sources, nodes): (Vec<_>, Vec<_>) = found.into_iter().unzip();
+    let salvaged = salvage(&nodes, &common_history(&sources)?);
+    if salvaged.is_empty() {
+        return Err(
+            "these folders have no data of any shard: name those of the nodes, such as data/n1"
+                .into(),
+        );
+    }
+    let coverage =
+        |it: &Salvaged| if it.is_complete { Coverage::Complete } else { Coverage::MayLackWrites };
+    let mut ranges: Ranges = salvaged.iter().map(|it| (it.range, coverage(it))).collect();
+    ranges.extend(
+        gaps(salvaged.iter().map(|it| it.range)).into_iter().map(|gap| (gap, Coverage::Missing)),
+    );
+    ranges.sort_by_key(|(range, _)| *range);
+    writer.begin(&ranges)?;
+    for Salvaged { range, pairs, .. } in &salvaged {
+        pairs.range(range.start..range.end).try_for_each(|(key, it)| writer.add(key, it.value))?;
+    }
+    Ok(ranges)
+}
+
+/// The folder of a whole cluster stands for those of its processes. `data/*` also names logs, which are skipped.
+fn folders_in(path: &Path) -> Vec<PathBuf> {
+    let entries = path.read_dir().into_iter().flatten().flatten().map(|entry| entry.path());
+    let mut inner: Vec<_> = entries.filter(|it| Store::exists_in(it)).collect();
+    inner.sort();
+    let is_log = path.is_file() && path.extension().is_some_and(|it| it == "log");
+    if Store::exists_in(path) || inner.is_empty() && !is_log {
+        vec![path.to_owned()]
+    } else {
+        inner
+    }
+}
+
+/// `None` for placement's folder, which has no keys.
+fn read(folder: PathBuf, host: &Host) -> Result<Option<(Source, StoppedNode)>, ReadError> {
+    let (store, Endpoint::Node(node)) = Store::open_unchanged(&folder)? else { return Ok(None) };
+    eprintln!("reading {}", folder.display());
+    let OpenedDisk { disk: stored, damaged, .. } =
+        store.open_damaged_disk(host.handle.clone(), Owner::WORLD)?;
+    if !damaged.is_empty() {
+        eprintln!("warning: parts of {} are damaged, and are left out", folder.display());
+    }
+    let disk = NodeDisk::immediate();
+    disk.format(stored.durable_rows());
+    let (identity, history) =
+        (store.identity(disk.row_counts().0 > 0)?, rows::history(node, &disk));
+    let damaged = damaged.iter().map(|key: &RowKey| key.replica).collect();
+    Ok(Some((Source { folder, identity, history }, StoppedNode { node, disk, damaged })))
+}
+
+/// Refuses folders whose replicas cannot be compared.
+fn common_history(sources: &[Source]) -> Result<History, String> {
+    let mut common = History::default();
+    for one in sources {
+        if let Some(other) =
+            sources.iter().find(|other| other.identity.conflicts_with(one.identity))
+        {
+            return Err(format!(
+                "{} belongs to {}, but {} to {}: name the folders of one cluster",
+                one.folder.display(),
+                one.identity,
+                other.folder.display(),
+                other.identity
+            ));
+        }
+        common.absorb(&one.history);
+    }
+    let named: Vec<_> = sources.iter().map(|it| (it.folder.display(), &it.history)).collect();
+    match &histories::sides(&named)[..] {
+        [] => Ok(common),
+        sides => Err(format!(
+            "these folders have different histories of the cluster: make one backup of {}",
+            sides.join(" and another of ")
+        )),
+    }
+}

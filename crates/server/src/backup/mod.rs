@@ -1,0 +1,5 @@
+//! Backups. They contain keys and values, but nothing of a cluster's identity, so a restore makes a new cluster.
+
+pub(crate) mod file;
+pub(crate) mod folders;
+pub(crate) mod online;

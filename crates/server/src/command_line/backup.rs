@@ -1,0 +1,135 @@
+//! The commands `backup` and `create`.
+
+use std::convert::Infallible;
+use std::error::Error;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::{Args, value_parser};
+use shardscope_io::{eprintln, println};
+
+use crate::addresses::Addresses;
+use crate::backup::file::{self, Coverage, Ranges, Writer};
+use crate::backup::folders;
+use crate::backup::online::{self, Progress};
+use crate::create::{ALL_KEYS, check_unused, create_with, empty_shards};
+use crate::host::stop_signal;
+
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
+
+/// The arguments of `backup`.
+#[derive(Args)]
+pub struct BackupArgs {
+    /// The new file
+    file: PathBuf,
+    /// Read the folders of stopped nodes instead, and change none of them
+    ///
+    /// This needs no majority. It takes the most advanced replica of each range, and says which ranges may lack writes or
+    /// are missing. The folder of a whole cluster stands for those of its nodes.
+    #[arg(long, value_name = "FOLDER", num_args = 1..)]
+    from_folders: Vec<PathBuf>,
+}
+
+/// The arguments of `create`.
+#[derive(Args)]
+pub struct CreateArgs {
+    /// A new folder, which gets a subfolder for placement and one for each of the first nodes
+    pub(super) folder: PathBuf,
+    /// The number of replicas of each shard; they are placed on n1, n2 and so on
+    #[arg(long, default_value_t = 3, value_parser = value_parser!(u16).range(1..=9))]
+    pub(super) voters: u16,
+    /// Spread the shards over this many nodes [default: as many as --voters]
+    #[arg(long, value_parser = value_parser!(u16).range(1..=1_000))]
+    pub(super) nodes: Option<u16>,
+    /// The number of shards, which divide the keys equally
+    #[arg(long, default_value_t = 1, value_parser = value_parser!(u16).range(1..))]
+    pub(super) shards: u16,
+    /// Begin with the shards, keys and values of this backup. The cluster refuses all folders of the earlier one
+    #[arg(long, value_name = "FILE", conflicts_with = "shards")]
+    pub(super) from: Option<PathBuf>,
+}
+
+impl BackupArgs {
+    pub(super) async fn run(self, addresses: &Addresses) -> Result<(), Box<dyn Error>> {
+        let (mut writer, progress) = (Writer::create(&self.file)?, Progress::default());
+        let is_online = self.from_folders.is_empty();
+        let ranges = tokio::select! {
+            biased;
+            Ok(()) = stop_signal() => return Err("interrupted: no backup was written".into()),
+            never = show(&progress), if is_online => match never {},
+            ranges = async {
+                match is_online {
+                    true => online::write(addresses, &mut writer, &progress).await,
+                    false => folders::write(&self.from_folders, &mut writer).await,
+                }
+            } => ranges?,
+        };
+        let pairs = writer.pairs;
+        writer.finish()?;
+        warn_of_losses(&ranges);
+        println!("Saved {} in {}.", keys(pairs), self.file.display());
+        Ok(())
+    }
+}
+
+impl CreateArgs {
+    pub(super) async fn run(self) -> Result<(), Box<dyn Error>> {
+        let Self { folder, voters, nodes, shards, from } = self;
+        let nodes = nodes.unwrap_or(voters);
+        if nodes < voters {
+            return Err(format!("{voters} voters need {voters} nodes: add --voters {nodes}").into());
+        }
+        check_unused(&folder)?;
+        let (shards, content) = match from {
+            None => (empty_shards(shards, ALL_KEYS), String::new()),
+            Some(path) => {
+                let (ranges, shards) = file::read(&path)?;
+                warn_of_losses(&ranges);
+                let pairs = shards.iter().map(|shard| shard.data.len() as u64).sum();
+                (shards, format!(" with {}", keys(pairs)))
+            }
+        };
+        tokio::select! {
+            biased;
+            Ok(()) = stop_signal() => return Err("interrupted: no cluster was created".into()),
+            created = create_with(&folder, &shards, voters, nodes) => created?,
+        }
+        println!(
+            "Created a cluster{content} in {}. Now start placement and the nodes.",
+            folder.display()
+        );
+        Ok(())
+    }
+}
+
+async fn show(progress: &Progress) -> Infallible {
+    loop {
+        let before = progress.get();
+        tokio::time::sleep(PROGRESS_INTERVAL).await;
+        match progress.get() {
+            now if now == before => eprintln!("waiting for the cluster after {}", keys(now.0)),
+            (saved, expected) => eprintln!("{saved} of about {}", keys(expected.max(saved))),
+        }
+    }
+}
+
+fn warn_of_losses(ranges: &Ranges) {
+    for alike in ranges.chunk_by(|one, next| one.1 == next.1) {
+        let loss = match alike[0].1 {
+            Coverage::Complete => continue,
+            Coverage::MayLackWrites => {
+                "may lack writes: the backup was made from too few of their replicas"
+            }
+            Coverage::Missing => "are missing: the backup was made without any of their replicas",
+        };
+        eprintln!(
+            "warning: keys {} to {} {loss}",
+            alike[0].0.start,
+            alike[alike.len() - 1].0.last()
+        );
+    }
+}
+
+fn keys(count: u64) -> String {
+    format!("{count} key{}", if count == 1 { "" } else { "s" })
+}

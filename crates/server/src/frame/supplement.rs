@@ -1,0 +1,27 @@
+//! What a process sends right after certain frames, in postcard's format and without a version byte. These are not
+//! variants of `Frame`, because that type is public and exhaustive.
+
+use serde::{Deserialize, Serialize};
+use shardscope_core::guard::History;
+use shardscope_core::id::ShardId;
+
+/// Follows the identity, unless one end of the connection is a client.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Greeting {
+    pub(crate) history: History,
+    /// Whether the process has met another history, and exchanges no messages any more.
+    pub(crate) is_halted: bool,
+}
+
+/// Follows an inspection.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Details {
+    /// What the folder of the process says, without what it has only heard.
+    pub(crate) own: Greeting,
+    /// The number of nodes in its `--peers`.
+    pub(crate) known_nodes: u16,
+    /// The free bytes of its disk, if they are too few.
+    pub(crate) scarce_bytes: Option<u64>,
+    /// From placement: the number of voters in each target.
+    pub(crate) wanted_voters: Vec<(ShardId, usize)>,
+}

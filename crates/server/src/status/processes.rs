@@ -1,0 +1,60 @@
+//! Finds the problems of whole processes: in their folders, their disks and their options.
+
+use std::collections::BTreeMap;
+
+use shardscope_core::traffic::Endpoint;
+
+use crate::frame::supplement::Details;
+use crate::histories;
+
+/// The details of the cluster's processes that have any.
+pub(super) type AllDetails = BTreeMap<Endpoint, Box<Details>>;
+
+const CHOOSE_HISTORY: &str = "\
+Nothing was deleted, but you must choose which folders the cluster continues with. Stop all processes, save those
+folders with `backup FILE --from-folders FOLDER...`, and make a new cluster with `create FOLDER --from FILE`.
+Or move placement's folder and the unwanted ones aside, and run `accept-old-data` on the rest.";
+
+const WITHOUT_MAJORITY: &str = "\
+If a shard's majority is lost for good, stop all processes, save what is left with
+`backup FILE --from-folders FOLDER...`, and make a new cluster with `create FOLDER --from FILE`.";
+
+pub(super) fn problems(all: &AllDetails) -> Vec<String> {
+    let (sides, mut problems) = (sides(all), Vec::new());
+    if !sides.is_empty() {
+        problems
+            .push(format!("one history of the cluster is on {}", sides.join(" and another on ")));
+    }
+    for (process, details) in all {
+        if let Some(free) = details.scarce_bytes {
+            problems.push(format!(
+                "the disk of {process} is nearly full: {} MB are free",
+                free / 1_000_000
+            ));
+        }
+        let Endpoint::Node(node) = process else { continue };
+        let unaware = all.iter().filter(|(_, other)| other.known_nodes < node.0);
+        let unaware: Vec<_> = unaware.map(|(other, _)| other.to_string()).collect();
+        if !unaware.is_empty() {
+            problems.push(format!(
+                "{node} is unknown to {}: restart each with the address of {node} in --peers",
+                unaware.join(", ")
+            ));
+        }
+    }
+    problems
+}
+
+/// What to do if the cluster cannot recover by itself.
+pub(super) fn advice(all: &AllDetails, has_dead_keys: bool) -> Option<&'static str> {
+    if all.values().any(|it| it.own.is_halted) || !sides(all).is_empty() {
+        return Some(CHOOSE_HISTORY);
+    }
+    has_dead_keys.then_some(WITHOUT_MAJORITY)
+}
+
+fn sides(all: &AllDetails) -> Vec<String> {
+    histories::sides(
+        &all.iter().map(|(process, it)| (process, &it.own.history)).collect::<Vec<_>>(),
+    )
+}

@@ -1,0 +1,130 @@
+//! The commands `backup` and `create --from`.
+
+use std::fs;
+use std::path::Path;
+
+use shardscope_server::node::NodeConfig;
+
+use crate::cluster::folders::pairs_in;
+use crate::cluster::{Cluster, PROGRAM, Running, largest_memory, node};
+use crate::counters::Counters;
+use crate::waiting::{Folder, wait_for};
+
+/// Below the limit at which placement splits a shard.
+const KEYS_PER_SHARD: u64 = 50_000;
+const COUNTERS: &[u64] = &[0, u64::MAX - 1];
+
+/// A cluster with the keys from 1 to `keys`, each of which has its complement as its value.
+fn filled(keys: u64) -> Cluster {
+    let shards = keys.div_ceil(KEYS_PER_SHARD);
+    let ranges = (0..shards).map(|shard| [shard * KEYS_PER_SHARD, 0]);
+    let rows = [[1, shards]].into_iter().chain(ranges).chain((1..=keys).map(|key| [key, !key]));
+    let mut bytes = b"ShardScope backup\n".to_vec();
+    rows.flatten().chain([u64::MAX]).for_each(|it| bytes.extend_from_slice(&it.to_le_bytes()));
+    bytes.extend(xxhash_rust::xxh3::xxh3_64(&bytes).to_le_bytes());
+    let folder = Folder::new();
+    let file = folder.path().join("backup");
+    fs::write(&file, bytes).expect("a writable folder");
+    Cluster::create(PROGRAM, &["--from", &file.display().to_string(), "--nodes=5"])
+}
+
+fn restored(file: &str, voters: &str) -> Cluster {
+    let mut cluster = Cluster::create(PROGRAM, &["--from", file, "--voters", voters]);
+    cluster.processes.start_all().expect("the processes start");
+    cluster.run(&["status", "--wait"]);
+    cluster
+}
+
+/// Clients write, and the last shard is split and merged for as long as the backup takes.
+fn back_up_under_load(keys: u64, capacity: u32) {
+    let mut cluster = filled(keys);
+    cluster.processes.set_node_config(NodeConfig { capacity, ..NodeConfig::default() });
+    cluster.processes.start_all().expect("the processes start");
+    cluster.run(&["status", "--wait"]);
+    let counters = Counters::start(cluster.processes.addresses(), COUNTERS);
+    let count = |key: &u64| {
+        cluster.run(&["get", &key.to_string()]).parse::<u64>().map_err(|e| e.to_string())
+    };
+    let before: Vec<_> = COUNTERS.iter().map(|key| wait_for("it counts", || count(key))).collect();
+
+    let (file, last) = (cluster.path("backup"), format!("shard_{}", keys.div_ceil(KEYS_PER_SHARD)));
+    let mut backup = Running::start(cluster.processes.command().args(["backup", &file]));
+    while matches!(backup.0.try_wait(), Ok(None)) {
+        let memory = largest_memory(backup.0.id());
+        assert!(memory < Some(100_000_000), "{memory:?}");
+        let result = cluster.insist(&["split", &(keys - 1_000).to_string(), "--wait"]);
+        cluster.insist(&["merge", &last, result.split(' ').next().expect("a name"), "--wait"]);
+    }
+    let after = counters.stop();
+    cluster.processes.kill_all();
+
+    let pairs = restored(&file, "1").scan();
+    let [first, others @ .., last] = &pairs[..] else { panic!("{pairs:?}") };
+    assert!(others.iter().copied().eq((1..=keys).map(|key| (key, !key))));
+    for (((key, value), before), after) in [first, last].into_iter().zip(before).zip(after) {
+        assert!(*key == after.key && (before..=after.value).contains(value), "{key} is {value}");
+    }
+}
+
+/// The limited capacity makes the backup take some seconds.
+#[test]
+fn a_backup_under_load_has_every_acknowledged_write() {
+    back_up_under_load(10_000, 40);
+}
+
+#[test]
+#[ignore = "long: runs with `cargo xtask test --all`"]
+fn a_backup_of_ten_million_keys_needs_little_memory() {
+    back_up_under_load(10_000_000, 0);
+}
+
+#[test]
+fn a_restore_refuses_a_damaged_file_and_the_folders_of_the_earlier_cluster() {
+    let earlier = &mut Cluster::start();
+    earlier.put(1, 1);
+    let [file, damaged, folder] = ["backup", "damaged", "new"].map(|it| earlier.path(it));
+    earlier.run(&["backup", &file]);
+    earlier.put(2, 2);
+    assert!(earlier.refusal(&["backup", &file]).contains("already exists"));
+    earlier.processes.stop_all();
+    fs::write(&damaged, &fs::read(&file).expect("it exists")[..70]).expect("a writable folder");
+    assert!(earlier.refusal(&["create", &folder, "--from", &damaged]).contains("incomplete"));
+    assert!(!Path::new(&folder).exists());
+
+    let mut cluster = restored(&file, "5");
+    cluster.replace(&[node(1), node(2)], Some(earlier.processes.folder()));
+    cluster.wait_until("n1 is refused", |it| {
+        it.says("n1 has the data of") || it.says("n1 does not respond")
+    });
+    cluster.put(3, 3);
+    assert_eq!(cluster.scan(), [(1, 1), (3, 3)]);
+}
+
+#[test]
+fn a_shard_comes_back_from_its_last_replica() {
+    let mut cluster = Cluster::start();
+    cluster.put(600, 6);
+    cluster.run(&["split", "500", "--wait"]);
+    cluster.wait_until_healthy();
+    cluster.insist(&["move", "b", "1,4,5", "--wait"]);
+    cluster.wait_for_log(node(3), "destroyed shard_b");
+    cluster.processes.kill(node(1));
+    cluster.put(1, 1);
+    cluster.replace(&[node(1), node(2)], None);
+    cluster.wait_until("the way back is named", |it| it.says("--from-folders"));
+    let [all, one, data, n3] = ["all", "one", "data", "data/n3"].map(|it| cluster.path(it));
+    assert!(cluster.refusal(&["backup", &one, "--from-folders", &n3]).contains("in use"));
+    cluster.processes.kill_all();
+
+    for (file, folder, count) in [(&all, &data, 1), (&one, &n3, 2)] {
+        let output =
+            cluster.processes.command().args(["backup", file, "--from-folders", folder]).output();
+        let text = String::from_utf8(output.expect("it runs").stderr).expect("it is text");
+        let warnings = text.lines().filter_map(|line| line.split(": ").nth(1));
+        let expected =
+            ["keys 0 to 499 may lack writes", "keys 500 to 18446744073709551614 are missing"];
+        assert!(warnings.eq(expected.into_iter().take(count)), "{text}");
+    }
+    assert_eq!(pairs_in(&one), [(1, 1)].into());
+    assert_eq!(restored(&all, "3").scan(), [(1, 1), (600, 6)]);
+}
