@@ -510,8 +510,11 @@ fn read_or_create_metadata(
         _ => {}
     }
     file.commit(|transaction, _| {
-        rows::create(transaction)?;
         let mut metadata = transaction.open_table(METADATA)?;
+        // In any but a new file, an empty table would hide that one is missing.
+        if metadata.get("format")?.is_none() {
+            rows::create(transaction)?;
+        }
         let mut read_or_create = |name, default: &str| -> Result<String, redb::Error> {
             if let Some(value) = metadata.get(name)? {
                 return Ok(value.value().to_owned());
@@ -521,7 +524,9 @@ fn read_or_create_metadata(
         };
         let mut found = (read_or_create("owner", own)?, read_or_create("format", FORMAT)?);
         if found.0 == own && OLDER_FORMATS.contains(&&*found.1) {
-            rows::migrate(transaction)?;
+            if !CHECKED_FORMATS.contains(&&*found.1) {
+                rows::migrate(transaction)?;
+            }
             metadata.insert("format", FORMAT)?;
             FORMAT.clone_into(&mut found.1);
         }

@@ -165,6 +165,19 @@ fn a_journal_that_is_missing_old_or_damaged_is_refused() -> Result<(), StoreErro
     with_disk(folder.path(), "n1", async |disk| assert_eq!(rows(disk), numbered_rows(0..6)))
 }
 
+/// Redb does not check a large file, so damage to a table's name looks like this.
+#[test]
+fn an_upgrade_does_not_replace_a_missing_table() -> Result<(), StoreError> {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    with_store(folder.path(), "n1", async |_, store, _: &Disk<_, String>| {
+        store.write(|file| file.commit(|it, _| Ok(it.delete_table(rows::SMALL_ROWS)?))).await?;
+        store.write(|file| write_metadata(file, "format", "8")).await
+    })?;
+    let opened = with_disk(folder.path(), "n1", async |_: &Disk<_, String>| {});
+    assert!(matches!(opened, Err(StoreError::Damaged(_))));
+    Ok(())
+}
+
 /// `accept-old-data` learns the owner from this error.
 #[test]
 fn a_file_of_an_older_format_names_its_owner() -> Result<(), StoreError> {

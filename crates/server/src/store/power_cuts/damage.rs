@@ -76,7 +76,7 @@ fn damage_to_the_journal_is_not_taken_for_a_power_cut() {
             {
                 let case = format!("{size} bytes at {at} are {kind}");
                 let is_refused = is_refused(&scenario, &case, |[_, journal]| {
-                    journal[at..at + size].copy_from_slice(&bytes)
+                    journal[at..at + size].copy_from_slice(&bytes);
                 });
                 assert!(has_records || !is_refused, "{case}, but they are unused");
             }
