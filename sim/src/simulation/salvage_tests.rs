@@ -27,7 +27,7 @@ struct Writes {
 impl Writes {
     fn follow(&mut self, run: &Simulation) {
         use Operation::Write;
-        for event in run.events_since(self.seen) {
+        for event in run.cluster.trace.since(self.seen, usize::MAX) {
             self.seen = event.seq;
             match event.kind {
                 EventKind::Invoked {
@@ -87,6 +87,7 @@ fn salvage_subset(run: &Simulation, subset: u64) -> Vec<Salvaged> {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn all_disks_have_every_write_and_fewer_disks_admit_what_they_may_lack() {
     let (mut complete, mut lacking) = (0, 0);
     for seed in 1..=6 {
@@ -97,6 +98,7 @@ fn all_disks_have_every_write_and_fewer_disks_admit_what_they_may_lack() {
             if step % 15 == 14 {
                 drop(run.submit(random_command(&run, &mut rng)));
             }
+            run.cluster.trace.keep_after(writes.seen);
             run.advance(Duration::from_millis(1 << rng.below(8)), Budget::UNBOUNDED);
             writes.follow(&run);
             let all = salvage_subset(&run, 0b11111);
