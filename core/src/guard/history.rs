@@ -4,9 +4,11 @@
 //! histories, which give the same terms, indexes and ids to different things. Each may have the only copy of some writes,
 //! and a single message from the other one could delete them. So processes compare their histories before they talk.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 
-use super::lineage::{Lineage, Stamp, by_disk};
+use super::lineage::{DISKS_MAX, Lineage, Stamp, by_disk};
 use crate::id::{NodeId, ReplicaId};
 use crate::traffic::Endpoint;
 
@@ -74,6 +76,24 @@ impl History {
         }
     }
 
+    /// The stamps that a witness with this history must store to know `other` too, for the nodes where they change.
+    ///
+    /// A witness cannot rely on announcements alone: after all disks have been replaced, none would remember the first.
+    pub(crate) fn news_in(&self, other: &Self) -> Vec<(NodeId, Vec<Stamp>)> {
+        let mut both = self.clone();
+        both.absorb(other);
+        let nodes: BTreeSet<_> = other.0.iter().map(|it| it.disk.0).collect();
+        let all = nodes.into_iter().map(|node| (node, both.stamps_of(node)));
+        all.filter(|(node, stamps)| *stamps != self.stamps_of(*node)).collect()
+    }
+
+    fn stamps_of(&self, node: NodeId) -> Vec<Stamp> {
+        let mut disks: Vec<_> =
+            self.0.iter().filter(|it| it.disk.0 == node).map(|it| &it.stamps[..]).collect();
+        disks.sort_by_key(|stamps| stamps.last().map(|stamp| stamp.joined));
+        disks[disks.len().saturating_sub(DISKS_MAX)..].concat()
+    }
+
     fn pairs<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = (&'a Sighting, &'a Sighting)> {
         self.0.iter().filter_map(|own| Some((own, other.0.iter().find(|it| it.disk == own.disk)?)))
     }
@@ -107,6 +127,7 @@ impl History {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::guard::Verdict;
 
     const NODE: NodeId = NodeId(1);
 
@@ -130,6 +151,18 @@ mod tests {
             let (early, late) = (seen(&runs[..early]), &runs[..late]);
             assert!(!early.forks_from(&seen(late)) && !seen(late).forks_from(&early));
             assert_eq!(early.witness_against(NODE, &lineage(late)), None);
+        }
+    }
+
+    #[test]
+    fn a_witness_that_has_only_heard_of_a_disk_judges_it_correctly() {
+        for runs in [&[][..], &[1], &[1, 2]] {
+            let mut heard = History::default();
+            heard.add_lineage(NODE, &lineage(runs));
+            let [(NODE, stamps)] = &History::default().news_in(&heard)[..] else {
+                panic!("no news")
+            };
+            assert_eq!(lineage(&[1]).judge(stamps) == Verdict::OldCopy, runs.len() == 2);
         }
     }
 

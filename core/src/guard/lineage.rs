@@ -12,7 +12,7 @@ use crate::id::ReplicaId;
 /// Maximum number of runs that a disk lists. A stamp from before them proves nothing.
 const RUNS_MAX: usize = 16;
 /// Maximum number of disks of one node that a witness remembers.
-const DISKS_MAX: usize = 8;
+pub(super) const DISKS_MAX: usize = 8;
 
 /// The history of a disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,7 +33,7 @@ pub struct Lineage {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stamp {
     pub(super) disk: ReplicaId,
-    joined: ReplicaId,
+    pub(super) joined: ReplicaId,
     pub(super) run: u64,
     pub(super) count: u64,
 }
@@ -43,9 +43,9 @@ pub(super) fn by_disk(stamps: &[Stamp]) -> impl Iterator<Item = &[Stamp]> {
     stamps.chunk_by(|one, next| one.disk == next.disk)
 }
 
-/// The newest stamp of each disk.
+/// The newest stamp of each disk that has run.
 pub(crate) fn newest_stamps(stamps: &[Stamp]) -> Vec<Stamp> {
-    by_disk(stamps).filter_map(<[Stamp]>::last).copied().collect()
+    by_disk(stamps).filter_map(<[Stamp]>::last).filter(|stamp| stamp.count > 0).copied().collect()
 }
 
 /// What the stamps of a witness say about a disk.

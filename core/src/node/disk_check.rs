@@ -6,7 +6,6 @@
 //! While the node runs, it announces its progress. If only that reveals an old copy, the node halts (`halt.rs`).
 
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::Node;
@@ -220,10 +219,8 @@ impl Node {
     }
 
     fn fence_off_lost_replicas(&self) {
-        let mut shards = BTreeSet::new();
-        // A node runs one replica of a shard. An old copy that is trusted again can have a second one.
-        for address in rows::live(self.id(), self.disk()).into_iter().rev() {
-            if !self.may_hold(address.replica) || !shards.insert(address.shard) {
+        for address in rows::live(self.id(), self.disk()) {
+            if !self.may_hold(address.replica) {
                 self.stop_replica(address);
                 self.fence(address);
             }

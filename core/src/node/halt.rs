@@ -17,9 +17,13 @@ impl Node {
     pub fn meet(&self, peer: Endpoint, history: &History, is_fork: bool) -> bool {
         let lineage = rows::lineage(self.disk()).filter(|_| self.halted().is_none());
         let Some(lineage) = lineage else { return false };
+        // The peer may have heard it from the original of this very disk.
+        let name = |witness| if witness == Endpoint::Node(self.id()) { peer } else { witness };
         match history.witness_against(self.id(), &lineage) {
-            Some((witness, is_unused)) if is_unused && !is_fork => self.distrust_disk(witness),
-            Some((witness, _)) => self.halt(Halt::UsedOldCopy(witness)),
+            Some((witness, is_unused)) if is_unused && !is_fork => {
+                self.distrust_disk(name(witness))
+            }
+            Some((witness, _)) => self.halt(Halt::UsedOldCopy(name(witness))),
             None if is_fork => self.halt(Halt::OtherHistory(peer)),
             None => return false,
         }

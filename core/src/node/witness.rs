@@ -2,7 +2,7 @@
 
 use super::Node;
 use crate::event::Refusal;
-use crate::guard::{GuardMessage, Inventory, Ledger, Lineage, newest_stamps};
+use crate::guard::{GuardMessage, History, Inventory, Ledger, Lineage, newest_stamps};
 use crate::id::{NodeId, ReplicaId, ShardId};
 use crate::message::{Message, PlacementOrder};
 use crate::network::ReplyTo;
@@ -69,6 +69,17 @@ impl Node {
             self.remind(to);
         }
         self.send_guard_message(to, GuardMessage::Stamps(stamps));
+    }
+
+    /// Stores what a process with the same history knows. An old copy stores none of it: if an operator accepts that
+    /// copy, it must not testify against the other ones.
+    #[doc(hidden)]
+    pub fn learn_history(&self, history: &History) {
+        if self.disk().get(&rows::NODE.row(Part::Distrusted)).is_none() {
+            for (node, stamps) in self.history().news_in(history) {
+                drop(self.write_own_row(Part::Stamps(node), Row::Stamps(stamps)));
+            }
+        }
     }
 
     fn store_ledger(&self, new: Ledger) -> impl Future<Output = ()> + use<> {

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use litemap::LiteMap;
 
+use super::store::{PlacementDisk, Store};
 use super::{ORDER_TTL, OWNER, Placement};
 use crate::event::EventKind;
 use crate::guard::{GuardMessage, History, Inventory, Ledger};
@@ -106,6 +107,21 @@ impl Placement {
     #[doc(hidden)]
     pub fn history(&self) -> History {
         self.0.store.history()
+    }
+
+    /// The same, for the disk of a stopped placement.
+    #[doc(hidden)]
+    pub fn history_on(disk: PlacementDisk) -> History {
+        Store::open(disk).history()
+    }
+
+    /// Gives an empty disk what a node knows. A restored disk would otherwise be named as the witness, instead of the
+    /// folder that was forgotten.
+    #[doc(hidden)]
+    pub fn learn_history(&self, history: &History) {
+        if self.0.store.is_empty() {
+            self.0.store.learn_history(history);
+        }
     }
 
     /// The first client id that is not reserved, as far as placement has heard.

@@ -103,7 +103,24 @@ pub fn distrusted_by(disk: &NodeDisk) -> Option<Endpoint> {
     catalog(disk).iter().any(is_old).then_some(witness)
 }
 
-/// The batch that reverses that verdict, and ends a halt. A witness that still has its evidence repeats them.
+/// The replicas that an old copy has got since the verdict, and that share a shard or keys with one from before.
+fn rivals(disk: &NodeDisk) -> impl Iterator<Item = ReplicaId> {
+    let is_new = |it: &ReplicaAddress| min_replica_id(disk).is_some_and(|min| it.replica >= min);
+    let (new, old): (Vec<_>, Vec<_>) = live(NodeId(0), disk).into_iter().partition(is_new);
+    let clash = |one: &ReplicaAddress, other: &ReplicaAddress| {
+        let ranges = range(disk, one.replica).zip(range(disk, other.replica));
+        one.shard == other.shard || ranges.is_some_and(|(one, other)| one.overlaps(&other))
+    };
+    new.into_iter().filter(move |new| old.iter().any(|old| clash(old, new))).map(|new| new.replica)
+}
+
+/// Whether the disk has old and new data for the same keys. Then [`trust`] must not be applied.
+#[must_use]
+pub fn has_rival_data(disk: &NodeDisk) -> bool {
+    rivals(disk).any(|new| is_initialized(disk, new))
+}
+
+/// The batch that reverses the verdict, and ends a halt. A witness that still has its evidence repeats them.
 #[must_use]
 pub fn trust(disk: &NodeDisk) -> NodeBatch {
     let (key, mut batch) = (NODE.row(Part::Distrusted), NodeBatch::default());
@@ -112,6 +129,10 @@ pub fn trust(disk: &NodeDisk) -> NodeBatch {
     {
         put_min_replica_id(&mut batch, lineage.disk);
         batch.put(NODE.row(Part::Lineage), Row::Lineage(lineage)).delete_range(key..=key);
+        // A node runs one replica of a shard, and these have received nothing yet.
+        for new in rivals(disk).filter(|new| !is_initialized(disk, *new)) {
+            batch.delete_range(new.rows());
+        }
     }
     if halt(disk).is_some() {
         batch.delete_range(NODE.row(Part::Halted)..=NODE.row(Part::Halted));

@@ -17,6 +17,7 @@ use super::types::{Entry, EntryPayload, LogId, NodeDisk, Part, ReplicaRows, Row}
 use crate::guard::History;
 use crate::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
 use crate::key::KeyRange;
+use crate::traffic::Endpoint;
 
 /// A copy of a stopped node's disk, which [`salvage`] may change.
 pub struct StoppedNode {
@@ -26,6 +27,14 @@ pub struct StoppedNode {
     pub disk: NodeDisk,
     /// The replicas that have other rows too.
     pub damaged: Vec<ReplicaId>,
+}
+
+impl StoppedNode {
+    /// If the disk is an old copy: who has seen a later state, and whether the copy has certainly not run since.
+    #[must_use]
+    pub fn witness(&self, history: &History) -> Option<(Endpoint, bool)> {
+        history.witness_against(self.node, &rows::lineage(&self.disk)?)
+    }
 }
 
 /// The newest data of some keys.
@@ -75,10 +84,10 @@ pub fn salvage(nodes: &[StoppedNode], history: &History) -> Vec<Salvaged> {
 }
 
 fn replicas_of<'a>(
-    StoppedNode { node, disk, damaged }: &'a StoppedNode,
+    stopped @ StoppedNode { node, disk, damaged }: &'a StoppedNode,
     history: &History,
 ) -> Vec<StoredReplica<'a>> {
-    let current = rows::lineage(disk).filter(|it| history.witness_against(*node, it).is_none());
+    let current = rows::lineage(disk).filter(|_| stopped.witness(history).is_none());
     let read = |address: ReplicaAddress| {
         let mut last = rows::snapshot(disk, address.replica)?.meta.last_log_id;
         let mut entries =

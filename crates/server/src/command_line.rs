@@ -304,7 +304,7 @@ async fn execute_command(command: Command, addresses: &Addresses) -> CommandResu
         }
         Command::Create { folder, voters, shards } => {
             let create = backup::CreateArgs { folder, voters, shards, nodes: None, from: None };
-            create.run().await.map(|()| ExitCode::SUCCESS)
+            create.run(addresses).await.map(|()| ExitCode::SUCCESS)
         }
         Command::Node { id, config, process } => {
             let id = NodeId(id);

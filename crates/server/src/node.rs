@@ -179,6 +179,10 @@ impl HistoryOwner for HostedNode {
         greeting(&self.0)
     }
 
+    fn learn(&self, history: &History) {
+        self.0.learn_history(history);
+    }
+
     fn meet(&self, peer: Endpoint, history: &History, is_fork: bool) -> bool {
         let (Self(node, handle), mut has_given_up) = (self, false);
         handle.run_as(Owner::WORLD, || has_given_up = node.meet(peer, history, is_fork));
@@ -258,6 +262,14 @@ pub(crate) async fn accept_old_data(folder: &Path) -> Result<String, Box<dyn std
     };
     let (host, store) = (Host::new(Endpoint::Placement)?, Store::open(folder, &owner)?);
     let (disk, failure): (NodeDisk, _) = store.open_disk(host.handle.clone(), Owner::WORLD)?;
+    if rows::has_rival_data(&disk) {
+        store.close().await?;
+        return Err(format!(
+            "{} has since received newer data for the same keys: move it aside too, or use `backup --from-folders`",
+            folder.display()
+        )
+        .into());
+    }
     let witness = rows::distrusted_by(&disk);
     let trust = rows::trust(&disk);
     let is_changed = !trust.is_empty();

@@ -9,6 +9,7 @@ use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
 
+use shardscope_core::guard::History;
 use shardscope_core::placement::hot::AutoSplit;
 use shardscope_core::placement::{OWNER, Placement, PlacementDisk, Policy};
 use shardscope_core::traffic::Endpoint;
@@ -213,6 +214,10 @@ pub async fn run(
 impl HistoryOwner for Placement {
     fn greeting(&self) -> Greeting {
         Greeting { history: self.history(), is_halted: false }
+    }
+
+    fn learn(&self, history: &History) {
+        self.learn_history(history);
     }
 }
 

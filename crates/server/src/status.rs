@@ -203,7 +203,9 @@ impl Health {
         let has_dead_keys =
             !keys_without_shard.is_empty() || shards.iter().any(|it| !it.has_majority);
         let is_silent = |node: &NodeId| {
-            !answers.contains_key(node) || is_placement_ready && silent_nodes.contains(node)
+            let is_halted = details.get(&Endpoint::Node(*node)).is_some_and(|it| it.own.is_halted);
+            !answers.contains_key(node)
+                || is_placement_ready && !is_halted && silent_nodes.contains(node)
         };
         let not_responding = (1..=nodes).map(NodeId).filter(is_silent).collect();
         let (states, drains) = Default::default();

@@ -133,6 +133,14 @@ impl Store {
         newest_stamps(&stamps)
     }
 
+    pub(crate) fn learn_history(&self, history: &History) {
+        for (node, stamps) in self.history().news_in(history) {
+            let mut batch = Batch::default();
+            batch.put(RowKey::Stamps(node), Row::Stamps(stamps));
+            drop(self.disk.write_durable(batch));
+        }
+    }
+
     pub(crate) fn history(&self) -> History {
         let mut history = History::default();
         self.disk.scan(RowKey::Stamps(NodeId(0)).., |rows| {

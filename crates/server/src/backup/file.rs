@@ -69,9 +69,11 @@ impl Writer {
         if path.symlink_metadata().is_ok() {
             return Err(FileError::Exists(path.to_owned()));
         }
-        let file = NamedTempFile::with_prefix_in(".unfinished-backup-", path.with_file_name("."));
-        // The full error would name the temporary file.
-        let file = file.map_err(|error| FileError::Write(path.to_owned(), error.kind().into()))?;
+        let folder = path.with_file_name(".");
+        let file = folder
+            .metadata()
+            .and_then(|_| NamedTempFile::with_prefix_in("unfinished-backup-", folder));
+        let file = file.map_err(|error| FileError::Write(path.to_owned(), error))?;
         Ok(Self {
             path: path.to_owned(),
             file: BufWriter::new(file),

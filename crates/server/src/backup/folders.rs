@@ -4,6 +4,7 @@ use std::error::Error;
 use std::path::{Path, PathBuf};
 
 use shardscope_core::guard::History;
+use shardscope_core::placement::Placement;
 use shardscope_core::raft::rows;
 use shardscope_core::raft::salvage::{Salvaged, StoppedNode, salvage};
 use shardscope_core::raft::types::{NodeDisk, RowKey};
@@ -19,25 +20,29 @@ use crate::host::Host;
 use crate::status::gaps;
 use crate::store::{OpenedDisk, ReadError, Store};
 
-/// Where a node's data come from.
+/// The content of a folder.
 struct Source {
     folder: PathBuf,
     identity: Identity,
     history: History,
+    /// `None` for placement, which has no keys, but is a witness.
+    node: Option<StoppedNode>,
 }
 
 pub(crate) async fn write(
     folders: &[PathBuf],
     writer: &mut Writer,
 ) -> Result<Ranges, Box<dyn Error>> {
-    let (host, mut found) = (Host::new(Endpoint::Placement)?, Vec::new());
+    let (host, mut sources) = (Host::new(Endpoint::Placement)?, Vec::new());
     for folder in folders.iter().flat_map(|folder| folders_in(folder)) {
-        found.extend(read(folder, &host)?);
+        sources.push(read(folder, &host)?);
         // Lets Ctrl-C take effect.
         yield_now().await;
     }
-    let (sources, nodes): (Vec<_>, Vec<_>) = found.into_iter().unzip();
-    let salvaged = salvage(&nodes, &common_history(&sources)?);
+    let history = common_history(&sources)?;
+    sources.iter().for_each(|source| warn_of(source, &history));
+    let nodes: Vec<_> = sources.into_iter().filter_map(|source| source.node).collect();
+    let salvaged = salvage(&nodes, &history);
     if salvaged.is_empty() {
         return Err(
             "these folders have no data of any shard: name those of the nodes, such as data/n1"
@@ -71,21 +76,36 @@ fn folders_in(path: &Path) -> Vec<PathBuf> {
     }
 }
 
-/// `None` for placement's folder, which has no keys.
-fn read(folder: PathBuf, host: &Host) -> Result<Option<(Source, StoppedNode)>, ReadError> {
-    let (store, Endpoint::Node(node)) = Store::open_unchanged(&folder)? else { return Ok(None) };
+fn read(folder: PathBuf, host: &Host) -> Result<Source, ReadError> {
+    let ((store, owner), handle) = (Store::open_unchanged(&folder)?, host.handle.clone());
     eprintln!("reading {}", folder.display());
-    let OpenedDisk { disk: stored, damaged, .. } =
-        store.open_damaged_disk(host.handle.clone(), Owner::WORLD)?;
-    if !damaged.is_empty() {
-        eprintln!("warning: parts of {} are damaged, and are left out", folder.display());
-    }
+    let Endpoint::Node(node) = owner else {
+        let disk = store.open_damaged_disk(handle, Owner::WORLD)?.disk;
+        let identity = store.identity(disk.row_counts().0 > 0)?;
+        return Ok(Source { folder, identity, history: Placement::history_on(disk), node: None });
+    };
+    let OpenedDisk { disk: stored, damaged, .. } = store.open_damaged_disk(handle, Owner::WORLD)?;
     let disk = NodeDisk::immediate();
     disk.format(stored.durable_rows());
     let (identity, history) =
         (store.identity(disk.row_counts().0 > 0)?, rows::history(node, &disk));
     let damaged = damaged.iter().map(|key: &RowKey| key.replica).collect();
-    Ok(Some((Source { folder, identity, history }, StoppedNode { node, disk, damaged })))
+    Ok(Source { folder, identity, history, node: Some(StoppedNode { node, disk, damaged }) })
+}
+
+fn warn_of(Source { folder, node, .. }: &Source, history: &History) {
+    let (folder, Some(node)) = (folder.display(), node) else { return };
+    if !node.damaged.is_empty() {
+        eprintln!("warning: parts of {folder} are damaged, and are left out");
+    }
+    if let Some((witness, is_unused)) = node.witness(history) {
+        let risk = if is_unused {
+            ""
+        } else {
+            ". If the copy has run since, back it up without the newer folders"
+        };
+        eprintln!("warning: {folder} is an old copy: {witness} has seen a later state{risk}");
+    }
 }
 
 /// Refuses folders whose replicas cannot be compared.
@@ -105,7 +125,11 @@ fn common_history(sources: &[Source]) -> Result<History, String> {
         }
         common.absorb(&one.history);
     }
-    let named: Vec<_> = sources.iter().map(|it| (it.folder.display(), &it.history)).collect();
+    let named: Vec<_> = sources
+        .iter()
+        .filter(|it| it.node.is_some())
+        .map(|it| (it.folder.display(), &it.history))
+        .collect();
     match &histories::sides(&named)[..] {
         [] => Ok(common),
         sides => Err(format!(

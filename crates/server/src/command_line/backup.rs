@@ -73,8 +73,15 @@ impl BackupArgs {
 }
 
 impl CreateArgs {
-    pub(super) async fn run(self) -> Result<(), Box<dyn Error>> {
+    pub(super) async fn run(self, addresses: &Addresses) -> Result<(), Box<dyn Error>> {
         let Self { folder, voters, nodes, shards, from } = self;
+        if let Some(nodes) = nodes.filter(|nodes| *nodes > addresses.node_count()) {
+            return Err(format!(
+                "--peers has no address for n{nodes}: it lists {} nodes",
+                addresses.node_count()
+            )
+            .into());
+        }
         let nodes = nodes.unwrap_or(voters);
         if nodes < voters {
             return Err(format!("{voters} voters need {voters} nodes: add --voters {nodes}").into());
@@ -118,7 +125,7 @@ fn warn_of_losses(ranges: &Ranges) {
         let loss = match alike[0].1 {
             Coverage::Complete => continue,
             Coverage::MayLackWrites => {
-                "may lack writes: the backup was made from too few of their replicas"
+                "may lack writes: the backup was made from too few up-to-date replicas"
             }
             Coverage::Missing => "are missing: the backup was made without any of their replicas",
         };

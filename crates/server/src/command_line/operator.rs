@@ -30,7 +30,7 @@ pub enum OperatorCommand {
 impl OperatorCommand {
     pub(super) async fn run(self, addresses: &Addresses) -> CommandResult {
         match self {
-            Self::Create(create) => create.run().await?,
+            Self::Create(create) => create.run(addresses).await?,
             Self::Backup(backup) => backup.run(addresses).await?,
             Self::Status(status) => return status.run(addresses).await,
             Self::Change(change) => change.run(addresses).await?,

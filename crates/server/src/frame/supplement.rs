@@ -16,7 +16,7 @@ pub(crate) struct Greeting {
 /// Follows an inspection.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Details {
-    /// What the folder of the process says, without what it has only heard.
+    /// What the folder of the process says.
     pub(crate) own: Greeting,
     /// The number of nodes in its `--peers`.
     pub(crate) known_nodes: u16,

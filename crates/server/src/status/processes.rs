@@ -15,6 +15,10 @@ Nothing was deleted, but you must choose which folders the cluster continues wit
 folders with `backup FILE --from-folders FOLDER...`, and make a new cluster with `create FOLDER --from FILE`.
 Or move placement's folder and the unwanted ones aside, and run `accept-old-data` on the rest.";
 
+const REPLACE_FOLDER: &str = "\
+The other nodes serve all keys. Move the folder of each node that has stopped serving aside, and start that node with an
+empty one. `backup FILE --from-folders FOLDER` can save what is in the old folder.";
+
 const WITHOUT_MAJORITY: &str = "\
 If a shard's majority is lost for good, stop all processes, save what is left with
 `backup FILE --from-folders FOLDER...`, and make a new cluster with `create FOLDER --from FILE`.";
@@ -37,7 +41,7 @@ pub(super) fn problems(all: &AllDetails) -> Vec<String> {
         let unaware: Vec<_> = unaware.map(|(other, _)| other.to_string()).collect();
         if !unaware.is_empty() {
             problems.push(format!(
-                "{node} is unknown to {}: restart each with the address of {node} in --peers",
+                "{node} is unknown to {}: stop {node} until all processes have its address in --peers",
                 unaware.join(", ")
             ));
         }
@@ -47,10 +51,13 @@ pub(super) fn problems(all: &AllDetails) -> Vec<String> {
 
 /// What to do if the cluster cannot recover by itself.
 pub(super) fn advice(all: &AllDetails, has_dead_keys: bool) -> Option<&'static str> {
-    if all.values().any(|it| it.own.is_halted) || !sides(all).is_empty() {
-        return Some(CHOOSE_HISTORY);
+    match (all.values().any(|it| it.own.is_halted), has_dead_keys) {
+        _ if !sides(all).is_empty() => Some(CHOOSE_HISTORY),
+        (true, true) => Some(CHOOSE_HISTORY),
+        (true, false) => Some(REPLACE_FOLDER),
+        (false, true) => Some(WITHOUT_MAJORITY),
+        (false, false) => None,
     }
-    has_dead_keys.then_some(WITHOUT_MAJORITY)
 }
 
 fn sides(all: &AllDetails) -> Vec<String> {

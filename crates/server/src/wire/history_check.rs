@@ -19,6 +19,9 @@ pub(crate) trait HistoryOwner {
     /// What its own folder says.
     fn greeting(&self) -> Greeting;
 
+    /// Stores what a process with the same history knows.
+    fn learn(&self, history: &History);
+
     /// Judges its folder by the history of `peer`. Returns whether it has given up its data.
     fn meet(&self, _peer: Endpoint, _history: &History, _is_fork: bool) -> bool {
         false
@@ -28,7 +31,7 @@ pub(crate) trait HistoryOwner {
 #[derive(Default)]
 pub(super) struct HistoryCheck {
     pub(super) owner: RefCell<Option<Box<dyn HistoryOwner>>>,
-    /// This is not stored, so that no trace of a history remains when its folders are moved aside.
+    /// All that other processes have said. An old copy passes it on, although it does not store it.
     heard: RefCell<History>,
     /// Ends the connections whose greetings lacked something important.
     news: watch::Sender<()>,
@@ -76,6 +79,9 @@ impl HistoryCheck {
             self.news.send_replace(());
         }
         self.heard.borrow_mut().absorb(&theirs.history);
+        if let Some(owner) = &*self.owner.borrow() {
+            owner.learn(&theirs.history);
+        }
         Ok(clearance)
     }
 

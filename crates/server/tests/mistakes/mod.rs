@@ -171,7 +171,9 @@ fn a_forgotten_folder_destroys_nothing_in_the_restored_ones() {
     cluster.wait_until("n1 is waiting", |it| it.says("n1 waits for other processes"));
     cluster.replace(&everyone()[1..], Some(&backup));
     // On a busy machine, the restored nodes may run before n1 reaches them.
-    cluster.wait_until("all have heard from n1", |it| it.says("no leader of shard_a answers") || it.says("n1 keeps its data"));
+    cluster.wait_until("all have heard from n1", |it| {
+        it.says("no leader of shard_a answers") || it.says("n1 keeps its data")
+    });
     cluster.accept_only(&[2, 3, 4, 5]);
     assert_eq!(cluster.scan(), [(600, 6)]);
 }

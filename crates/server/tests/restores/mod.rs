@@ -191,3 +191,52 @@ fn a_shard_with_a_quorum_accepts_new_writers_while_most_nodes_are_down() {
     cluster.put(3, 3);
     assert_eq!(cluster.scan()[..3], [(1, 1), (2, 2), (3, 3)]);
 }
+
+/// None of the forgotten disks has ever run beside one of the restored disks.
+#[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
+fn two_histories_are_noticed_after_all_disks_were_replaced() {
+    let (mut cluster, copy) = cluster_and_copy(&[]);
+    cluster.processes.start_all().expect("the processes start");
+    for process in [node(1), node(2), node(4), node(5), Placement, node(3)] {
+        cluster.wait_until_healthy();
+        cluster.replace(&[process], None);
+    }
+    cluster.wait_until_healthy();
+    cluster.processes.stop_all();
+    for forgotten in [node(3), Placement] {
+        cluster.replace(&[node(1), node(2)], Some(&copy));
+        assert_eq!(cluster.scan(), [(1, 1)]);
+        cluster.processes.start(forgotten).expect("the process starts");
+        cluster.wait_until("the fork is named", |it| {
+            it.says(&format!("n1, n2 and another on {forgotten}"))
+        });
+        cluster.processes.stop_all();
+    }
+}
+
+#[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
+fn an_old_copy_that_has_received_newer_data_is_not_accepted() {
+    let (mut cluster, copy) = cluster_and_copy(&MIGRATION);
+    for process in [node(4), node(5), Placement] {
+        cluster.processes.start(process).expect("the process starts");
+    }
+    cluster.put(601, 7);
+    cluster.replace(&[node(3)], Some(&copy));
+    cluster.wait_until("n3 has the second shard again", |it| {
+        it.says("n3 has only an old copy of shard_a") && it.says("n4 n5 n3  ")
+    });
+    cluster.processes.stop_all();
+    assert!(cluster.refusal(&["accept-old-data", &cluster.path("data/n3")]).contains("newer data"));
+
+    let folders = ["copy/n1", "copy/n2", "data/placement"].map(|it| cluster.path(it));
+    let mut backup = cluster.processes.command();
+    let output =
+        backup.args(["backup", &cluster.path("saved"), "--from-folders"]).args(folders).output();
+    let warnings = String::from_utf8(output.expect("it runs").stderr).expect("it is text");
+    assert!(
+        warnings.contains("n1 is an old copy") && warnings.contains("may lack writes"),
+        "{warnings}"
+    );
+}
