@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fs::File;
-use std::io::Read as _;
+use std::io::{ErrorKind, Read as _};
 use std::path::{Path, PathBuf};
 
 use openraft_recorder::Recording;
@@ -53,6 +53,19 @@ fn is_recording(path: &Path) -> bool {
             && start == *b"RAFTREC"
 }
 
+/// Reads a file. Warns and returns `None` if it is a recording that cannot be decoded: a node with a full disk leaves an
+/// empty file, and the other files still explain the outage.
+fn read(path: &Path) -> Result<Option<Recording>, String> {
+    match Recording::read(path) {
+        Ok(recording) => Ok(Some(recording)),
+        Err(error) if error.kind() == ErrorKind::InvalidData && is_recording(path) => {
+            eprintln!("warning: skipped {}: {error}", path.display());
+            Ok(None)
+        }
+        Err(error) => Err(format!("{}: {error}", path.display())),
+    }
+}
+
 /// Reads the recordings of the group `wanted`. A recording that names no group is chosen by its file name.
 pub(crate) fn read_group(
     paths: &[PathBuf],
@@ -60,8 +73,7 @@ pub(crate) fn read_group(
 ) -> Result<Vec<Recording>, String> {
     let (mut chosen, mut groups): (Vec<(&Path, Recording)>, _) = (Vec::new(), BTreeSet::new());
     for path in paths {
-        let recording =
-            Recording::read(path).map_err(|error| format!("{}: {error}", path.display()))?;
+        let Some(recording) = read(path)? else { continue };
         let group = group_of(&recording);
         groups.extend(group.map(|name| name.escape_debug().to_string()));
         let is_it = |wanted: &str| {

@@ -35,7 +35,7 @@ pub struct IncidentArgs {
 /// Reads the recordings, prints what happened, and shows it in the browser.
 ///
 /// # Errors
-/// If a file is not a recording, or the page cannot be written.
+/// If a file cannot be read, no recording is usable, or the page cannot be written.
 pub fn run(args: &IncidentArgs) -> Result<(), String> {
     let paths = flight_files::find(&args.recordings)?;
     let inputs: Vec<&Path> = paths.iter().map(PathBuf::as_path).collect();

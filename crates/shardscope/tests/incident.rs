@@ -207,6 +207,28 @@ fn one_of_several_groups_can_be_chosen() {
     assert!(text.contains("n1 in the group users"), "{text}");
 }
 
+/// A full disk leaves an empty file, and a crash can leave zeros or a part of the head.
+#[test]
+fn a_file_that_a_node_could_not_write_is_skipped() {
+    let folder = TempDir::new().expect("the system has a temporary folder");
+    unpack("merged_soon", folder.path());
+    for bytes in [&b""[..], &[0; 8_192], b"RAFTREC2"] {
+        for name in ["n3.flight", "shard_z.flight"] {
+            std::fs::write(folder.path().join(name), bytes).expect("it can be written");
+        }
+        for arguments in [&["."][..], &["n1.flight", "n2.flight", "n3.flight"]] {
+            let text = run(folder.path(), arguments).expect("two files are whole");
+            assert!(text.contains("n3 has no recording"), "{text}");
+        }
+        let error = run(folder.path(), &["n3.flight"]).expect_err("no file is left");
+        assert!(error.contains("n3.flight: "), "{error}");
+    }
+    std::fs::write(folder.path().join("notes.txt"), "notes").expect("it can be written");
+    for wrong in ["notes.txt", "n9.flight"] {
+        run(folder.path(), &["n1.flight", wrong]).expect_err("the argument is a mistake");
+    }
+}
+
 /// No client was writing when the old leader woke up, and the new leader was healthy.
 #[test]
 fn a_replaced_leader_that_wakes_up_causes_no_outage() {
