@@ -8,6 +8,8 @@
 //! written, the node logs a warning and continues.
 
 mod shard;
+#[cfg(test)]
+mod tests;
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
@@ -17,12 +19,13 @@ use std::time::{Duration, Instant};
 
 use openraft_recorder::{OpenRecord, Outcome, Recorder, TICK};
 use shardscope_core::disk::{DiskObserver, RowChange};
-use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::id::{NodeId, ReplicaId, ShardId};
 use shardscope_core::message::Message;
 use shardscope_core::network::{CallId, Envelope};
 use shardscope_core::node::Node;
 use shardscope_core::raft::config::RaftOptions;
-use shardscope_core::raft::types::{Row, RowKey};
+use shardscope_core::raft::rows;
+use shardscope_core::raft::types::{Part, ReplicaRows as _, Row, RowKey};
 use shardscope_core::traffic::{Endpoint, MessageKind};
 use tracing::warn;
 
@@ -40,15 +43,7 @@ const SNAPSHOT_WITHIN: Duration = Duration::from_secs(120);
 
 /// Records the node's activity in its folder until the process ends. Call it before the node starts.
 pub(crate) fn record(node: &Node, host: &Host, folder: &Path, raft: RaftOptions) {
-    let recorder = Rc::new(NodeRecorder {
-        id: node.id(),
-        folder: folder.to_owned(),
-        shards: RefCell::default(),
-        requests: RefCell::default(),
-        batches: RefCell::default(),
-        backlog: Cell::default(),
-        slow_flushes: RefCell::default(),
-    });
+    let recorder = Rc::new(NodeRecorder::new(node.id(), folder));
     // Also open the files of shards that have moved away: without new records, the process would appear to be down.
     for shard in (1..=SHARDS_MAX).map(ShardId).filter(|shard| recorder.file(*shard).exists()) {
         recorder.shards.borrow_mut().insert(shard, recorder.open(shard));
@@ -80,6 +75,18 @@ struct NodeRecorder {
 }
 
 impl NodeRecorder {
+    fn new(id: NodeId, folder: &Path) -> Self {
+        Self {
+            id,
+            folder: folder.to_owned(),
+            shards: RefCell::default(),
+            requests: RefCell::default(),
+            batches: RefCell::default(),
+            backlog: Cell::default(),
+            slow_flushes: RefCell::default(),
+        }
+    }
+
     fn file(&self, shard: ShardId) -> PathBuf {
         self.folder.join(format!("{shard}.flight"))
     }
@@ -94,9 +101,15 @@ impl NodeRecorder {
 
     fn tick(&self, node: &Node, raft: &RaftOptions) {
         let mut shards = self.shards.borrow_mut();
+        let fenced = fenced_shards(node);
         for shard in (1..=SHARDS_MAX).map(ShardId) {
             if let Some(status) = node.replica_status(shard) {
                 shards.entry(shard).or_insert_with(|| self.open(shard)).note_status(&status, raft);
+            } else if fenced.contains(&shard) {
+                shards
+                    .entry(shard)
+                    .or_insert_with(|| self.open(shard))
+                    .note_failure(|| reason_for_fence(node));
             } else if let Some(recorder) = shards.get_mut(&shard) {
                 recorder.note_absence();
             }
@@ -137,6 +150,22 @@ impl NodeRecorder {
             }
             _ => {}
         }
+    }
+}
+
+/// The shards of the replicas that the node holds but refuses to run. Recorded as absent, they would seem to be merged.
+fn fenced_shards(node: &Node) -> Vec<ShardId> {
+    let shard = |replica: ReplicaId| match node.disk().get(&replica.row(Part::Record))? {
+        Row::Record(record) => Some(record.shard),
+        _ => None,
+    };
+    node.damaged().into_iter().filter_map(shard).collect()
+}
+
+fn reason_for_fence(node: &Node) -> String {
+    match rows::distrusted_by(node.disk()) {
+        Some(witness) => format!("its folder is an old copy: {witness} has seen a later state"),
+        None => "the data of its replica is damaged or missing".into(),
     }
 }
 

@@ -29,6 +29,7 @@ pub(super) struct ShardRecorder {
     /// The last entry that is known to be durable.
     on_disk: u64,
     states: u64,
+    has_failed: bool,
 }
 
 /// A vote or entries that are not durable yet.
@@ -46,6 +47,7 @@ impl ShardRecorder {
             descriptor: None,
             on_disk: 0,
             states: 0,
+            has_failed: false,
         }
     }
 
@@ -62,11 +64,22 @@ impl ShardRecorder {
     /// Records that the node has no replica of this shard.
     pub(super) fn note_absence(&mut self) {
         (self.replica, self.descriptor, self.on_disk) = (None, None, 0);
+        self.has_failed = false;
         self.recorder.record(Kind::State, State::Absent as u8, NOBODY, [0; 5], "");
     }
 
+    /// Records that the node refuses to run its replica. The reason is recorded once.
+    pub(super) fn note_failure(&mut self, reason: impl FnOnce() -> String) {
+        if !std::mem::replace(&mut self.has_failed, true) {
+            self.recorder.record(Kind::Failed, 0, NOBODY, [0; 5], &reason());
+        }
+        self.recorder.record(Kind::State, State::Stopped as u8, NOBODY, [0; 5], "");
+    }
+
     pub(super) fn note_status(&mut self, status: &ReplicaStatus, options: &RaftOptions) {
-        if self.replica.is_some_and(|replica| replica != status.address.replica) {
+        // Without an absence between them, a new replica would seem to have lost the log of the old one.
+        if self.has_failed || self.replica.is_some_and(|replica| replica != status.address.replica)
+        {
             self.note_absence();
         }
         self.replica = Some(status.address.replica);
