@@ -101,6 +101,14 @@ impl Analysis {
             memberships: timeline.memberships.clone(),
             patience_ns: timeline.patience(),
         };
+        for (node, lost) in presence.lost_records {
+            analysis.notes.push(format!(
+                "the recording of {node} lacks the time from {} to {}, in which other nodes heard from it: its disk may \
+                 have been replaced or restored, and its faults in that time are not known",
+                analysis.time_of_day(lost.start),
+                analysis.time_of_day(lost.end)
+            ));
+        }
         if let Some(end) = presence.group_end {
             analysis.notes.push(format!(
                 "from {} on, most voters have no replica of this group: it was merged into another one, or has moved to nodes \

@@ -15,7 +15,7 @@ use openraft_recorder::{Content, Outcome, Record, Request};
 use shardscope_runtime::id::NodeId;
 use shardscope_runtime::time_text::span;
 
-use crate::sources::{Process, Source, Sources};
+use crate::sources::{Process, Source, Sources, term_of};
 
 /// The length of the periods in which the tightest bounds are chosen.
 const PERIOD_NS: u64 = 10_000_000_000;
@@ -50,8 +50,15 @@ impl Effects {
     pub(crate) fn new(sources: &Sources) -> Self {
         let mut effects = Self { done: BTreeMap::new(), requests: BTreeMap::new() };
         for source in &sources.all {
+            let terms = Terms::new(source);
             for record in &source.recording.records {
                 let effect = match record.content() {
+                    // The leader of their own term may have sent these entries too, to a disk that is lost.
+                    Content::Append { term, continues, .. }
+                        if continues || terms.has_passed(term, record) =>
+                    {
+                        continue;
+                    }
                     Content::Append { term, last, .. } => (source.node, false, term, last),
                     Content::Vote { term, is_elected: false } => {
                         let Some(candidate) = source.peer(record.peer) else { continue };
@@ -85,6 +92,27 @@ impl Effects {
             (to, &[done]) => Some((to, done)),
             _ => None,
         }
+    }
+}
+
+/// The terms of a node over time.
+struct Terms(BTreeMap<Done, u64>);
+
+impl Terms {
+    fn new(source: &Source) -> Self {
+        let term =
+            |record: &Record| Some(((record.start, record.time_ns), term_of(record.content())?));
+        Self(source.recording.records.iter().filter_map(term).collect())
+    }
+
+    /// Whether the node was in a later term when it stored entries of `term`. States are sampled, so the term may show
+    /// only in the next one.
+    fn has_passed(&self, term: u64, append: &Record) -> bool {
+        let (start, at) = (append.start, (append.start, append.time_ns));
+        let before = self.0.range((start, 0)..at).next_back().filter(|(_, own)| **own >= term);
+        before
+            .or_else(|| self.0.range(at..=(start, u64::MAX)).next())
+            .is_some_and(|(_, own)| *own > term)
     }
 }
 
@@ -158,6 +186,8 @@ impl Clock {
 /// The clocks of all processes.
 pub(crate) struct Clocks {
     of: BTreeMap<Process, Clock>,
+    /// The nodes whose clocks nothing relates to the others.
+    pub(crate) unaligned: Vec<NodeId>,
     /// Notes on the offsets, for the report.
     pub(crate) notes: Vec<String>,
 }
@@ -175,7 +205,7 @@ impl Clocks {
 
     pub(crate) fn align(sources: &Sources, effects: &Effects) -> Self {
         let (limits, spans) = (limits(sources, effects), sources.spans());
-        let mut clocks = Self { of: BTreeMap::new(), notes: Vec::new() };
+        let mut clocks = Self { of: BTreeMap::new(), unaligned: Vec::new(), notes: Vec::new() };
         let partners = |process: &Process| {
             let with = limits.iter().filter(|((a, b), _)| [a, b].contains(&process));
             with.map(|(_, periods)| periods.len()).sum::<usize>()
@@ -251,6 +281,7 @@ impl Clocks {
         }
         shifts.sort_unstable();
         let Some(&middle) = shifts.get(shifts.len() / 2) else {
+            self.unaligned.push(root.0);
             return Some(format!(
                 "{} exchanged too few messages with the others: its times may be wrong",
                 root.0

@@ -13,6 +13,7 @@ use shardscope_runtime::traffic::MessageKind;
 use crate::cause::{Cause, Explanation};
 use crate::observe::{Observation, Seen, Traffic};
 use crate::outages::WriteOutage;
+use crate::sources::term_of;
 use crate::timeline::{Fact, Flight, MS, NOTABLE_NS, Timeline};
 
 /// Two records of the same moment can be this far apart.
@@ -284,11 +285,6 @@ impl Explainer<'_> {
         // Its last writes can complete after it has stepped down.
         let mut states = timeline.between(leader, 0, from).rev().filter_map(Fact::raft_state);
         let led = states.find(|raft| raft.state == State::Leader)?.term;
-        let term_of = |content| match content {
-            Content::Vote { term, .. } => Some(term),
-            Content::State(raft) => Some(raft.term),
-            _ => None,
-        };
         let mut facts = timeline.between(leader, from.saturating_sub(NOTABLE_NS), to);
         let newer = facts
             .find_map(|fact| Some((fact.at, term_of(fact.content).filter(|term| *term > led)?)));

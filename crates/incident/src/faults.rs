@@ -11,7 +11,7 @@ use crate::analysis::Analysis;
 use crate::observe::{Observation, Seen, Traffic};
 use crate::outages::WriteOutage;
 use crate::text::list;
-use crate::timeline::{Flight, MS, Period, Timeline};
+use crate::timeline::{Fact, Flight, MS, NOTABLE_NS, Period, Timeline};
 use crate::wording::meaning;
 
 /// Links that fail within this time have one cause.
@@ -103,7 +103,10 @@ struct Cut {
 /// The links that seem to be cut. Those that fail together are one fault. A link counts as cut in both directions,
 /// unless the records show that one direction worked.
 fn cuts(analysis: &Analysis, timeline: &Timeline<'_>) -> Vec<IncidentView> {
-    let is_recorded = |node: &&NodeId| timeline.of(**node).next().is_some();
+    let was_running = |node: NodeId, at: u64| {
+        let mut states = timeline.between(node, at, at + NOTABLE_NS).filter_map(Fact::raft_state);
+        states.any(|raft| !matches!(raft.state, State::Stopped | State::Starting | State::Absent))
+    };
     let mut cuts: Vec<Cut> = Vec::new();
     for (at, one) in analysis.observations.iter().enumerate() {
         let Seen::Unanswered { peers, traffic: Traffic::All, were_peers_well, .. } = &one.seen
@@ -113,7 +116,8 @@ fn cuts(analysis: &Analysis, timeline: &Timeline<'_>) -> Vec<IncidentView> {
         // Format 1 can rarely show that a peer was healthy.
         let is_cut = |peer: &&NodeId| {
             *were_peers_well
-                || is_recorded(peer) && !timeline.records_calls(**peer, one.period.from)
+                || was_running(**peer, one.period.from)
+                    && !timeline.records_calls(**peer, one.period.from)
         };
         for &peer in peers.iter().filter(is_cut) {
             let nodes = (one.node.min(peer), one.node.max(peer));

@@ -142,7 +142,7 @@ impl Presentation {
 
 #[cfg(test)]
 mod tests {
-    use openraft_recorder::{Gap, Kind, Record, Timestamp};
+    use openraft_recorder::{Gap, Kind, Outcome, Record, Request, State, Timestamp};
     use rand::{Rng, RngExt as _, SeedableRng as _};
     use rand_xoshiro::Xoshiro256PlusPlus;
 
@@ -365,6 +365,77 @@ mod tests {
         let incident = Incident::new(vec![recording]).expect("there are records");
         assert_eq!((incident.faults, incident.length_ns), (vec![], 4_900_000_000));
         assert!(incident.notes[0].starts_with("older records are overwritten"));
+    }
+
+    /// Given a node that resumes after 6 s, then its link counts as cut only if requests still fail after it has had
+    /// time to reconnect.
+    #[test]
+    fn requests_that_are_lost_right_after_a_pause_are_no_cut_link() {
+        for (paused, failures, faults) in [("1", 2, 1), ("2", 2, 1), ("1", 15, 2), ("2", 15, 2)] {
+            let recording = |[node, peer]: [&str; 2]| {
+                let ticks = (0..120).filter(|i| node != paused || !(10..70).contains(i));
+                let mut records: Vec<Record> = ticks.map(|i| follower(100 * i, 1)).collect();
+                records.extend((0..failures).filter(|_| node == "1").map(|i| Record {
+                    kind: Kind::Exchange,
+                    flag: Request::Append as u8,
+                    peer: 1,
+                    fields: [1, 0, 0, (Outcome::TimedOut as u64) << 56 | 1_000_000_000, 0],
+                    ..follower(7_000 + 200 * i, 1)
+                }));
+                records.sort_by_key(|record| record.time_ns);
+                Recording { names: vec![node.into(), peer.into()], records, ..Recording::default() }
+            };
+            let incident = Incident::new([["1", "2"], ["2", "1"]].map(recording).into());
+            let found = incident.expect("there are records").faults;
+            assert_eq!(found.len(), faults, "{paused}, {failures}: {found:?}");
+        }
+    }
+
+    #[test]
+    fn a_replica_that_is_dropped_after_it_has_failed_was_not_merged() {
+        let members = Record { kind: Kind::Members, text: "0;".into(), ..follower(0, 1) };
+        let states = [State::Leader, State::Stopped, State::Absent]
+            .into_iter()
+            .flat_map(|state| [state; 10]);
+        let states =
+            states.zip(0..).map(|(state, i)| Record { flag: state as u8, ..follower(100 * i, 1) });
+        let records = std::iter::once(members).chain(states).collect();
+        let recording = Recording { names: vec!["1".into()], records, ..Recording::default() };
+        let incident = Incident::new(vec![recording]).expect("there are records");
+        assert_eq!((incident.notes, incident.length_ns), (vec![], 2_900_000_000));
+    }
+
+    /// Given a new disk that gets an entry of term 1 from a later leader, then the request that brought the entry to the
+    /// old disk says nothing about the clocks.
+    #[test]
+    fn an_entry_that_is_stored_again_does_not_shift_a_clock() {
+        let done = (Outcome::Done as u64) << 56 | 1_000_000;
+        let request = Record {
+            kind: Kind::Exchange,
+            flag: Request::Append as u8,
+            peer: 1,
+            fields: [1, 4, 5, done, 0],
+            ..follower(0, 1)
+        };
+        let append = Record {
+            kind: Kind::Append,
+            flag: 0,
+            fields: [1, 1, 5, done, 0],
+            ..follower(13_050, 1)
+        };
+        let state = |ms, term| Record { fields: [term, 0, 0, 0, 0], ..follower(ms, 1) };
+        let recording = |names: [&str; 2], records| Recording {
+            names: names.map(String::from).into(),
+            records,
+            ..Recording::default()
+        };
+        for term_before in [0, 2] {
+            let new_disk = vec![state(13_000, term_before), append.clone(), state(13_100, 2)];
+            let recordings =
+                vec![recording(["1", "2"], vec![request.clone()]), recording(["2", "1"], new_disk)];
+            let notes = Analysis::new(recordings).expect("there are records").notes;
+            assert!(notes.iter().all(|note| !note.contains("clock was")), "{notes:?}");
+        }
     }
 
     #[test]

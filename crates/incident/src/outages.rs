@@ -18,7 +18,7 @@ use shardscope_runtime::id::NodeId;
 use shardscope_runtime::runtime::nanos;
 
 use crate::cause::Explanation;
-use crate::observe::{Observation, Observed, Presence, Seen, any_meets};
+use crate::observe::{Observation, Observed, Presence, Seen, any_meets, overlap};
 use crate::stint::Stint;
 use crate::timeline::{Fact, MS, NOTABLE_NS, Period, Timeline};
 
@@ -136,6 +136,7 @@ pub(crate) fn find(timeline: &Timeline<'_>, observed: &Observed) -> Vec<WriteOut
             None => all.push(outage(period, Some(before), after)),
         }
     }
+    all.retain(|outage| !is_unwitnessed(timeline, observed, outage));
     for outage in &mut all {
         outage.is_certain = is_certain(timeline, observed, outage);
         let during = late.iter().filter(|write| write.has_written && outage.period.has(write.at));
@@ -180,6 +181,23 @@ fn take_late_proofs(
     proofs.extract_if(.., is_late).collect()
 }
 
+/// Whether the leader and a majority have no records, and all other voters were hindered. Then no write could show.
+fn is_unwitnessed(timeline: &Timeline<'_>, observed: &Observed, outage: &WriteOutage) -> bool {
+    let (Observed { presence, hindrances, .. }, period) = (observed, outage.period);
+    let length = period.length(presence.end);
+    let middle = period.from + length / 2;
+    let is_unknown = |node| !presence.is_known(timeline, node, middle);
+    // A follower that comes back needs some time to show whether it has a leader.
+    let is_hindered = |node| {
+        let hindered: u64 =
+            hindrances.of(node).iter().map(|one| overlap(*one, period, presence.end)).sum();
+        length.saturating_sub(hindered) <= hindered.min(timeline.longest_wait())
+    };
+    outage.leader_before.is_some_and(is_unknown)
+        && timeline.is_majority(middle, is_unknown)
+        && timeline.voters(middle).iter().all(|node| is_unknown(*node) || is_hindered(*node))
+}
+
 /// See [`WriteOutage::is_certain`].
 fn is_certain(timeline: &Timeline<'_>, observed: &Observed, outage: &WriteOutage) -> bool {
     let Observed { presence, hindrances, .. } = observed;
@@ -216,7 +234,7 @@ fn is_certain(timeline: &Timeline<'_>, observed: &Observed, outage: &WriteOutage
     (timeline.memberships.is_empty()
         || timeline.is_majority(from, |node| presence.is_known(timeline, node, to)))
         && outage.leader_before.is_none_or(|leader| {
-            presence.is_known(timeline, leader, to)
+            [from, to].iter().all(|at| presence.is_known(timeline, leader, *at))
                 && (shows_writes(leader) || !was_blocked(leader))
         })
         && !so_far.any(can_write_unseen)

@@ -6,7 +6,7 @@ use openraft_recorder::{Content, RaftState, Recording, State, TICK};
 use shardscope_runtime::id::NodeId;
 use shardscope_runtime::runtime::nanos;
 
-use crate::sources::Sources;
+use crate::sources::{Sources, term_of};
 use crate::timeline::{Fact, Flight, MS, Membership, Timeline};
 
 /// The clock error by which an entry may seem to be stored before its request or after the response.
@@ -84,6 +84,7 @@ fn different_elections(timeline: &Timeline<'_>) -> Option<(NodeId, NodeId, &'sta
                 && term <= two[1].1.term
                 && votes(candidate)
                     .any(|(start, later, _)| start == two[0].0.start && later >= term)
+                && !may_have_forgotten(timeline, two[0], term)
         };
         votes(candidate).all(|(_, of, voted)| (of, voted) != (term, candidate))
             && Vec::from_iter(timeline.states(candidate)).windows(2).any(is_step)
@@ -97,6 +98,23 @@ fn different_elections(timeline: &Timeline<'_>) -> Option<(NodeId, NodeId, &'sta
             "one voted for the other in an election that the other never called",
         ))
     })
+}
+
+/// Whether the process with this state may have lost its records of a later `term` with its disk: it joined a group
+/// that had already reached that term, and had stored no entries yet.
+fn may_have_forgotten(
+    timeline: &Timeline<'_>,
+    (state, raft): (&Fact<'_>, RaftState),
+    term: u64,
+) -> bool {
+    let mut own =
+        timeline.between(state.node, 0, state.at).filter(|fact| fact.start == state.start);
+    let began = own.clone().next().map_or(state.at, |fact| fact.at);
+    let (before, after) =
+        timeline.facts.split_at(timeline.facts.partition_point(|fact| fact.at < began));
+    !own.any(|fact| matches!(fact.content, Content::Append { term: of, .. } if of == raft.term))
+        && before.iter().any(|fact| fact.node != state.node && term_of(fact.content) >= Some(term))
+        && after.iter().any(|fact| fact.node != state.node)
 }
 
 /// How well the answers that one node got fit the records of the other.

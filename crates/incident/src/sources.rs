@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use openraft_recorder::Recording;
+use openraft_recorder::{Content, Recording};
 use shardscope_runtime::id::NodeId;
 
 /// Longer ids are shortened to this many characters, if they stay unique.
@@ -87,6 +87,15 @@ impl Sources {
 /// Runs `write` with node numbers displayed as names.
 pub(crate) fn with_names<T>(nodes: &[RecordedNode], write: impl FnOnce() -> T) -> T {
     NodeId::with_names(nodes.iter().map(|node| (node.number, node.name.clone())).collect(), write)
+}
+
+/// The term that a node was in, if its record shows that.
+pub(crate) fn term_of(content: Content<'_>) -> Option<u64> {
+    match content {
+        Content::Vote { term, .. } => Some(term),
+        Content::State(raft) => Some(raft.term),
+        _ => None,
+    }
 }
 
 /// Text from a file, without terminal control characters.

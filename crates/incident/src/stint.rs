@@ -1,4 +1,4 @@
-//! Infers from a follower's states what its leader did, if the leader's own records are missing or have ended.
+//! Infers from a follower's states what its leader did, if the leader's own records are missing, lost or have ended.
 //!
 //! A follower still reports a dead leader as its leader until its election timeout. This module assumes that the leader
 //! was working unless the records show otherwise, because a missed outage is better than an invented one.
@@ -10,6 +10,7 @@
 
 use openraft_recorder::{Content, RaftState};
 use shardscope_runtime::id::NodeId;
+use shardscope_runtime::traffic::MessageKind;
 
 use crate::observe::Presence;
 use crate::timeline::{Fact, LOAD_NS, NOTABLE_NS, SILENCE_NS, Timeline};
@@ -77,6 +78,9 @@ impl<'a> Stint<'a> {
     pub(crate) fn heard_until(&self, presence: &Presence, commits: &[u64]) -> u64 {
         let (timeline, first, last) = (self.timeline, self.first().at, self.last_at());
         let could_wait_since = |at: u64| at.max(first) + timeline.longest_wait() > last;
+        if self.ends_with_transfer(presence) {
+            return last;
+        }
         // Copying a file does not stop the writes, and it rarely happens right after an election.
         let stops_with_file = |end: &u64| {
             (timeline.has_load(self.leader, *end) || end.abs_diff(first) < LOAD_NS)
@@ -84,7 +88,7 @@ impl<'a> Stint<'a> {
                 && commits.last().is_none_or(|at| *at < end + NOTABLE_NS)
         };
         let file_end = timeline.of(self.leader).next_back().map(|fact| fact.at);
-        if let Some(end) = file_end.filter(stops_with_file) {
+        if let Some(end) = file_end.filter(|end| *end <= last).filter(stops_with_file) {
             return end;
         }
         let election_ns = timeline.election_ns.unwrap_or(0);
@@ -103,6 +107,25 @@ impl<'a> Stint<'a> {
             _ if is_gone => missed_since.unwrap_or(last).saturating_sub(election_ns),
             _ => last,
         }
+    }
+
+    /// Whether the leader handed over, and so worked until then. Its successor skips the pre-vote. In a group without
+    /// pre-votes, only the leader's own vote tells a transfer from a timeout.
+    fn ends_with_transfer(&self, presence: &Presence) -> bool {
+        let (timeline, last, term) = (self.timeline, self.last_at(), self.states[0].1.term);
+        let mut around = timeline.sent(last.saturating_sub(NOTABLE_NS), last + NOTABLE_NS).iter();
+        let request = around.find(|one| {
+            (one.kind, one.to) == (MessageKind::Vote, self.leader)
+                && one.term.checked_sub(term) == Some(1)
+        });
+        let has_pre_vote =
+            |from, to| timeline.sent(from, to).iter().any(|one| one.kind == MessageKind::PreVote);
+        request.is_some_and(|one| {
+            let since = one.sent.saturating_sub(timeline.longest_wait()).max(self.first().at);
+            !presence.is_known(timeline, self.leader, one.sent)
+                && !has_pre_vote(since, one.sent)
+                && (one.is_granted() || has_pre_vote(0, u64::MAX))
+        })
     }
 
     /// The start of the elections that end the stint, if the leader did not answer their requests in time.

@@ -164,6 +164,8 @@ pub(crate) struct Timeline<'a> {
     pub(crate) memberships: Vec<Membership>,
     /// Since when the messages and entries of a node are known, if older ones are overwritten.
     pub(crate) messages_since: BTreeMap<NodeId, u64>,
+    /// The nodes whose times may be wrong by any amount.
+    pub(crate) unaligned: Vec<NodeId>,
     /// The longest interval of heartbeats, and the longest wait before an election. They are 0 if there are none, and
     /// `None` if unknown.
     pub(crate) heartbeat_ns: Option<u64>,
@@ -232,6 +234,7 @@ impl<'a> Timeline<'a> {
             commits: commits(&facts),
             memberships: in_order(memberships),
             messages_since: messages_since.collect(),
+            unaligned: clocks.unaligned.clone(),
             facts,
         }
     }
@@ -294,6 +297,16 @@ impl<'a> Timeline<'a> {
             _ => None,
         });
         newest == Some(true)
+    }
+
+    /// Whether a call of a node's log store hangs. Then it cannot campaign, and keeps naming its old leader.
+    pub(crate) fn is_stuck(&self, node: NodeId, at: u64) -> bool {
+        let facts = self.between(node, 0, at);
+        let start = facts.clone().next_back().map(|fact| fact.start);
+        facts.filter(|fact| Some(fact.start) == start).any(|fact| {
+            matches!(fact.content, Content::SlowCall(call) if call.is_of_log())
+                && fact.ended.is_none_or(|(ended, _)| ended > at)
+        })
     }
 
     /// The highest commit index that any node had recorded by a time.

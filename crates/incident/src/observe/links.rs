@@ -31,6 +31,8 @@ const BURSTS_MIN: usize = 4;
 const BURST_NS: u64 = 1_000 * MS;
 /// Requests to several nodes that begin to fail within this time have one cause.
 const TOGETHER_NS: u64 = 300 * MS;
+/// Peers close their connections to a node that does not run, and reconnect within this time after it is back.
+const RECONNECT_NS: u64 = 1_000 * MS;
 /// A node waits for its disk if a flush takes this long.
 const FLUSH_NS: u64 = 50 * MS;
 /// A leader that sends nothing for this long, and for five heartbeats, is stuck.
@@ -202,6 +204,9 @@ impl Link<'_> {
             let bad: Vec<&Flight> =
                 run.iter().filter(|one| is_bad(one.1)).map(|one| one.0).collect();
             let (first, last) = (bad.first()?, Self::until(bad.last()?));
+            if self.was_reconnecting(first.sent, bad.last()?.sent) {
+                return None;
+            }
             let is_last = flights.last().is_some_and(|one| one.sent == run[run.len() - 1].0.sent);
             let to = match run[run.len() - 1] {
                 (answered, Fate::InTime) => {
@@ -221,6 +226,18 @@ impl Link<'_> {
             (!is_brief).then_some(Observation { node: self.from, period, seen })
         };
         fates.chunk_by(continues).filter_map(observation).collect()
+    }
+
+    /// Whether the time from `first` to `last` directly follows a long absence of either node.
+    fn was_reconnecting(&self, first: u64, last: u64) -> bool {
+        self.known.iter().any(|Observation { node, period, seen }| {
+            [self.from, self.to].contains(node)
+                && seen.is_absence()
+                && period.to.is_some_and(|back| {
+                    (period.from + RECONNECT_NS..=first).contains(&back)
+                        && last < back + RECONNECT_NS
+                })
+        })
     }
 
     /// Whether the last request on this link was sent so late that the next one would come after the recordings end.

@@ -4,6 +4,7 @@ mod links;
 mod presence;
 mod safety;
 mod stores;
+mod witnesses;
 
 use openraft_recorder::{Call, Content};
 use shardscope_runtime::id::NodeId;
@@ -150,7 +151,7 @@ pub(crate) fn any_meets(periods: &[Period], from: u64, to: u64) -> bool {
 }
 
 /// The length of the overlap of two periods, if the recordings end at `end`.
-fn overlap(one: Period, other: Period, end: u64) -> u64 {
+pub(crate) fn overlap(one: Period, other: Period, end: u64) -> u64 {
     one.to.unwrap_or(end).min(other.to.unwrap_or(end)).saturating_sub(one.from.max(other.from))
 }
 

@@ -4,14 +4,17 @@
 //! ended only if a node that could reach it until then fails to reach it soon after. Otherwise the file may have been
 //! copied early, and a note says so. A process that froze and was killed later counts as down for the whole time. A
 //! node whose recording disk hangs together with Raft looks the same.
+//!
+//! Nothing is known of a node before its file begins, or between two processes while other nodes show that it ran.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use openraft_recorder::{Content, QuorumAck, State, TICK};
 use shardscope_runtime::id::NodeId;
 use shardscope_runtime::traffic::MessageKind;
 
-use super::{Hindrances, Observation, Seen};
+use super::{Hindrances, Observation, Seen, witnesses};
 use crate::timeline::{Fact, Flight, MS, NOTABLE_NS, Period, SILENCE_NS, Timeline};
 
 const TICK_NS: u64 = TICK.as_nanos() as u64;
@@ -30,6 +33,8 @@ pub(crate) struct Presence {
     pub(crate) end: u64,
     /// When a recorded node may have run without records.
     unknown: Vec<(NodeId, Period)>,
+    /// The unknown periods in which other nodes show that the node ran.
+    pub(crate) lost_records: Vec<(NodeId, Range<u64>)>,
     /// The nodes whose files end early without a sign that they failed, and when.
     pub(crate) early_ends: Vec<(NodeId, u64)>,
     /// When the recorded nodes dropped their replicas of the group, while their processes kept running.
@@ -44,10 +49,10 @@ impl Presence {
         all: &mut Vec<Observation>,
         hindrances: &mut Hindrances,
     ) -> Self {
-        let (unknown, early_ends, lives) = Default::default();
+        let (unknown, lost_records, early_ends, lives) = Default::default();
         let group_end = group_end(timeline);
         let end = group_end.unwrap_or(timeline.last);
-        let mut presence = Self { end, unknown, early_ends, group_end, lives };
+        let mut presence = Self { end, unknown, lost_records, early_ends, group_end, lives };
         for node in timeline.nodes() {
             let mut scan =
                 Scan { timeline, node, presence: &mut presence, found: Vec::new(), hindrances };
@@ -87,14 +92,16 @@ impl Presence {
 }
 
 /// When a majority of the voters had given up their replicas for good, as after a merge. At least one process must have
-/// done so while it ran: a replica that is missing after a restart may have been lost.
+/// done so while it ran: a replica that is missing after a restart may have been lost. A replica that had failed
+/// was not given up.
 fn group_end(timeline: &Timeline<'_>) -> Option<u64> {
     let departure = |node| {
         let mut states = timeline.states(node).rev();
         let (mut absent, _) = states.next().filter(|(_, raft)| raft.state == State::Absent)?;
         for (fact, raft) in states {
             if raft.state != State::Absent {
-                return Some((node, absent.at, fact.start == absent.start));
+                let departure = (node, absent.at, fact.start == absent.start);
+                return (raft.state != State::Stopped).then_some(departure);
             }
             absent = fact;
         }
@@ -132,7 +139,7 @@ impl Scan<'_> {
         let Some((first, _)) = timeline.states(node).next() else {
             return self.presence.unknown.push((node, Period { from: 0, to: None }));
         };
-        self.hindrances.0.push((node, Period::new(0, first.at)));
+        self.note_first(signs[0].0, first.at);
         self.note_start(first.at);
         self.find_stops();
         for pair in signs.windows(2).filter(|pair| pair[0].0 >= first.at) {
@@ -155,13 +162,42 @@ impl Scan<'_> {
         self.found.iter().any(|one| one.period.has(at))
     }
 
+    /// A file can begin late because its process did, or because the earlier records were on another disk.
+    fn note_first(&mut self, begins: u64, first_state: u64) {
+        let (node, sign) = (self.node, witnesses::first_sign(self.timeline, self.node, begins));
+        self.presence.unknown.push((node, Period::new(0, begins)));
+        self.presence.lost_records.extend(sign.map(|at| (node, at..begins)));
+        self.hindrances.0.push((node, Period::new(0, sign.unwrap_or(first_state))));
+        let mut ready = first_state;
+        // In an idle group, only the request that filled the new disk shows when its process ran.
+        if sign.is_some() && self.timeline.unaligned.contains(&node) {
+            let fills = |one: &&Flight| {
+                (one.to, one.kind) == (node, MessageKind::Append) && one.is_granted()
+            };
+            ready = self
+                .timeline
+                .sent(ready, u64::MAX)
+                .iter()
+                .rfind(fills)
+                .map_or(ready, |one| one.sent);
+        }
+        self.hindrances.0.push((node, Period::new(begins, ready)));
+    }
+
     /// Notes that Raft has started. Until the node first answers, it may not be listening yet.
     fn note_start(&mut self, at: u64) {
-        let requests = self.timeline.sent(at, at + STARTING_NS).iter();
-        let answer = { requests }.find(|one| one.to == self.node && one.answered().is_some());
-        self.hindrances
-            .0
-            .push((self.node, Period::new(at, answer.map_or(at + STARTING_NS, |one| one.sent))));
+        let (timeline, node, limit) = (self.timeline, self.node, at + STARTING_NS);
+        let mut requests = timeline.sent(at, limit).iter().filter(|one| one.to == node).peekable();
+        let reached = if requests.peek().is_some() {
+            requests.find(|one| one.answered().is_some()).map(|one| one.sent)
+        } else {
+            // The sender's records may be lost.
+            let is_vote = |fact: &&Fact<'_>| {
+                matches!(fact.content, Content::Vote { .. }) && fact.peer != Some(node)
+            };
+            timeline.between(node, at, limit).find(is_vote).map(|fact| fact.at)
+        };
+        self.hindrances.0.push((node, Period::new(at, reached.unwrap_or(limit))));
     }
 
     /// When raft next reports a state other than that it has stopped.
@@ -208,15 +244,28 @@ impl Scan<'_> {
     }
 
     fn note_restart(&mut self, last: u64, started: u64) {
+        let Self { timeline, node, .. } = *self;
+        let mut from = self.ran_until(last, started);
+        if let Some(led) =
+            witnesses::led_until(timeline, node, last, started).filter(|at| *at > from)
+        {
+            // It may have led without writes until a request to it failed.
+            let request = timeline.sent(led, started).iter().find(|one| one.to == node);
+            from = request.map_or(started, |one| one.sent) - 1;
+        }
+        if from > last + COPYING_NS {
+            self.presence.unknown.push((node, Period::new(last, from)));
+            self.presence.lost_records.push((node, last..from));
+            for stop in self.found.iter_mut().filter(|one| one.period.has(from)) {
+                stop.period.to = Some(last);
+            }
+        }
         if self.is_explained(started.saturating_sub(1)) {
             return;
         }
-        let from = self.ran_until(last, started);
-        if from > last + COPYING_NS {
-            self.presence.unknown.push((self.node, Period::new(last, from)));
-        }
-        let to = self.next_run(started);
-        let start_ns = to.unwrap_or(self.timeline.last).saturating_sub(started);
+        let mut later = timeline.between(node, started, u64::MAX);
+        let to = later.find(|fact| fact.raft_state().is_some()).map(|fact| fact.at);
+        let start_ns = to.unwrap_or(timeline.last).saturating_sub(started);
         self.add(
             Period { from: from + 1, to },
             Seen::Restarted { was_slow: start_ns > 2 * STARTING_NS },
@@ -343,7 +392,7 @@ impl Scan<'_> {
             let mut states = states.filter_map(|fact| Some((fact.at, fact.raft_state()?.last)));
             let is_awake = last.quorum_ack != QuorumAck::Asleep
                 && !self.has_voted(other, at)
-                && !self.is_stuck(other, at + wait_ns);
+                && !timeline.is_stuck(other, at + wait_ns);
             states.next().is_some_and(|(_, first)| {
                 states.any(|(then, last)| last > first || is_awake && then > at + wait_ns)
             })
@@ -366,21 +415,12 @@ impl Scan<'_> {
             });
             let times: Vec<u64> =
                 [at].into_iter().chain(states.map(|fact| fact.at)).chain([due]).collect();
-            times.windows(2).all(|two| two[1] - two[0] <= HICCUP_NS) && !self.is_stuck(other, due)
+            times.windows(2).all(|two| two[1] - two[0] <= HICCUP_NS)
+                && !timeline.is_stuck(other, due)
         };
         !timeline.has_load(node, at)
             && !timeline.sent(at, due).iter().any(Flight::is_campaign)
             && timeline.nodes().any(has_waited)
-    }
-
-    /// Whether a call of a node's log store hangs. Then it cannot campaign, and keeps naming its old leader.
-    fn is_stuck(&self, node: NodeId, at: u64) -> bool {
-        let facts = self.timeline.between(node, 0, at);
-        let start = facts.clone().next_back().map(|fact| fact.start);
-        facts.filter(|fact| Some(fact.start) == start).any(|fact| {
-            matches!(fact.content, Content::SlowCall(call) if call.is_of_log())
-                && fact.ended.is_none_or(|(ended, _)| ended > at)
-        })
     }
 
     /// Whether a node took part in an election. It may still report its old leader, because its pre-votes failed or its

@@ -8,7 +8,7 @@ use crate::world::MS;
 use crate::{judge_run, record_plan, seeds};
 
 /// Three nodes with clients, exact clocks and complete files. n1 leads at first. The other settings depend on the seed.
-fn plan(seed: u64, faults: &[Fault]) -> Plan {
+pub(crate) fn plan(seed: u64, faults: &[Fault]) -> Plan {
     Plan {
         nodes: 3,
         has_writes: true,
@@ -20,7 +20,7 @@ fn plan(seed: u64, faults: &[Fault]) -> Plan {
     }
 }
 
-fn fault(node: u16, kind: Kind, from_ms: u64, length_ms: u64) -> Fault {
+pub(crate) fn fault(node: u16, kind: Kind, from_ms: u64, length_ms: u64) -> Fault {
     Fault { node, kind, from_ms, to_ms: from_ms + length_ms }
 }
 

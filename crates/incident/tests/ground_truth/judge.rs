@@ -77,6 +77,7 @@ impl Judge<'_> {
         let wipe = self.plan.faults.iter().find(|fault| fault.kind == Kind::Wipe);
         let is_recorded = |fault: &&Fault| {
             self.plan.copied_ms[usize::from(fault.node - 1)] > Some(fault.to_ms + 300)
+                && self.plan.lost_records.iter().all(|lost| lost.node != fault.node)
         };
         let violations =
             self.analysis.observations.iter().filter(|one| one.seen.is_violation()).count();
@@ -138,6 +139,7 @@ impl Judge<'_> {
         else {
             return Vec::new();
         };
+        let end = end.min(self.plan.writes_until_ms);
         let times: Vec<u64> =
             self.writes.iter().map(|(ms, _)| *ms).filter(|ms| *ms < end).chain([end]).collect();
         times

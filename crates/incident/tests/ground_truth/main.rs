@@ -14,6 +14,7 @@ mod headlines;
 mod judge;
 mod plan;
 mod planted;
+mod replaced_disks;
 mod stores;
 mod world;
 

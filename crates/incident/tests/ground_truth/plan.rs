@@ -30,6 +30,8 @@ pub(crate) enum Kind {
     Lose,
     /// The node is ordered to call an election.
     Elect,
+    /// The leader hands over to the node.
+    Transfer,
     /// The node is removed from the group, for good.
     Remove,
 }
@@ -58,6 +60,14 @@ impl Fault {
     }
 }
 
+/// When a node restarts at `to_ms`, it finds its file as it was at `from_ms`. At 0, the file is empty.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct LostRecords {
+    pub(crate) node: u16,
+    pub(crate) from_ms: u64,
+    pub(crate) to_ms: u64,
+}
+
 #[derive(Debug)]
 pub(crate) struct Plan {
     pub(crate) seed: u64,
@@ -65,7 +75,9 @@ pub(crate) struct Plan {
     pub(crate) heartbeat_ms: u64,
     pub(crate) has_pre_vote: bool,
     pub(crate) has_writes: bool,
+    pub(crate) writes_until_ms: u64,
     pub(crate) faults: Vec<Fault>,
+    pub(crate) lost_records: Vec<LostRecords>,
     /// By how much the clock of each node is ahead.
     pub(crate) offsets_ms: Vec<u64>,
     /// By how much the clock of the second node is set back while it is down.
@@ -125,7 +137,9 @@ impl Plan {
             heartbeat_ms: [50, 100, 200][rng.index(3)],
             has_pre_vote: rng.chance(1, 2),
             has_writes: rng.chance(5, 6),
+            writes_until_ms: END_MS,
             faults,
+            lost_records: Vec::new(),
             offsets_ms: (0..nodes).map(|_| rng.below(skew_ms + 1)).collect(),
             set_back_ms: skew_ms * 5 * rng.below(2),
             copied_ms,

@@ -11,7 +11,8 @@ use openraft::async_runtime::watch::WatchReceiver as _;
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendResult, SnapshotResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest,
+    TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::type_config::TypeConfigExt as _;
 use openraft::type_config::alias::{SnapshotOf, VoteOf};
@@ -19,7 +20,7 @@ use openraft::{AnyError, ChangeMembers, Config, ServerState, SnapshotPolicy};
 use openraft_recorder::{RecordedMachine, Recorder};
 use shardscope_runtime::runtime::{Owner, Rng, Runtime, Time, WakeOrder};
 
-use crate::plan::{END_MS, Fault, Kind, Plan};
+use crate::plan::{END_MS, Fault, Kind, LostRecords, Plan};
 use crate::stores::{Disk, Store, Types};
 
 pub(crate) const MS: u64 = 1_000_000;
@@ -74,6 +75,12 @@ pub(crate) fn run(plan: &Rc<Plan>) -> Outcome {
         nodes: RefCell::new(nodes.collect()),
         outcome: RefCell::default(),
     });
+    for &LostRecords { node: id, from_ms, to_ms } in &plan.lost_records {
+        world.at(from_ms, move |world| {
+            let copy = world.file(id);
+            world.at(to_ms - 1, move |world| world.change(id, |node| node.file = copy));
+        });
+    }
     for (id, copied_ms) in (1..).zip(&plan.copied_ms) {
         world.at(0, move |world| world.start(id));
         copied_ms.iter().for_each(|ms| {
@@ -82,7 +89,7 @@ pub(crate) fn run(plan: &Rc<Plan>) -> Outcome {
     }
     plan.faults.iter().for_each(|fault| world.schedule(*fault));
     let mut pace = runtime.rng("writes", &[]);
-    for i in (0..END_MS / WRITE_MS).filter(|_| plan.has_writes) {
+    for i in (0..plan.writes_until_ms / WRITE_MS).filter(|_| plan.has_writes) {
         world.at(i * WRITE_MS + pace.below(WRITE_MS / 2), World::write);
     }
     while runtime.fire_next(Time::from_nanos(END_MS * MS)).is_some() {}
@@ -178,6 +185,13 @@ impl World {
             Kind::Pause => world.runtime.pause_node(id),
             Kind::Shutdown => _ = world.on(id, async |raft| _ = raft.shutdown().await),
             Kind::Elect => _ = world.on(id, async |raft| drop(raft.trigger().elect(false).await)),
+            Kind::Transfer => {
+                for leader in 1..=world.plan.nodes {
+                    world.on(leader, async move |raft| {
+                        drop(raft.trigger().transfer_leader(id.into()).await);
+                    });
+                }
+            }
             Kind::Remove => {
                 for leader in 1..=world.plan.nodes {
                     let change = ChangeMembers::RemoveVoters([id.into()].into());
@@ -292,6 +306,18 @@ impl RaftNetworkV2<Types> for Link {
         option: RPCOption,
     ) -> Result<VoteResponse<Types>, RPCError<Types>> {
         Ok(self.call(&option, async |raft| raft.pre_vote(rpc).await).await?)
+    }
+
+    async fn transfer_leader(
+        &mut self,
+        rpc: TransferLeaderRequest<Types>,
+        option: RPCOption,
+    ) -> Result<TransferLeaderResponse<Types>, RPCError<Types>> {
+        // Otherwise a leader that is removed would hand over, and cause no outage to explain.
+        if self.world.plan.faults.iter().all(|fault| fault.kind != Kind::Transfer) {
+            return Err(Unreachable::new(&AnyError::error("transfers are off")).into());
+        }
+        Ok(self.call(&option, async |raft| raft.handle_transfer_leader(rpc).await).await?)
     }
 
     async fn full_snapshot(
