@@ -87,6 +87,11 @@ impl History {
         all.filter(|(node, stamps)| *stamps != self.stamps_of(*node)).collect()
     }
 
+    /// The highest id with which a disk has joined. A second disk with such an id would look like a fork.
+    pub(crate) fn last_disk_id(&self) -> ReplicaId {
+        self.0.iter().flat_map(|it| &it.stamps).map(|stamp| stamp.joined).max().unwrap_or_default()
+    }
+
     fn stamps_of(&self, node: NodeId) -> Vec<Stamp> {
         let mut disks: Vec<_> =
             self.0.iter().filter(|it| it.disk.0 == node).map(|it| &it.stamps[..]).collect();

@@ -95,7 +95,7 @@ impl Node {
             ledger.shard_ids = ledger.shard_ids.max(shard.0 + 1);
             ledger.replica_ids = ledger.replica_ids.max(replica.0 + 1);
         };
-        cover(ShardId(0), min_replica_id.unwrap_or_default());
+        cover(ShardId(0), self.history().last_disk_id().max(min_replica_id.unwrap_or_default()));
         let mut shards = Vec::new();
         for (replica, record) in rows::catalog(disk) {
             cover(record.shard, replica);

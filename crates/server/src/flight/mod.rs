@@ -159,12 +159,14 @@ fn fenced_shards(node: &Node) -> Vec<ShardId> {
         Row::Record(record) => Some(record.shard),
         _ => None,
     };
-    node.damaged().into_iter().filter_map(shard).collect()
+    let halted = node.halted().into_iter().flat_map(|_| rows::live(node.id(), node.disk()));
+    node.damaged().into_iter().filter_map(shard).chain(halted.map(|it| it.shard)).collect()
 }
 
 fn reason_for_fence(node: &Node) -> String {
     match rows::distrusted_by(node.disk()) {
         Some(witness) => format!("its folder is an old copy: {witness} has seen a later state"),
+        None if node.halted().is_some() => "it has met another history of the cluster".into(),
         None => "the data of its replica is damaged or missing".into(),
     }
 }

@@ -7,7 +7,9 @@ use std::sync::Mutex;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use openraft_recorder::Recording;
 use shardscope_core::traffic::Endpoint::{self, Placement};
+use shardscope_incident::Analysis;
 
 use crate::cluster::folders::{everyone, pairs_in};
 use crate::cluster::{Cluster, PROGRAM, Running, node};
@@ -137,6 +139,11 @@ fn both_histories_stop_and_keep_their_writes() {
         assert!(status.says("--from-folders"));
         cluster.processes.stop_all();
     }
+    let flight = |id| {
+        Recording::read(cluster.path(&format!("data/n{id}/shard_a.flight"))).expect("it exists")
+    };
+    let report = Analysis::new(vec![flight(1), flight(2)]).expect("there are records").to_text();
+    assert!(report.contains("another history") && !report.contains("merged"), "{report}");
     let [file, all, n4] = ["saved", "data", "data/n4"].map(|it| cluster.path(it));
     assert!(
         cluster.refusal(&["backup", &file, "--from-folders", &all]).contains("different histories")
@@ -219,7 +226,7 @@ fn two_histories_are_noticed_after_all_disks_were_replaced() {
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn an_old_copy_that_has_received_newer_data_is_not_accepted() {
     let (mut cluster, copy) = cluster_and_copy(&MIGRATION);
-    for process in [node(4), node(5), Placement] {
+    for process in [node(1), node(4), node(5), Placement] {
         cluster.processes.start(process).expect("the process starts");
     }
     cluster.put(601, 7);
