@@ -21,7 +21,7 @@ impl Node {
         let name = |witness| if witness == Endpoint::Node(self.id()) { peer } else { witness };
         match history.witness_against(self.id(), &lineage) {
             Some((witness, is_unused)) if is_unused && !is_fork => {
-                self.distrust_disk(name(witness))
+                self.distrust_disk(name(witness));
             }
             Some((witness, _)) => self.halt(Halt::UsedOldCopy(name(witness))),
             None if is_fork => self.halt(Halt::OtherHistory(peer)),

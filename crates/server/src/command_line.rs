@@ -1,5 +1,6 @@
 //! The commands that run and use a cluster, shared by the programs `shardscope-server` and `shardscope`.
 
+mod accept;
 mod backup;
 mod change;
 mod drain;
@@ -337,7 +338,9 @@ async fn execute_command(command: Command, addresses: &Addresses) -> CommandResu
             execute(addresses, first, Operation::Scan { end: Key(last + 1) }).await
         }
         Command::Status { json } => status::StatusArgs { json, wait: None }.run(addresses).await,
-        Command::AcceptOldData { folders } => accept_old_data(&folders).await,
+        Command::AcceptOldData { folders } => {
+            accept::run(folders).await.map(|()| ExitCode::SUCCESS)
+        }
         Command::Change(command) => command.run(addresses).await,
         Command::Split { key } => request(addresses, AdminRequest::Split { key: Key(key) }).await,
         Command::Merge { shard, neighbour: with } => {
@@ -401,13 +404,6 @@ fn value_or_none(value: Option<u64>) -> String {
 /// Starts a change of a shard, without waiting.
 async fn request(addresses: &Addresses, request: AdminRequest) -> CommandResult {
     change::run(addresses, request, change::Wait::default()).await?;
-    Ok(ExitCode::SUCCESS)
-}
-
-async fn accept_old_data(folders: &[PathBuf]) -> CommandResult {
-    for folder in folders {
-        println!("{}", node::accept_old_data(folder).await?);
-    }
     Ok(ExitCode::SUCCESS)
 }
 

@@ -25,6 +25,7 @@
 //! formats                   tests that a changed format gets a new number
 //! blocking                  work on other threads
 //! pieces                    encodes and decodes snapshots piece by piece
+//! stopped_folder            reads the folder of a stopped process
 //! store                     keeps the layer's rows in a redb file
 //! addresses, secret         where the processes listen, and the secret that they share
 //! ```
@@ -55,6 +56,7 @@ pub mod processes;
 pub mod secret;
 pub mod slow_link;
 mod status;
+mod stopped_folder;
 pub mod store;
 pub mod watch;
 pub mod wire;

@@ -14,7 +14,7 @@ use shardscope_core::node::{Node, NodeOptions};
 use shardscope_core::probe::Probe;
 use shardscope_core::raft::config::{RaftOptions, raft_config};
 use shardscope_core::raft::rows;
-use shardscope_core::raft::types::{NodeDisk, RowKey};
+use shardscope_core::raft::types::RowKey;
 use shardscope_core::runtime::Owner;
 use shardscope_core::timeouts::Timeouts;
 use shardscope_core::traffic::Endpoint;
@@ -27,7 +27,7 @@ use crate::frame::supplement::{Details, Greeting};
 use crate::host::{Host, RuntimeHandle, stop_signal};
 pub use crate::process::{ProcessConfig, ServeError};
 use crate::process::{admission, bind, parent_ended, scarce_bytes};
-use crate::store::{DiskFailure, OpenedDisk, Store, StoreError};
+use crate::store::{DiskFailure, OpenedDisk, Store};
 use crate::watch::ProcessStatus;
 use crate::wire::{HistoryOwner, Services, WatchSource};
 use crate::{flight, metrics};
@@ -242,50 +242,6 @@ fn inspect(node: &Node, folder: &Path, known_nodes: u16) -> Inspection {
         })),
         ..Inspection::default()
     }
-}
-
-/// Makes the stopped node in `folder` use its data again. Returns a sentence for the user.
-pub(crate) async fn accept_old_data(folder: &Path) -> Result<String, Box<dyn std::error::Error>> {
-    if !Store::exists_in(folder) {
-        return Err(format!(
-            "{} has no data of a node: name the restored folders, such as data/n1",
-            folder.display()
-        )
-        .into());
-    }
-    let owner = match Store::open(folder, &Endpoint::Placement.to_string()) {
-        Err(StoreError::WrongOwner { owner, .. }) => owner,
-        Err(error) => return Err(error.into()),
-        Ok(_) => {
-            return Ok("move placement's folder aside: it may have learned of later shards".into());
-        }
-    };
-    let (host, store) = (Host::new(Endpoint::Placement)?, Store::open(folder, &owner)?);
-    let (disk, failure): (NodeDisk, _) = store.open_disk(host.handle.clone(), Owner::WORLD)?;
-    if rows::has_rival_data(&disk) {
-        store.close().await?;
-        return Err(format!(
-            "{} has since received newer data for the same keys: move it aside too, or use `backup --from-folders`",
-            folder.display()
-        )
-        .into());
-    }
-    let witness = rows::distrusted_by(&disk);
-    let trust = rows::trust(&disk);
-    let is_changed = !trust.is_empty();
-    tokio::select! {
-        () = disk.write_durable(trust) => store.close().await?,
-        error = failure.wait() => return Err(error.into()),
-    }
-    Ok(match witness {
-        Some(witness) => format!(
-            "{owner} will use its data again, once all newer folders are gone, such as that of {witness}"
-        ),
-        None if is_changed => format!(
-            "{owner} will use its data again, once all folders of the other history are gone"
-        ),
-        None => format!("{owner} needs no change"),
-    })
 }
 
 /// Runs the layer until Ctrl-C, SIGTERM or a failure of the disk. Then closes the file. After a signal, the layer keeps

@@ -15,7 +15,7 @@ mod rows;
 mod sector;
 #[cfg(test)]
 mod tests;
-pub(crate) mod unchanged;
+mod unchanged;
 
 use std::cell::{Cell, RefCell};
 use std::fs::{self, File};

@@ -136,6 +136,9 @@ fn fault_of(
     replica: Option<&ReplicaStatus>,
     leader: Option<&ReplicaStatus>,
 ) -> Option<String> {
+    let is_predecessor = |it: &ReplicaStatus| {
+        it.address.shard == shard && it.address.replica < member.replica && it.descriptor.is_some()
+    };
     let what = match (answer, replica.filter(|it| it.descriptor.is_some())) {
         (None, _) => "does not respond".into(),
         (Some(Answer::Alive), _) => return None,
@@ -149,6 +152,13 @@ fn fault_of(
                 }
                 None => format!("has no usable copy of {shard}"),
             }
+        }
+        (Some(Answer::Report(it)), None)
+            if member.voter && it.replicas.iter().any(is_predecessor) =>
+        {
+            format!(
+                "has an earlier replica of {shard}: the current one may be in another folder of this node"
+            )
         }
         // A new learner begins without data.
         (_, None) => member.voter.then(|| format!("lacks the data of {shard}"))?,

@@ -150,6 +150,11 @@ fn both_histories_stop_and_keep_their_writes() {
     );
     cluster.run(&["backup", &file, "--from-folders", &cluster.path("data/n3"), &n4]);
     assert_eq!(pairs_in(&file).len(), 10);
+    assert!(
+        cluster
+            .refusal(&["accept-old-data", &cluster.path("data/n1"), &n4])
+            .contains("different histories")
+    );
     cluster.accept_only(&[1, 2]);
     assert_eq!(cluster.scan(), [(1, 1), (601, 7)]);
 }
