@@ -217,12 +217,15 @@ impl Client {
         self.wake();
     }
 
-    /// Limits the background load to a part of its keys, which keep their relative popularity.
+    /// Limits the background load to the lower half of its keys if `position` is even, and otherwise to the upper half.
+    /// The keys keep their relative popularity.
     ///
     /// A client waits for each reply. So one that uses two shards stops using the healthy one when the other fails.
     #[doc(hidden)]
-    pub fn limit_load(&self, keys: Option<KeyRange>) {
-        self.0.state.borrow_mut().load_keys = keys;
+    pub fn use_half_of_keys(&self, position: usize) {
+        let space = self.0.load.key_space;
+        let halves = space.split_at(Key(space.start.0 + space.width() / 2));
+        self.0.state.borrow_mut().load_keys = halves.map(|(low, high)| [low, high][position % 2]);
     }
 
     fn wake(&self) {

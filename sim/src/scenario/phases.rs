@@ -225,11 +225,9 @@ impl Phases {
                     return Err(CommandError::NotNow(reason.into()));
                 }
                 let Cluster { clients, options, .. } = cluster;
-                let plan = plan(options);
-                let halves = plan.space.split_at(plan.split_key());
                 let free = clients.iter().enumerate().skip(options.client_keys.len());
                 for (position, client) in free.filter(|_| clients.len() > 1) {
-                    client.limit_load(halves.map(|(low, high)| [low, high][position % 2]));
+                    client.use_half_of_keys(position);
                 }
                 cluster.write_all_keys();
                 cluster.set_load(true);
