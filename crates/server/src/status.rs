@@ -80,7 +80,8 @@ impl Health {
         Ok(second)
     }
 
-    async fn read_once(addresses: &Addresses) -> Result<Self, Box<dyn Error>> {
+    /// Like [`read`](Self::read), but does not wait to see whether voters catch up.
+    pub(crate) async fn read_once(addresses: &Addresses) -> Result<Self, Box<dyn Error>> {
         let ask = async |(process, address)| {
             Some((
                 process,

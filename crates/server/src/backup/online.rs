@@ -25,7 +25,7 @@ pub(crate) async fn write(
     writer: &mut Writer,
     progress: &Progress,
 ) -> Result<Ranges, Box<dyn Error>> {
-    let health = Health::read(addresses).await?;
+    let health = Health::read_once(addresses).await?;
     let starts = health.shards.iter().map(|shard| shard.descriptor.range.start);
     let borders: BTreeSet<_> = starts.chain([ALL_KEYS.start, ALL_KEYS.end]).collect();
     let range = |(&start, &end)| (KeyRange { start, end }, Coverage::Complete);

@@ -24,8 +24,8 @@ pub struct BackupArgs {
     file: PathBuf,
     /// Read the folders of stopped nodes instead, and change none of them
     ///
-    /// This needs no majority. It takes the most advanced replica of each range, and says which ranges may lack writes or
-    /// are missing. The folder of a whole cluster stands for those of its nodes.
+    /// No majority is needed. The command copies the most advanced replica of each range, and says which ranges may
+    /// lack writes or are missing. The folder of a whole cluster stands for those of its nodes.
     #[arg(long, value_name = "FOLDER", num_args = 1..)]
     from_folders: Vec<PathBuf>,
 }

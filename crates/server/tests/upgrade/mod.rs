@@ -39,6 +39,13 @@ fn upgrade(order: impl Iterator<Item = Endpoint>) {
     let old = old_program();
     let mut cluster = Cluster::start_with(&old);
     let can_merge = cluster.run(&["--help"]).contains("Merge two");
+    // Cluster ids came with this command. Without one, each node must adopt the id during the upgrade.
+    let has_id = cluster.run(&["--help"]).contains("accept-old-data");
+    let belongs = if has_id {
+        "its folder belongs to cluster "
+    } else {
+        "its folder now belongs to cluster "
+    };
     // Processes and commands from now on have this version.
     cluster.processes.set_program(PROGRAM.into());
     cluster.processes.set_node_config(NodeConfig { sleep_after: 2, ..NodeConfig::default() });
@@ -83,7 +90,7 @@ fn upgrade(order: impl Iterator<Item = Endpoint>) {
     }
     assert_eq!(cluster.run(&["get", "1500"]), "7");
     for id in 1..=5 {
-        assert!(cluster.log_of(node(id)).contains(" belongs to cluster "), "n{id}");
+        assert!(cluster.log_of(node(id)).contains(belongs), "n{id}");
     }
 
     let addresses = cluster.processes.addresses();
