@@ -80,9 +80,10 @@ test('five processes run the four phases, and one is killed and restarted', asyn
   expect(isRunning(n1)).toBe(true);
   await button(page, 'Break something').click();
   await expect.poll(async () => (await placement(page)).shard_a).toMatch(/^[^L] .*L/);
-  // A busy machine adds outages of its own, and the headline then sums them up.
+  // The headline names the new leader only if a write followed its election at once, which a busy machine can prevent.
+  // Such a machine also adds outages of its own, and the headline then sums them up.
   await expect(page.locator('#headline')).toContainText(
-    /took over|could not be written for up to|several write outages/,
+    /took over|Keys 1–\d+ could not be written for|keys 1–\d+ have had \w+ write outages/,
   );
   expect(isRunning(n1)).toBe(false);
   await button(page, 'Fix it').click();
