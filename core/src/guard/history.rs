@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::lineage::{DISKS_MAX, Lineage, Stamp, by_disk};
+use super::lineage::{DISKS_MAX, Lineage, Stamp, by_disk, contains, lacks};
 use crate::id::{NodeId, ReplicaId};
 use crate::traffic::Endpoint;
 
@@ -34,15 +34,18 @@ pub enum Halt {
     OtherHistory(Endpoint),
 }
 
-impl Sighting {
-    fn contains(&self, stamp: &Stamp) -> bool {
-        self.stamps.iter().any(|own| own.run == stamp.run && own.count >= stamp.count)
-    }
+/// The evidence that a disk is an old copy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct OldCopy {
+    /// The process that has seen a later state of the disk.
+    pub witness: Endpoint,
+    /// Whether the copy may have run since it was made, and so may have writes of its own.
+    pub may_have_run: bool,
+}
 
-    /// Whether `other` ends at a point that this disk has certainly not passed.
+impl Sighting {
     fn lacks_end_of(&self, other: &Self) -> bool {
-        let ends = self.stamps.first().zip(other.stamps.last());
-        ends.is_some_and(|(first, end)| end.count >= first.count && !self.contains(end))
+        other.stamps.last().is_some_and(|end| lacks(&self.stamps, end))
     }
 
     fn forks_from(&self, other: &Self) -> bool {
@@ -117,15 +120,12 @@ impl History {
             .map(|(own, _)| own.disk.0)
     }
 
-    /// If the disk is an old copy: who has seen a later state, and whether the copy has certainly not run since.
-    pub(crate) fn witness_against(
-        &self,
-        node: NodeId,
-        lineage: &Lineage,
-    ) -> Option<(Endpoint, bool)> {
+    /// The evidence against a disk of `node`, if it is an old copy.
+    pub(crate) fn find_old_copy(&self, node: NodeId, lineage: &Lineage) -> Option<OldCopy> {
         let seen = self.0.iter().find(|it| it.disk == (node, lineage.disk))?;
-        let own = Sighting { stamps: lineage.stamps(), ..*seen };
-        own.lacks_end_of(seen).then_some((seen.witness, seen.contains(own.stamps.last()?)))
+        let own = lineage.stamps();
+        let may_have_run = !contains(&seen.stamps, own.last()?);
+        lacks(&own, seen.stamps.last()?).then_some(OldCopy { witness: seen.witness, may_have_run })
     }
 }
 
@@ -155,7 +155,7 @@ mod tests {
         for (early, late) in (0..runs.len()).flat_map(|late| (0..=late).map(move |it| (it, late))) {
             let (early, late) = (seen(&runs[..early]), &runs[..late]);
             assert!(!early.forks_from(&seen(late)) && !seen(late).forks_from(&early));
-            assert_eq!(early.witness_against(NODE, &lineage(late)), None);
+            assert_eq!(early.find_old_copy(NODE, &lineage(late)), None);
         }
     }
 
@@ -177,14 +177,18 @@ mod tests {
         for (copied, steps) in (0..original.len()).flat_map(|at| [0, 1, 50].map(|it| (at, it))) {
             let copy = [&original[..copied], &vec![9; steps]].concat();
             assert_eq!(seen(&original).forks_from(&seen(&copy)), steps > 0, "{copy:?}");
-            let verdict = seen(&original).witness_against(NODE, &lineage(&copy));
-            assert_eq!(verdict, Some((Endpoint::Placement, steps == 0)), "{copy:?}");
+            let verdict = seen(&original).find_old_copy(NODE, &lineage(&copy));
+            assert_eq!(
+                verdict,
+                Some(OldCopy { witness: Endpoint::Placement, may_have_run: steps > 0 }),
+                "{copy:?}"
+            );
         }
     }
 
     #[test]
     fn a_copy_from_before_all_listed_runs_may_have_run() {
-        let verdict = seen(&(1..30).collect::<Vec<_>>()).witness_against(NODE, &lineage(&[1]));
-        assert_eq!(verdict, Some((Endpoint::Placement, false)));
+        let verdict = seen(&(1..30).collect::<Vec<_>>()).find_old_copy(NODE, &lineage(&[1]));
+        assert_eq!(verdict, Some(OldCopy { witness: Endpoint::Placement, may_have_run: true }));
     }
 }

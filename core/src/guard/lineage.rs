@@ -48,6 +48,16 @@ pub(crate) fn newest_stamps(stamps: &[Stamp]) -> Vec<Stamp> {
     by_disk(stamps).filter_map(<[Stamp]>::last).filter(|stamp| stamp.count > 0).copied().collect()
 }
 
+/// Whether a disk whose runs have these `ends` has certainly passed `point`.
+pub(super) fn contains(ends: &[Stamp], point: &Stamp) -> bool {
+    ends.iter().any(|end| end.run == point.run && end.count >= point.count)
+}
+
+/// Whether it has certainly not. A point before the first listed run proves neither.
+pub(super) fn lacks(ends: &[Stamp], point: &Stamp) -> bool {
+    ends.first().is_some_and(|first| point.count >= first.count) && !contains(ends, point)
+}
+
 /// What the stamps of a witness say about a disk.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Verdict {
@@ -83,16 +93,9 @@ impl Lineage {
         self.runs.push((run, count));
     }
 
-    fn includes(&self, stamp: &Stamp) -> bool {
-        match self.runs.iter().find(|(run, _)| *run == stamp.run) {
-            Some((_, count)) => stamp.count <= *count,
-            None => self.runs.len() == RUNS_MAX && stamp.count < self.runs[0].1,
-        }
-    }
-
     pub(crate) fn judge(&self, stamps: &[Stamp]) -> Verdict {
         let stamps = newest_stamps(stamps);
-        if stamps.iter().any(|stamp| stamp.disk == self.disk && !self.includes(stamp)) {
+        if stamps.iter().any(|stamp| stamp.disk == self.disk && lacks(&self.stamps(), stamp)) {
             return Verdict::OldCopy;
         }
         let later = stamps.iter().filter(|stamp| stamp.joined > self.joined);

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::id::ReplicaId;
 use crate::key::Descriptor;
-pub use history::{Halt, History};
+pub use history::{Halt, History, OldCopy};
 pub use ledger::Ledger;
 pub(crate) use ledger::{Drains, OpenMerge, Target};
 pub use lineage::{Lineage, Stamp};

@@ -73,7 +73,7 @@ impl Node {
             }
             runtime.sleep(POLL_INTERVAL).await;
         }
-        // Whatever the node does from now on, its disk and its witnesses show that it has run.
+        // The disk must show that it has run before any replica can write to it.
         if self.halted().is_none() {
             self.advance_lineage(self.starts() + 1).await;
             self.announce();

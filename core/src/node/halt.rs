@@ -19,11 +19,11 @@ impl Node {
         let Some(lineage) = lineage else { return false };
         // The peer may have heard it from the original of this very disk.
         let name = |witness| if witness == Endpoint::Node(self.id()) { peer } else { witness };
-        match history.witness_against(self.id(), &lineage) {
-            Some((witness, is_unused)) if is_unused && !is_fork => {
-                self.distrust_disk(name(witness));
+        match history.find_old_copy(self.id(), &lineage) {
+            Some(copy) if !copy.may_have_run && !is_fork => {
+                self.distrust_disk(name(copy.witness));
             }
-            Some((witness, _)) => self.halt(Halt::UsedOldCopy(name(witness))),
+            Some(copy) => self.halt(Halt::UsedOldCopy(name(copy.witness))),
             None if is_fork => self.halt(Halt::OtherHistory(peer)),
             None => return false,
         }

@@ -2,7 +2,7 @@
 //!
 //! Before placement uses the id of a shard or replica, or freezes a shard, a majority of the nodes has stored its
 //! [`Ledger`]. After each start, it reads the ledger back from a majority, and changes nothing until then. If their ledger
-//! is newer than its own, it takes their plans. Descriptors need no ledger, because the nodes have them anyway.
+//! is newer than its own, it adopts their plans. Descriptors need no ledger, because the nodes have them anyway.
 
 use std::collections::BTreeSet;
 use std::ops::Range;

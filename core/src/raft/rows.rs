@@ -174,7 +174,9 @@ pub(crate) fn fence(disk: &NodeDisk, shard: ShardId, replica: ReplicaId) {
 }
 
 /// The shard of a replica; 0 if no readable row names it.
-pub(crate) fn shard_of(disk: &NodeDisk, replica: ReplicaId) -> ShardId {
+#[doc(hidden)]
+#[must_use]
+pub fn shard_of(disk: &NodeDisk, replica: ReplicaId) -> ShardId {
     match disk.get(&replica.row(Part::Record)) {
         Some(Row::Record(record)) => record.shard,
         _ => snapshot(disk, replica).map(|stored| stored.state.shard).unwrap_or_default(),

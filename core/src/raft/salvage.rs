@@ -14,10 +14,9 @@ use super::rows;
 use super::state::{Pairs, ShardState, has_quorum};
 use super::state_machine::StateMachine;
 use super::types::{Entry, EntryPayload, LogId, NodeDisk, Part, ReplicaRows, Row};
-use crate::guard::History;
+use crate::guard::{History, OldCopy};
 use crate::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
 use crate::key::KeyRange;
-use crate::traffic::Endpoint;
 
 /// A copy of a stopped node's disk, which [`salvage`] may change.
 pub struct StoppedNode {
@@ -30,10 +29,10 @@ pub struct StoppedNode {
 }
 
 impl StoppedNode {
-    /// If the disk is an old copy: who has seen a later state, and whether the copy has certainly not run since.
+    /// The evidence in `history` that the disk is an old copy.
     #[must_use]
-    pub fn witness(&self, history: &History) -> Option<(Endpoint, bool)> {
-        history.witness_against(self.node, &rows::lineage(&self.disk)?)
+    pub fn find_old_copy(&self, history: &History) -> Option<OldCopy> {
+        history.find_old_copy(self.node, &rows::lineage(&self.disk)?)
     }
 }
 
@@ -87,7 +86,7 @@ fn replicas_of<'a>(
     stopped @ StoppedNode { node, disk, damaged }: &'a StoppedNode,
     history: &History,
 ) -> Vec<StoredReplica<'a>> {
-    let current = rows::lineage(disk).filter(|_| stopped.witness(history).is_none());
+    let current = rows::lineage(disk).filter(|_| stopped.find_old_copy(history).is_none());
     let read = |address: ReplicaAddress| {
         let mut last = rows::snapshot(disk, address.replica)?.meta.last_log_id;
         let mut entries =

@@ -3,7 +3,7 @@
 use std::error::Error;
 use std::path::{Path, PathBuf};
 
-use shardscope_core::guard::History;
+use shardscope_core::guard::{History, OldCopy};
 use shardscope_core::raft::salvage::{Salvaged, salvage};
 use shardscope_core::traffic::Endpoint;
 use shardscope_io::eprintln;
@@ -70,12 +70,9 @@ fn warn_of(StoppedFolder { folder, node, .. }: &StoppedFolder, history: &History
     if !node.damaged.is_empty() {
         eprintln!("warning: parts of {folder} are damaged, and are left out");
     }
-    if let Some((witness, is_unused)) = node.witness(history) {
-        let risk = if is_unused {
-            ""
-        } else {
-            ". If the copy has run since, back it up without the newer folders"
-        };
+    if let Some(OldCopy { witness, may_have_run }) = node.find_old_copy(history) {
+        let advice = ". If the copy has run since, back it up without the newer folders";
+        let risk = if may_have_run { advice } else { "" };
         eprintln!("warning: {folder} is an old copy: {witness} has seen a later state{risk}");
     }
 }

@@ -19,13 +19,13 @@ use std::time::{Duration, Instant};
 
 use openraft_recorder::{OpenRecord, Outcome, Recorder, TICK};
 use shardscope_core::disk::{DiskObserver, RowChange};
-use shardscope_core::id::{NodeId, ReplicaId, ShardId};
+use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::message::Message;
 use shardscope_core::network::{CallId, Envelope};
 use shardscope_core::node::Node;
 use shardscope_core::raft::config::RaftOptions;
 use shardscope_core::raft::rows;
-use shardscope_core::raft::types::{Part, ReplicaRows as _, Row, RowKey};
+use shardscope_core::raft::types::{Row, RowKey};
 use shardscope_core::traffic::{Endpoint, MessageKind};
 use tracing::warn;
 
@@ -155,12 +155,9 @@ impl NodeRecorder {
 
 /// The shards of the replicas that the node holds but refuses to run. Recorded as absent, they would seem to be merged.
 fn fenced_shards(node: &Node) -> Vec<ShardId> {
-    let shard = |replica: ReplicaId| match node.disk().get(&replica.row(Part::Record))? {
-        Row::Record(record) => Some(record.shard),
-        _ => None,
-    };
+    let shard = |replica| rows::shard_of(node.disk(), replica);
     let halted = node.halted().into_iter().flat_map(|_| rows::live(node.id(), node.disk()));
-    node.damaged().into_iter().filter_map(shard).chain(halted.map(|it| it.shard)).collect()
+    node.damaged().into_iter().map(shard).chain(halted.map(|it| it.shard)).collect()
 }
 
 fn reason_for_fence(node: &Node) -> String {
