@@ -1,6 +1,7 @@
 //! The analysis of a group's recordings: observations, outages with their likely causes, and notes on missing data.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use openraft_recorder::{Content, Recording, State};
 use shardscope_runtime::id::NodeId;
@@ -11,13 +12,15 @@ use crate::observe::{Observation, Observed, SafetyChecks, Seen};
 use crate::outages::{self, WriteOutage};
 use crate::sources::{RecordedNode, Sources, printable, with_names};
 use crate::text::{list, time_of_day};
-use crate::timeline::{Membership, NOTABLE_NS, Timeline};
+use crate::timeline::{MS, Membership, NOTABLE_NS, Timeline};
 use crate::{same_group, window};
 
 /// The maximum number of node names in a file.
 const NAMES_MAX: usize = 48;
 /// The peer index of a record that refers to no node.
 const NOBODY: usize = 255;
+/// Timeouts and backoff can delay the next request to a dead node by this much.
+const REQUEST_PAUSE_NS: u64 = 1_000 * MS;
 
 /// The findings from the merged recordings of a group. Times are in nanoseconds since [`start_ns`](Self::start_ns).
 #[derive(Clone, Debug)]
@@ -42,6 +45,8 @@ pub struct Analysis {
     pub notes: Vec<String>,
     /// The nodes whose files end early without an observation that explains it, and when.
     pub(crate) early_ends: Vec<(NodeId, u64)>,
+    /// The intervals that a node's file lacks, although other nodes heard from it.
+    pub(crate) lost_records: Vec<(NodeId, Range<u64>)>,
     pub(crate) memberships: Vec<Membership>,
     /// The shortest outage that can be detected while no entries are waiting.
     pub(crate) patience_ns: u64,
@@ -98,10 +103,11 @@ impl Analysis {
             checks,
             notes,
             early_ends: presence.early_ends,
+            lost_records: presence.lost_records,
             memberships: timeline.memberships.clone(),
             patience_ns: timeline.patience(),
         };
-        for (node, lost) in presence.lost_records {
+        for (node, lost) in &analysis.lost_records {
             analysis.notes.push(format!(
                 "the recording of {node} lacks the time from {} to {}, in which other nodes heard from it: its disk may \
                  have been replaced or restored, and its faults in that time are not known",
@@ -109,6 +115,15 @@ impl Analysis {
                 analysis.time_of_day(lost.end)
             ));
         }
+        for (node, gap) in presence.doubtful_gaps {
+            analysis.notes.push(format!(
+                "the files do not show whether {node} ran from {} to {}: it came back as a new process, but another node \
+                 has lost records of that time, so both may have been restored",
+                analysis.time_of_day(gap.start),
+                analysis.time_of_day(gap.end)
+            ));
+        }
+        analysis.note_unconfirmed_downtimes(timeline);
         if let Some(end) = presence.group_end {
             analysis.notes.push(format!(
                 "from {} on, most voters have no replica of this group: it was merged into another one, or has moved to nodes \
@@ -131,6 +146,35 @@ impl Analysis {
     #[must_use]
     pub fn time_of_day(&self, at: u64) -> String {
         time_of_day(self.start_ns.saturating_add(at))
+    }
+
+    /// A restore can leave no witness of the lost time: all files were restored, or the group was idle.
+    fn note_unconfirmed_downtimes(&mut self, timeline: &Timeline<'_>) {
+        // Nobody sends a request to a dead leader before the election.
+        let usual_ns = timeline.election_ns.unwrap_or(0) + REQUEST_PAUSE_NS;
+        let is_unconfirmed = |one: &&Observation| {
+            let (from, to) = (one.period.from, one.period.to.unwrap_or(self.length_ns));
+            let requests = timeline.sent(from, to).iter().filter(|request| request.to == one.node);
+            let own = timeline.between(one.node, from, to).map(|fact| fact.at);
+            let mut times: Vec<u64> =
+                requests.map(|request| request.sent).chain(own).chain([from, to]).collect();
+            times.sort_unstable();
+            times.windows(2).any(|pair| pair[1] - pair[0] > usual_ns)
+        };
+        let downtimes = self.observations.iter().filter(|one| match one.seen {
+            Seen::Restarted { may_be_longer, .. } => !may_be_longer,
+            Seen::RaftStopped { did_process_run } => !did_process_run && one.period.to.is_some(),
+            _ => false,
+        });
+        let nodes: BTreeSet<NodeId> =
+            downtimes.filter(is_unconfirmed).map(|one| one.node).collect();
+        if !nodes.is_empty() {
+            self.notes.push(format!(
+                "no request confirms part of the downtime of {}: a file that was restored from an older copy has the \
+                 same gap, even if its node ran",
+                list(&Vec::from_iter(nodes))
+            ));
+        }
     }
 
     fn note_gaps(&mut self, sources: &Sources, timeline: &Timeline<'_>) {

@@ -193,7 +193,20 @@ fn is_unwitnessed(timeline: &Timeline<'_>, observed: &Observed, outage: &WriteOu
             hindrances.of(node).iter().map(|one| overlap(*one, period, presence.end)).sum();
         length.saturating_sub(hindered) <= hindered.min(timeline.longest_wait())
     };
-    outage.leader_before.is_some_and(is_unknown)
+    // A restart of the leader interrupts writes, even if nothing shows for how long.
+    let has_restarted = |node| {
+        let mut facts = timeline.between(node, period.from, period.from + length);
+        timeline.between(node, 0, period.from).next().is_some()
+            && facts.any(|fact| fact.content == Content::Started)
+    };
+    let shows_onset = |node| {
+        [0, timeline.patience()]
+            .iter()
+            .all(|ns| presence.is_known(timeline, node, period.from + ns))
+    };
+    outage
+        .leader_before
+        .is_some_and(|leader| is_unknown(leader) && !shows_onset(leader) && !has_restarted(leader))
         && timeline.is_majority(middle, is_unknown)
         && timeline.voters(middle).iter().all(|node| is_unknown(*node) || is_hindered(*node))
 }

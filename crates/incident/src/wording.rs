@@ -42,6 +42,18 @@ impl Analysis {
         }
     }
 
+    fn downtime(&self, node: NodeId, period: Period, may_be_longer: bool) -> String {
+        if period.to.is_none() {
+            let lasted = self.lasted(period);
+            return format!(
+                "{node} was down {lasted}; its next process had not started raft by then"
+            );
+        }
+        let bound = if may_be_longer { "at least " } else { "" };
+        let length = span(period.length(self.length_ns));
+        format!("{node} was down for {bound}{length}, and came back as a new process")
+    }
+
     /// Describes an observation, without a full stop.
     pub(crate) fn evidence(&self, Observation { node, period, seen }: &Observation) -> String {
         let stops = |other: &Observation| {
@@ -77,12 +89,7 @@ impl Analysis {
                 format!("raft was stopped on {node} {lasted}, while its process kept running")
             }
             Seen::RaftStopped { .. } => format!("raft was stopped on {node} {lasted}"),
-            Seen::Restarted { .. } if period.to.is_some() => {
-                format!("{node} was down {lasted}, and came back as a new process")
-            }
-            Seen::Restarted { .. } => {
-                format!("{node} was down {lasted}; its next process had not started raft by then")
-            }
+            Seen::Restarted { may_be_longer, .. } => self.downtime(*node, *period, *may_be_longer),
             Seen::Ended => format!("{node} recorded nothing and answered no request {lasted}"),
             Seen::Paused { during: None } => {
                 format!("{node} recorded nothing {lasted}; then the same process continued")
@@ -188,7 +195,14 @@ impl Analysis {
     /// The likely cause of an outage, without a full stop.
     pub(crate) fn describe_cause(&self, outage: &WriteOutage) -> String {
         let leader = outage.leader_before.map_or("no node".into(), |node| node.to_string());
+        let are_records_lost = self.lost_records.iter().any(|(node, lost)| {
+            outage.leader_before == Some(*node) && lost.contains(&outage.period.from)
+        });
         match &outage.explanation.cause {
+            Cause::Unknown if are_records_lost => format!(
+                "unknown, because the leader, {leader}, has lost its records of that time: its disk may have been \
+                 replaced or restored"
+            ),
             Cause::Unknown => "unknown".into(),
             Cause::Leader(at) => {
                 let one = &self.observations[*at];
@@ -245,7 +259,7 @@ pub(crate) fn meaning(Observation { node, seen, .. }: &Observation) -> String {
         }
         Seen::Error { text } => format!("{node} failed ({text})"),
         Seen::RaftStopped { .. } => format!("raft stopped on {node}"),
-        Seen::Restarted { was_slow: true } => {
+        Seen::Restarted { was_slow: true, .. } => {
             format!("the process of {node} ended and was slow to restart")
         }
         // A process that froze and was killed later leaves the same records.

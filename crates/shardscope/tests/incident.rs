@@ -389,3 +389,18 @@ fn a_late_answer_does_not_shift_a_clock() {
         &["ahead of", "behind"],
     );
 }
+
+/// The leader, n2, got a new disk. Later all nodes stopped for a copy of their folders, ran for 4 s, and stopped again.
+/// Then n1 and n2 started from that copy.
+#[test]
+fn the_time_that_restored_files_lack_is_no_downtime() {
+    let parts = [
+        "the leader, n2, has lost its records",
+        "No write was seen to complete for 1.97 s",
+        "No write was seen to complete for 2.69 s",
+        "n3 was down for 1.12 s",
+        "n3 was down for 2.79 s",
+        "do not show whether n1 ran",
+    ];
+    check_on("2027-01-02", "two_restored", &parts, &["n1 was down", "n2 was down"]);
+}

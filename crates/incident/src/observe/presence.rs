@@ -6,6 +6,8 @@
 //! node whose recording disk hangs together with Raft looks the same.
 //!
 //! Nothing is known of a node before its file begins, or between two processes while other nodes show that it ran.
+//! Folders are often restored together, and then the witnesses lose their records too. So once one file is known to
+//! lack a time, a gap at that time counts as downtime only as far as unanswered requests confirm it.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -35,6 +37,8 @@ pub(crate) struct Presence {
     unknown: Vec<(NodeId, Period)>,
     /// The unknown periods in which other nodes show that the node ran.
     pub(crate) lost_records: Vec<(NodeId, Range<u64>)>,
+    /// The unknown periods in which the node was either down, or ran and lost its records together with another node.
+    pub(crate) doubtful_gaps: Vec<(NodeId, Range<u64>)>,
     /// The nodes whose files end early without a sign that they failed, and when.
     pub(crate) early_ends: Vec<(NodeId, u64)>,
     /// When the recorded nodes dropped their replicas of the group, while their processes kept running.
@@ -49,13 +53,21 @@ impl Presence {
         all: &mut Vec<Observation>,
         hindrances: &mut Hindrances,
     ) -> Self {
-        let (unknown, lost_records, early_ends, lives) = Default::default();
+        let (unknown, lost_records, doubtful_gaps, early_ends, lives) = Default::default();
         let group_end = group_end(timeline);
         let end = group_end.unwrap_or(timeline.last);
-        let mut presence = Self { end, unknown, lost_records, early_ends, group_end, lives };
+        let mut presence =
+            Self { end, unknown, lost_records, doubtful_gaps, early_ends, group_end, lives };
+        let lost_times = &lost_times(timeline);
         for node in timeline.nodes() {
-            let mut scan =
-                Scan { timeline, node, presence: &mut presence, found: Vec::new(), hindrances };
+            let mut scan = Scan {
+                timeline,
+                node,
+                lost_times,
+                presence: &mut presence,
+                found: Vec::new(),
+                hindrances,
+            };
             scan.run();
             all.append(&mut scan.found);
         }
@@ -116,10 +128,58 @@ fn group_end(timeline: &Timeline<'_>) -> Option<u64> {
     departures.iter().map(|(_, at, _)| *at).filter(is_end).min()
 }
 
+/// The times of a node's own records, sorted, each with the number of its process.
+fn signs_of_life(timeline: &Timeline<'_>, node: NodeId) -> Vec<(u64, u16)> {
+    let mut signs = Vec::new();
+    for fact in timeline.of(node) {
+        signs.push((fact.at, fact.start));
+        signs.extend(fact.ended.map(|(at, _)| (at, fact.start)));
+    }
+    signs.sort_unstable();
+    signs
+}
+
+/// How long a node kept running after its record at `from`, judging by its responses and its election before
+/// `limit`. A killed process loses its last records.
+fn ran_until(timeline: &Timeline<'_>, node: NodeId, from: u64, limit: u64) -> u64 {
+    let requests = timeline.sent(from, limit).iter().rev().filter(|one| one.to == node);
+    let is_answered = |at: u64| at.saturating_add(TICK_NS) < limit;
+    let answered = { requests }.find(|one| one.answered().is_some_and(is_answered));
+    let until = limit.saturating_sub(1).min(from + HICCUP_NS);
+    let election = |other| {
+        timeline.between(other, from, until).find(|fact| {
+            matches!(fact.content, Content::Vote { is_elected: true, .. })
+                && fact.peer == Some(node)
+        })
+    };
+    let elected = timeline.nodes().filter_map(election).map(|fact| fact.at).min();
+    answered.map(|one| one.sent).max(elected).unwrap_or(from)
+}
+
+/// The last time that other nodes show a node running, between its record at `last` and the start of its next process.
+fn last_seen(timeline: &Timeline<'_>, node: NodeId, last: u64, started: u64) -> u64 {
+    let led = witnesses::led_until(timeline, node, last, started);
+    ran_until(timeline, node, last, started).max(led.unwrap_or(0))
+}
+
+/// For each restart with an old copy of a file, a time at which the node ran and which the copy lacks.
+fn lost_times(timeline: &Timeline<'_>) -> Vec<u64> {
+    let mut times = Vec::new();
+    for node in timeline.nodes() {
+        for pair in signs_of_life(timeline, node).windows(2).filter(|pair| pair[0].1 != pair[1].1) {
+            let (last, started) = (pair[0].0, pair[1].0);
+            let seen = last_seen(timeline, node, last, started);
+            times.extend((seen > last + COPYING_NS).then_some(seen));
+        }
+    }
+    times
+}
+
 /// Scans the records of one node.
 struct Scan<'a> {
     timeline: &'a Timeline<'a>,
     node: NodeId,
+    lost_times: &'a [u64],
     presence: &'a mut Presence,
     found: Vec<Observation>,
     hindrances: &'a mut Hindrances,
@@ -128,12 +188,7 @@ struct Scan<'a> {
 impl Scan<'_> {
     fn run(&mut self) {
         let Self { timeline, node, .. } = *self;
-        let mut signs: Vec<(u64, u16)> = Vec::new();
-        for fact in timeline.of(node) {
-            signs.push((fact.at, fact.start));
-            signs.extend(fact.ended.map(|(at, _)| (at, fact.start)));
-        }
-        signs.sort_unstable();
+        let signs = signs_of_life(timeline, node);
         self.presence.lives.extend(signs.iter().map(|(at, start)| ((node, *start), *at)));
         // Without its states, a gap in a recording proves nothing.
         let Some((first, _)) = timeline.states(node).next() else {
@@ -225,56 +280,41 @@ impl Scan<'_> {
         }
     }
 
-    /// How long the node kept running after its record at `from`, judging by its responses and its election before
-    /// `limit`. A killed process loses its last records.
-    fn ran_until(&self, from: u64, limit: u64) -> u64 {
-        let requests =
-            self.timeline.sent(from, limit).iter().rev().filter(|one| one.to == self.node);
-        let is_answered = |at: u64| at.saturating_add(TICK_NS) < limit;
-        let answered = { requests }.find(|one| one.answered().is_some_and(is_answered));
-        let until = limit.saturating_sub(1).min(from + HICCUP_NS);
-        let election = |other| {
-            self.timeline.between(other, from, until).find(|fact| {
-                matches!(fact.content, Content::Vote { is_elected: true, .. })
-                    && fact.peer == Some(self.node)
-            })
-        };
-        let elected = self.timeline.nodes().filter_map(election).map(|fact| fact.at).min();
-        answered.map(|one| one.sent).max(elected).unwrap_or(from)
-    }
-
     fn note_restart(&mut self, last: u64, started: u64) {
         let Self { timeline, node, .. } = *self;
-        let mut from = self.ran_until(last, started);
-        if let Some(led) =
-            witnesses::led_until(timeline, node, last, started).filter(|at| *at > from)
-        {
-            // It may have led without writes until a request to it failed.
-            let request = timeline.sent(led, started).iter().find(|one| one.to == node);
-            from = request.map_or(started, |one| one.sent) - 1;
-        }
-        if from > last + COPYING_NS {
-            self.presence.unknown.push((node, Period::new(last, from)));
-            self.presence.lost_records.push((node, last..from));
-            for stop in self.found.iter_mut().filter(|one| one.period.has(from)) {
+        let seen = last_seen(timeline, node, last, started);
+        let missed = witnesses::unanswered_since(timeline, node, seen, started);
+        let unconfirmed = last..missed.unwrap_or(started);
+        let has_run = seen > last + COPYING_NS;
+        let may_be_lost = has_run
+            || self.lost_times.iter().any(|at| (last + COPYING_NS..unconfirmed.end).contains(at));
+        if may_be_lost {
+            for stop in self.found.iter_mut().filter(|one| one.period.has(last + COPYING_NS)) {
                 stop.period.to = Some(last);
             }
+            let Presence { unknown, lost_records, doubtful_gaps, .. } = self.presence;
+            unknown.push((node, Period::new(last, unconfirmed.end)));
+            let gaps = if has_run { lost_records } else { doubtful_gaps };
+            gaps.push((node, unconfirmed));
         }
         if self.is_explained(started.saturating_sub(1)) {
             return;
         }
         let mut later = timeline.between(node, started, u64::MAX);
         let to = later.find(|fact| fact.raft_state().is_some()).map(|fact| fact.at);
-        let start_ns = to.unwrap_or(timeline.last).saturating_sub(started);
-        self.add(
-            Period { from: from + 1, to },
-            Seen::Restarted { was_slow: start_ns > 2 * STARTING_NS },
-        );
+        let was_slow = to.unwrap_or(timeline.last).saturating_sub(started) > 2 * STARTING_NS;
+        let down_since =
+            if may_be_lost { missed.or(was_slow.then_some(started)) } else { Some(seen + 1) };
+        match down_since {
+            Some(from) => self
+                .add(Period { from, to }, Seen::Restarted { was_slow, may_be_longer: may_be_lost }),
+            None => self.hindrances.0.push((node, Period { from: started, to })),
+        }
         to.into_iter().for_each(|to| self.note_start(to));
     }
 
     fn note_gap(&mut self, last: u64, to: u64, start: u16) {
-        let from = self.ran_until(last, to);
+        let from = ran_until(self.timeline, self.node, last, to);
         if from > last + COPYING_NS {
             return self.presence.unknown.push((self.node, Period::new(last, to)));
         }
@@ -328,7 +368,7 @@ impl Scan<'_> {
             self.presence.end = self.presence.end.min(last);
             return;
         }
-        let from = self.ran_until(last, u64::MAX);
+        let from = ran_until(self.timeline, self.node, last, u64::MAX);
         let is_down =
             self.found.iter().any(|one| one.period.to.is_none() && one.seen != Seen::Blocked);
         if is_down && from <= last + COPYING_NS {

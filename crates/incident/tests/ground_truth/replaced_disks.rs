@@ -148,3 +148,69 @@ fn only_a_node_that_has_lost_records_gets_a_note() {
         "{notes:?}"
     );
 }
+
+/// All nodes stop at 9 s. Two come back with copies of their files from 2 s, and the third with its own file.
+fn restoring(seed: u64, restored: [u16; 2]) -> Plan {
+    let crash = |node| {
+        fault(node, Kind::Crash, 9_000, if restored.contains(&node) { 1_500 } else { 2_500 })
+    };
+    let lost = restored.map(|node| LostRecords { node, from_ms: 2_000, to_ms: 10_500 });
+    Plan { lost_records: lost.into(), ..replacing(seed, &[1, 2, 3].map(crash)) }
+}
+
+fn report(plan: Plan) -> String {
+    let analysis = Analysis::new(record_plan(plan).1).expect("the files are of one group");
+    analysis.to_text().replace('\u{a0}', " ")
+}
+
+/// Only the leader's lost records had shown that the follower ran.
+#[test]
+fn a_leader_and_a_follower_are_restored_together() {
+    // With a longer election timeout, an idle n3 would not show that its leader ran.
+    check(6, |seed| Plan { heartbeat_ms: 50 << (seed % 2), ..restoring(seed, [1, 2]) });
+    let text = report(restoring(1, [1, 2]));
+    assert!(!text.contains("n1 was down") && !text.contains("n2 was down"), "{text}");
+    assert!(text.contains("n3 was down for 2.5"), "{text}");
+    assert!(text.contains("do not show whether n2 ran"), "{text}");
+}
+
+/// n2 last answers n1 at 4 s, and then follows n3.
+#[test]
+fn a_restored_node_is_not_down_since_its_last_recorded_answer() {
+    check(6, |seed| {
+        let mut plan = restoring(seed, [2, 3]);
+        plan.faults.push(transfer(3, 4_000));
+        plan
+    });
+}
+
+/// The leader keeps its records, and its requests fail while the others are down.
+#[test]
+fn unanswered_requests_show_a_downtime_despite_a_restore() {
+    let faults = [fault(3, Kind::Crash, 4_000, 7_000), fault(2, Kind::Crash, 8_000, 2_500)];
+    let lost = LostRecords { node: 2, from_ms: 2_000, to_ms: 10_500 };
+    let text = report(Plan { lost_records: vec![lost], ..replacing(1, &faults) });
+    assert!(text.contains("n2 was down for at least 2."), "{text}");
+    assert!(text.contains("n3 was down for 7."), "{text}");
+}
+
+#[test]
+fn the_report_warns_that_a_complete_restore_looks_like_a_downtime() {
+    let mut plan = restoring(1, [1, 2]);
+    plan.lost_records.push(LostRecords { node: 3, from_ms: 2_000, to_ms: 11_500 });
+    let text = report(plan);
+    assert!(text.contains("no request confirms part of the downtime of n1, n2 and n3:"), "{text}");
+}
+
+/// n3 keeps its file, but could have waited that long for a dead leader.
+#[test]
+fn the_report_warns_that_a_restore_in_an_idle_group_looks_like_a_downtime() {
+    let text = report(Plan { has_writes: false, heartbeat_ms: 200, ..restoring(9, [1, 2]) });
+    assert!(text.contains("no request confirms part of the downtime of n1 and n2:"), "{text}");
+}
+
+#[test]
+fn the_report_says_why_the_fault_of_a_replaced_leader_is_unknown() {
+    let text = report(replacing(1, &[wipe(1, 6_000, 1)]));
+    assert!(text.contains("unknown, because the leader, n1, has lost its records"), "{text}");
+}
