@@ -40,23 +40,29 @@ fn cluster_and_copy(changes: &[&str]) -> (Cluster, PathBuf) {
     (cluster, copy)
 }
 
-/// Sets these keys to 7. Returns those for which `put` has said "done".
-fn try_writes(cluster: &Cluster, keys: [u64; 2]) -> Vec<u64> {
-    let start = |key: u64| {
-        let mut put = cluster.processes.command();
-        put.args(["put", &key.to_string(), "7"]).stdout(Stdio::piped()).stderr(Stdio::null());
-        (key, Running::start(&mut put))
+/// Runs these commands at the same time. Returns for each whether it has said "done".
+fn try_commands(cluster: &Cluster, commands: [&str; 2]) -> [bool; 2] {
+    let start = |line: &str| {
+        let mut command = cluster.processes.command();
+        Running::start(command.args(line.split(' ')).stdout(Stdio::piped()).stderr(Stdio::null()))
     };
     let started = Instant::now();
-    let finish = |(key, mut put): (u64, Running)| {
-        while started.elapsed() < WRITE_TIMEOUT && matches!(put.0.try_wait(), Ok(None)) {
+    let finish = |mut client: Running| {
+        while started.elapsed() < WRITE_TIMEOUT && matches!(client.0.try_wait(), Ok(None)) {
             thread::sleep(Duration::from_millis(50));
         }
-        let output = put.0.stdout.take()?;
-        drop(put);
-        (read_to_string(output).ok()?.trim() == "done").then_some(key)
+        let output = client.0.stdout.take().expect("the output is piped");
+        drop(client);
+        read_to_string(output).expect("it is text").trim() == "done"
     };
-    keys.map(start).into_iter().filter_map(finish).collect()
+    commands.map(start).map(finish)
+}
+
+/// Sets these keys to 7. Returns those for which `put` has said "done".
+fn try_writes(cluster: &Cluster, keys: [u64; 2]) -> Vec<u64> {
+    let [one, other] = keys.map(|key| format!("put {key} 7"));
+    let results = keys.into_iter().zip(try_commands(cluster, [&one, &other]));
+    results.filter_map(|(key, is_done)| is_done.then_some(key)).collect()
 }
 
 /// Writes at each stage of a restore, and looks for the acknowledged writes. Returns their number.
@@ -172,6 +178,42 @@ fn a_restored_placement_gives_no_client_the_id_of_another() {
             .expect("no panic")
     });
     assert!(matches!(ids, [Some(one), Some(other)] if one != other), "{ids:?}");
+}
+
+/// n3 remembers the clients that wrote after the copy, and the restored placement does not. If a new client got one of
+/// their ids, n3 would take its write for a retry, and answer "done" without a majority.
+#[test]
+fn a_forgotten_node_takes_no_new_write_for_a_retry() {
+    let mut cluster = Cluster::start();
+    cluster.put(1, 1);
+    let copy = cluster.back_up("copy");
+    cluster.processes.kill_all();
+    // Placement may skip ids once it has met all nodes. Without n5, both histories count from the same number.
+    cluster.replace(&[node(1), node(2), node(3), node(4), Placement], Some(&copy));
+    // n3 applies all these writes, in a term that the restored nodes do not reach.
+    for leader in ["3", "1", "2", "3"] {
+        cluster.insist(&["transfer", "a", leader, "--wait"]);
+    }
+    (21..40).for_each(|key| cluster.put(key, 1));
+    cluster.processes.stop_all();
+    cluster.replace(&[node(1), node(2), node(4), Placement], Some(&copy));
+    cluster.put(101, 7);
+    cluster.processes.start(node(3)).expect("the process starts");
+    cluster.wait_until("n3 has met the restored nodes", |it| {
+        (1..=2).all(|n| it.says(&format!("n{n} has only an old copy")))
+    });
+
+    let [is_put_done, is_cas_done] = try_commands(&cluster, ["put 102 7", "cas 1 99 7"]);
+
+    assert_eq!(cluster.processes.take_exited(), []);
+    cluster.accept_only(&[1, 2]);
+    let stored = cluster.scan();
+    let is_put_lost = is_put_done && !stored.contains(&(102, 7));
+    assert!(
+        !is_put_lost && !is_cas_done,
+        "put is lost: {is_put_lost}, cas is done: {is_cas_done}, stored: {stored:?}"
+    );
+    assert!(stored.starts_with(&[(1, 1), (101, 7)]), "{stored:?}");
 }
 
 #[test]
