@@ -1,8 +1,10 @@
 //! Commands say what has happened, and fail if it is not what the user wanted.
 
+use std::fs::File;
 use std::time::Duration;
 
 use serde_json::{Value, json};
+use shardscope_core::traffic::Endpoint::Placement;
 use shardscope_server::addresses::{Addresses, HostPort};
 use shardscope_server::node::NodeConfig;
 use shardscope_server::wire::slow_disk;
@@ -134,4 +136,28 @@ fn status_names_a_node_that_its_peers_do_not_know() {
             .then_some(())
             .ok_or(text)
     });
+}
+
+/// A disk is nearly full if the folder's files cannot double. A sparse file gets there without using any space.
+#[test]
+fn status_names_only_the_process_whose_disk_is_nearly_full() {
+    let cluster = Cluster::start();
+    for process in [node(2), Placement] {
+        assert!(!cluster.insist(&["status"]).contains("nearly full"));
+        let folder = cluster.processes.data_folder(process);
+        let disk_bytes = fs4::total_space(&folder).expect("the folder exists");
+        let file = File::create(folder.join("sparse")).expect("a writable folder");
+        file.set_len(disk_bytes).expect("the file system has sparse files");
+
+        crate::waiting::wait_for("the disk is the only problem", || {
+            let output = cluster.processes.command().arg("status").output().expect("it runs");
+            let text = String::from_utf8_lossy(&output.stdout).into_owned();
+            let problems: Vec<_> = text.lines().filter(|it| it.starts_with("problem:")).collect();
+            let start = format!("problem: the disk of {process} is nearly full: ");
+            let is_named = matches!(problems[..], [line] if line.starts_with(&start) && line.ends_with(" MB are free"));
+            (is_named && !output.status.success()).then_some(()).ok_or(text)
+        });
+        file.set_len(0).expect("the file is writable");
+    }
+    assert!(!cluster.insist(&["status"]).contains("nearly full"));
 }
