@@ -47,6 +47,8 @@ pub struct Analysis {
     pub(crate) early_ends: Vec<(NodeId, u64)>,
     /// The intervals that a node's file lacks, although other nodes heard from it.
     pub(crate) lost_records: Vec<(NodeId, Range<u64>)>,
+    /// The intervals in which a node was either down, or lost its records together with another node.
+    doubtful_gaps: Vec<(NodeId, Range<u64>)>,
     pub(crate) memberships: Vec<Membership>,
     /// The shortest outage that can be detected while no entries are waiting.
     pub(crate) patience_ns: u64,
@@ -104,6 +106,7 @@ impl Analysis {
             notes,
             early_ends: presence.early_ends,
             lost_records: presence.lost_records,
+            doubtful_gaps: presence.doubtful_gaps,
             memberships: timeline.memberships.clone(),
             patience_ns: timeline.patience(),
         };
@@ -115,7 +118,7 @@ impl Analysis {
                 analysis.time_of_day(lost.end)
             ));
         }
-        for (node, gap) in presence.doubtful_gaps {
+        for (node, gap) in &analysis.doubtful_gaps {
             analysis.notes.push(format!(
                 "the files do not show whether {node} ran from {} to {}: it came back as a new process, but another node \
                  has lost records of that time, so both may have been restored",
@@ -148,9 +151,17 @@ impl Analysis {
         time_of_day(self.start_ns.saturating_add(at))
     }
 
+    /// Whether nothing is known of the node just before this time.
+    pub(crate) fn follows_gap(&self, node: NodeId, at: u64) -> bool {
+        self.lost_records
+            .iter()
+            .chain(&self.doubtful_gaps)
+            .any(|(of, gap)| *of == node && gap.end == at)
+    }
+
     /// A restore can leave no witness of the lost time: all files were restored, or the group was idle.
     fn note_unconfirmed_downtimes(&mut self, timeline: &Timeline<'_>) {
-        // Nobody sends a request to a dead leader before the election.
+        // No node sends a request to a dead leader before the election.
         let usual_ns = timeline.election_ns.unwrap_or(0) + REQUEST_PAUSE_NS;
         let is_unconfirmed = |one: &&Observation| {
             let (from, to) = (one.period.from, one.period.to.unwrap_or(self.length_ns));
@@ -162,7 +173,7 @@ impl Analysis {
             times.windows(2).any(|pair| pair[1] - pair[0] > usual_ns)
         };
         let downtimes = self.observations.iter().filter(|one| match one.seen {
-            Seen::Restarted { may_be_longer, .. } => !may_be_longer,
+            Seen::Restarted { .. } => !self.follows_gap(one.node, one.period.from),
             Seen::RaftStopped { did_process_run } => !did_process_run && one.period.to.is_some(),
             _ => false,
         });

@@ -42,14 +42,14 @@ impl Analysis {
         }
     }
 
-    fn downtime(&self, node: NodeId, period: Period, may_be_longer: bool) -> String {
+    fn downtime(&self, node: NodeId, period: Period) -> String {
         if period.to.is_none() {
             let lasted = self.lasted(period);
             return format!(
                 "{node} was down {lasted}; its next process had not started raft by then"
             );
         }
-        let bound = if may_be_longer { "at least " } else { "" };
+        let bound = if self.follows_gap(node, period.from) { "at least " } else { "" };
         let length = span(period.length(self.length_ns));
         format!("{node} was down for {bound}{length}, and came back as a new process")
     }
@@ -89,7 +89,7 @@ impl Analysis {
                 format!("raft was stopped on {node} {lasted}, while its process kept running")
             }
             Seen::RaftStopped { .. } => format!("raft was stopped on {node} {lasted}"),
-            Seen::Restarted { may_be_longer, .. } => self.downtime(*node, *period, *may_be_longer),
+            Seen::Restarted { .. } => self.downtime(*node, *period),
             Seen::Ended => format!("{node} recorded nothing and answered no request {lasted}"),
             Seen::Paused { during: None } => {
                 format!("{node} recorded nothing {lasted}; then the same process continued")
@@ -259,7 +259,7 @@ pub(crate) fn meaning(Observation { node, seen, .. }: &Observation) -> String {
         }
         Seen::Error { text } => format!("{node} failed ({text})"),
         Seen::RaftStopped { .. } => format!("raft stopped on {node}"),
-        Seen::Restarted { was_slow: true, .. } => {
+        Seen::Restarted { was_slow: true } => {
             format!("the process of {node} ended and was slow to restart")
         }
         // A process that froze and was killed later leaves the same records.

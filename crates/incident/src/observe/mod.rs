@@ -41,8 +41,8 @@ pub enum Seen {
     /// Raft had stopped. Only format 2 shows whether the process kept running.
     RaftStopped { did_process_run: bool },
     /// Raft recorded nothing, and then ran in a new process. `was_slow` is true if that process took seconds to start
-    /// Raft. `may_be_longer` is true if nothing is known of the node just before the period.
-    Restarted { was_slow: bool, may_be_longer: bool },
+    /// Raft.
+    Restarted { was_slow: bool },
     /// The node's recording ends, and the other nodes cannot reach it from then on.
     Ended,
     /// The node recorded nothing, and then the same process continued. `during` is a call that had not returned.

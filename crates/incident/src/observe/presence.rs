@@ -306,8 +306,7 @@ impl Scan<'_> {
         let down_since =
             if may_be_lost { missed.or(was_slow.then_some(started)) } else { Some(seen + 1) };
         match down_since {
-            Some(from) => self
-                .add(Period { from, to }, Seen::Restarted { was_slow, may_be_longer: may_be_lost }),
+            Some(from) => self.add(Period { from, to }, Seen::Restarted { was_slow }),
             None => self.hindrances.0.push((node, Period { from: started, to })),
         }
         to.into_iter().for_each(|to| self.note_start(to));
