@@ -319,6 +319,14 @@ pub(crate) mod message {
 }
 
 pub(crate) mod node {
+    impl crate::node::Node {
+        #[doc(hidden)]
+        #[deprecated(note = "renamed to `set_node_count`")]
+        pub fn guard_disk(&self, nodes: u16) {
+            self.set_node_count(nodes);
+        }
+    }
+
     #[deprecated(note = "renamed to `FaultError`")]
     pub type NotDone = crate::node::FaultError;
 
@@ -336,6 +344,30 @@ pub(crate) mod node {
 }
 
 pub(crate) mod placement {
+    #[doc(hidden)]
+    impl crate::placement::Placement {
+        #[deprecated(note = "renamed to `set_node_count`")]
+        pub fn guard_disk(&self, nodes: u16) -> crate::guard::Ledger {
+            self.set_node_count(nodes);
+            self.ledger_with_plans()
+        }
+
+        #[deprecated(note = "use `open` and `set_node_count`")]
+        pub fn open_guarded(
+            disk: crate::placement::PlacementDisk,
+            runtime: crate::runtime::Runtime,
+            network: crate::network::Network<crate::message::Message>,
+            trace: crate::trace::Trace,
+            nodes: u16,
+        ) -> Self {
+            let placement = Self::open(disk, runtime, network, trace);
+            if nodes > 0 {
+                placement.set_node_count(nodes);
+            }
+            placement
+        }
+    }
+
     #[deprecated(note = "renamed to `LEARNER_LAG_MAX`")]
     pub const CAUGHT_UP_WITHIN: u64 = crate::placement::LEARNER_LAG_MAX;
 }

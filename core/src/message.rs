@@ -443,6 +443,10 @@ impl Payload for Message {
         }
     }
 
+    fn is_background(&self) -> bool {
+        matches!(self, Self::Guard(_))
+    }
+
     fn bytes(&self) -> u64 {
         match self {
             Self::Raft(m) => m.bytes(),

@@ -8,11 +8,17 @@ mod model_tests;
 mod tests;
 
 use std::cell::RefCell;
+use std::mem::take;
 use std::rc::Rc;
 use std::time::Duration;
 
+use futures::channel::oneshot;
 use shardscope_core::disk::{Disk, FlushCallback, Medium, RowChange};
 use shardscope_core::runtime::{Owner, Runtime};
+
+/// A write in the background lasts as long as this many flushes, but no longer than a real store delays it.
+const BACKGROUND_FLUSHES: u32 = 25;
+const BACKGROUND_MAX: Duration = Duration::from_millis(200);
 
 /// A handle on a simulated medium, cheap to clone.
 #[derive(Clone)]
@@ -25,13 +31,16 @@ struct Inner {
     state: RefCell<State>,
 }
 
+#[derive(Default)]
 struct State {
     flush_latency: Duration,
     stall: Stall,
     /// The number of crashes, so that a flush from before a crash does not end after it.
     crashes: u64,
-    /// The flush in progress, if its latency elapsed while the medium was held.
-    overdue: Option<FlushCallback>,
+    /// The writes whose latency elapsed while the medium was held.
+    overdue: Vec<FlushCallback>,
+    /// The tasks that wait for a write in the background, which starts after the next flush.
+    in_background: Vec<oneshot::Sender<()>>,
 }
 
 /// The faults that keep writes from becoming durable.
@@ -48,7 +57,7 @@ pub(crate) struct Stall {
 impl SimulatedMedium {
     /// Creates a medium whose flushes take `flush_latency`. Its timers belong to `owner`.
     pub(crate) fn new(runtime: Runtime, owner: Owner, flush_latency: Duration) -> Self {
-        let state = State { flush_latency, stall: Stall::default(), crashes: 0, overdue: None };
+        let state = State { flush_latency, ..State::default() };
         Self(Rc::new(Inner { runtime, owner, state: RefCell::new(state) }))
     }
 
@@ -76,9 +85,9 @@ impl SimulatedMedium {
     ) {
         let mut state = self.0.state.borrow_mut();
         state.stall = stall;
-        let overdue = if stall.held { None } else { state.overdue.take() };
+        let overdue = if stall.held { Vec::new() } else { take(&mut state.overdue) };
         drop(state);
-        if let Some(done) = overdue {
+        for done in overdue {
             // On a timer of the owner, so that it waits while the node is paused.
             self.finish_at(Duration::ZERO, done);
         }
@@ -97,7 +106,7 @@ impl SimulatedMedium {
             return;
         }
         if state.stall.held {
-            state.overdue = Some(done);
+            state.overdue.push(done);
             return;
         }
         drop(state);
@@ -108,21 +117,35 @@ impl SimulatedMedium {
 impl<K, V> Medium<K, V> for SimulatedMedium {
     fn write(&self, _: &[RowChange<K, V>]) {}
 
-    /// Unlike a real disk, this also flushes rows that nobody waits for, such as the commit index.
-    fn flush(&self, _awaited: bool, done: FlushCallback) -> bool {
-        let State { flush_latency, stall, .. } = *self.0.state.borrow();
-        let can_flush = stall == Stall::default();
-        if can_flush {
-            self.finish_at(flush_latency, done);
+    fn write_in_background(&self, _: &K, _: &V) -> Option<oneshot::Receiver<()>> {
+        let (done, written) = oneshot::channel();
+        self.0.state.borrow_mut().in_background.push(done);
+        Some(written)
+    }
+
+    /// As on a real disk, rows that no task awaits, such as the commit index, stay behind until the next flush.
+    fn flush(&self, awaited: bool, done: FlushCallback) -> bool {
+        if !awaited || self.stall() != Stall::default() {
+            return false;
         }
-        can_flush
+        let (medium, in_background) =
+            (self.clone(), take(&mut self.0.state.borrow_mut().in_background));
+        let flushed = move || {
+            let latency = (medium.latency() * BACKGROUND_FLUSHES).min(BACKGROUND_MAX);
+            for written in in_background {
+                medium.finish_at(latency, Box::new(move || _ = written.send(())));
+            }
+            done();
+        };
+        self.finish_at(self.latency(), Box::new(flushed));
+        true
     }
 
     fn crashed(&self) {
         let mut state = self.0.state.borrow_mut();
         state.crashes += 1;
-        let overdue = state.overdue.take();
+        let lost = (take(&mut state.overdue), take(&mut state.in_background));
         drop(state);
-        drop(overdue);
+        drop(lost);
     }
 }

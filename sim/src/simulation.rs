@@ -216,7 +216,7 @@ impl Simulation {
                 if self.cluster.clients.iter().any(|c| c.queued() > 0) {
                     return false;
                 }
-                let is_unsettled = |shard: &ShardId| !self.cluster.placement.is_settled(*shard);
+                let is_unsettled = |shard: &ShardId| !self.cluster.is_settled(*shard);
                 if !wait.unsettled.as_ref().is_some_and(is_unsettled) {
                     let mut shards = self.cluster.shards().into_iter().map(|d| d.shard);
                     wait.unsettled = shards.find(is_unsettled);
@@ -229,8 +229,8 @@ impl Simulation {
     /// The shards and what placement does, on one line.
     fn state_line(&self) -> String {
         let shards: Vec<String> = self.cluster.shards().iter().map(ToString::to_string).collect();
-        let placement = &self.cluster.placement;
-        let (waiting_for, note) = (self.phases.waiting_for(placement), placement.note());
+        let (waiting_for, note) =
+            (self.phases.waiting_for(&self.cluster), self.cluster.placement_note());
         format!("at {}: {}; {waiting_for} {note}", self.time(), shards.join("; "))
     }
 
@@ -383,10 +383,16 @@ impl Simulation {
         self.cluster.trace.digest()
     }
 
-    /// The violations that the checkers have found so far.
+    /// The violations that the checkers have found so far: the first 16, and the first one of each further property.
     #[must_use]
     pub fn violations(&self) -> Vec<Violation> {
         self.observer.violations()
+    }
+
+    /// How many repeats [`violations`](Self::violations) leaves out.
+    #[must_use]
+    pub fn omitted_violations(&self) -> u64 {
+        self.observer.omitted_violations()
     }
 
     pub(crate) fn violation_count(&self) -> usize {
@@ -414,10 +420,37 @@ impl Simulation {
         shard_without_quorum(&self.cluster, up)
     }
 
+    /// Whether placement could create shards and replicas if only the nodes `up` ran.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn has_ledger_majority(&self, up: &[NodeId]) -> bool {
+        self.cluster.has_ledger_majority(&|node| up.contains(&node))
+    }
+
+    /// Whether placement has learned which ids are in use, and every running node has joined.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn has_recovered(&self) -> bool {
+        let Cluster { placement, nodes, .. } = &self.cluster;
+        !placement.is_recovering()
+            && !nodes
+                .iter()
+                .any(|it| self.cluster.is_up(it.id()) && self.cluster.has_wrong_disk(it))
+    }
+
+    /// The view without logs, and with the messages of the guards.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn view_of_all_messages(&self) -> View {
+        let mut view = self.view_with(false);
+        view.messages.extend(self.cluster.wire.background_views());
+        view
+    }
+
     /// Whether the shard has the layout that placement wants, as far as placement knows.
     #[must_use]
     pub fn has_wanted_layout(&self, shard: ShardId) -> bool {
-        self.cluster.placement.is_reconciled(shard)
+        self.cluster.is_reconciled(shard)
     }
 
     /// The last complete phase; 0 before the first one.
@@ -474,6 +507,8 @@ fn observe(
     cluster.runtime.enter(Owner::WORLD, || {
         read_events(observer);
         let seen = cluster.trace.seq();
+        cluster.inject_postponed();
+        cluster.repeat_requests();
         phases.progress(cluster, observer);
         if cluster.trace.seq() > seen {
             read_events(observer);

@@ -1,7 +1,7 @@
-//! All properties hold in the four phases, which exercise 32 of the 47. The other tests reproduce bugs that the
+//! All properties hold in the four phases, which exercise 33 of the 49. The other tests reproduce bugs that the
 //! checkers have found.
 //!
-//! `S16` has two checkers, so the page counts 48. Each checker also has a unit test with a violation.
+//! Each checker also has a unit test with a violation.
 
 use std::time::Duration;
 
@@ -26,10 +26,11 @@ fn ms(ms: u64) -> Duration {
     Duration::from_millis(ms)
 }
 
-/// Properties that the four phases do not check. They concern lease reads, votes before a split, merges,
+/// Properties that the four phases do not check. They concern lease reads, votes before a split, merges, wrong disks,
 /// sleeping shards, retries, changes that take longer, and stuck or distant nodes. All occur in swarm runs.
-const NOT_CHECKED: [&str; 15] = [
-    "S6", "S15", "S19", "S24", "S25", "S26", "T2", "T3", "T4", "T5", "T6", "T7", "T8", "T9", "T10",
+const NOT_CHECKED: [&str; 16] = [
+    "S6", "S15", "S19", "S24", "S25", "S26", "S28", "T2", "T3", "T4", "T5", "T6", "T7", "T8", "T9",
+    "T10",
 ];
 
 #[test]

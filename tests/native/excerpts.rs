@@ -25,8 +25,8 @@ const EXCERPTS: &[Excerpt] = &[
     ("commit", "raft/handle.rs", "propose", &[("/// Proposes an entry", END)]),
     ("hot", "node/operation_queue.rs", "serve_queue", &[("async fn serve_queue", END)]),
     ("propose-split", "replica/orders.rs", "Replica::split", &[("/// Proposes a split", "check_working_quorum"), ("raft.propose(", "raft.propose(")]),
-    ("apply-split", "raft/state_machine.rs", "apply_split", &[("fn apply_split", "fn apply_split"), ("state.split(", "state.split("), ("};", "};"), ("batch.put(", "batch.put("), ("let created", "let created"), ("put_first_rows", "self.0.disk.write(batch")]),
-    ("split", "raft/state.rs", "ShardState::split", &[("pub fn split(", "pub fn split("), ("let first_moved", "data: Arc::new(moved)")]),
+    ("apply-split", "raft/state_machine.rs", "apply_split", &[("fn apply_split", "fn apply_split"), ("state.split(", "state.split("), ("};", "};"), ("batch.put(", "batch.put("), ("let created", "let created"), ("put_first_rows", "self.0.disk.write_and_flush(batch")]),
+    ("split", "raft/state.rs", "ShardState::split", &[("pub fn split(", "pub fn split("), ("let moved", "data: Arc::new(moved)")]),
     ("child-leads", "node/split.rs", "start_child", &[("/// Starts the new shard's", "let campaigns"), ("let start = ", END)]),
     ("stale-route", "client/attempt.rs", "handle_reply", &[("fn handle_reply", "fn handle_reply"), ("Reply::EpochNotMatch", "router.repair("), ("if !repairs.is_empty() {", "record_failure"), ("}", "}")]),
     ("two-shards", "node/operation_queue.rs", "enqueue", &[("pub(super) fn enqueue", "let operations"), ("operations.queue.borrow_mut().push_back", END)]),
@@ -46,7 +46,7 @@ const EXCERPTS: &[Excerpt] = &[
     ("merge-freeze", "raft/state_machine/merge.rs", "apply_freeze", &[("/// Freezes the right shard", END)]),
     ("merge-confirm", "placement/merge.rs", "attempt_merge", &[("/// Freezes the right shard", "wait_until_ready"), ("intent.attempt = ", END)]),
     ("merge-decide", "raft/state_machine/merge.rs", "can_apply", &[("/// Whether the step would", END)]),
-    ("merge-absorb", "raft/state_machine/merge.rs", "apply_absorb", &[("/// Absorbs this node's", "disk.write(")]),
+    ("merge-absorb", "raft/state_machine/merge.rs", "apply_absorb", &[("/// Absorbs this node's", "disk.write_and_flush(")]),
 ];
 
 /// The last line of a method.

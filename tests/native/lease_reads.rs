@@ -70,7 +70,7 @@ fn count_stale_reads(read_policy: ReadPolicy, followers: Followers) -> u64 {
     let found = |seed: &u64| {
         let violations = run(&options(*seed, read_policy), followers);
         for violation in &violations {
-            assert_eq!(violation.id, "S16", "seed {seed}: {}", violation.text);
+            assert!(matches!(violation.id, "S16" | "S27"), "seed {seed}: {}", violation.text);
         }
         let is_stale = |v: &Violation| v.text.contains("which was overwritten before it began");
         assert_eq!(violations.iter().any(is_stale), !violations.is_empty(), "{violations:?}");

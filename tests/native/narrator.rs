@@ -215,13 +215,17 @@ fn a_script_waits_for_a_dead_node_that_was_replaced() {
 
 #[test]
 fn a_split_entry_is_called_lost_only_if_it_is_proposed_again() {
-    let lost = SEEDS.map(|seed| {
+    let lost = (1..=30).map(|seed| {
         let story = Story::of_scenario("crash-in-split", seed);
         let events = story.session.run().simulation().major_events_since(0);
         let proposals = events.iter().filter(|event| event.kind.name() == "split_proposed").count();
-        assert_eq!(story.texts("split-lost").len(), proposals - 1, "seed {seed}");
-        proposals > 1
+        // A new leader can repeat the proposal before it has applied the first one, which gives the child r4 to r6.
+        let is_lost = story.session.run().simulation().descriptors()[1].members[0].replica.0 > 6;
+        assert_eq!(story.texts("split-lost").len(), usize::from(is_lost), "seed {seed}");
+        assert!(proposals > usize::from(is_lost), "seed {seed}");
+        is_lost
     });
+    let lost: Vec<bool> = lost.collect();
     assert!(lost.contains(&true), "{lost:?}");
 }
 

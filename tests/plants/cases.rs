@@ -73,7 +73,7 @@ cases! {
     EpochCheckedOnlyForWrites, "reads-across-a-split", ["S16"];
     ReadNotRechecked, "there-and-back", ["S10"];
     NewerReplicaReads, "there-and-back", ["S10"];
-    ReadWithoutReadIndex, "isolated-leader", ["S16"];
+    ReadWithoutReadIndex, "isolated-leader", ["S16", "S27"];
     LeaseKeptAfterTransfer, "transfers", ["S19"];
     FollowerReadsTooEarly, "operations", ["S16"];
     ScanMissesBorder, "operations", ["S3"];
@@ -82,8 +82,8 @@ cases! {
     SleeperNeverWakes, "sleeping-leader-crashes", ["T2"];
     GrantForgottenInSleep, "sleeping-leader-is-isolated", ["S6"];
     WokenLeaderBelieved, "woken-leader", ["S16"];
-    ReplicaIdReused, "placement-restarts", ["S9"];
-    DiskLossForgotten, "lost-disk", ["S9"];
+    ReplicaIdReused, "restart-after-removal", ["S9"];
+    DiskLossForgotten, "lost-disk", ["S28"];
     ShardIdReused, "placement-restarts", ["S1"];
     JointConfigurationSkipped, "phases", ["S17"];
     StepWithoutPrecondition, "abandoned-change", ["S17"];
@@ -123,4 +123,6 @@ cases! {
     DamagedRowsServed, "flipped-bit", ["S12"];
     LedgerIgnored, "old-placement", ["S9"];
     StraysKept, "forgotten-removal", ["T8"];
+    HealthyReplicaFenced, "restarts", ["S28"];
+    GrowingMoveDropped, "fourth-voter", ["T4"];
 }

@@ -105,7 +105,26 @@ fn every_planted_bug_has_a_script() {
 #[test]
 fn every_property_has_a_planted_bug() {
     let properties = Simulation::new(&Options::default()).expect("valid").property_counts();
+    let ids: BTreeSet<&str> = properties.iter().map(|(id, ..)| *id).collect();
+    assert_eq!(ids.len(), properties.len(), "two checkers with one id would cover for each other");
     let finds_none = |id: &&str| CASES.iter().all(|case| !case.found_by.contains(id));
     let idle: Vec<&str> = properties.iter().map(|(id, ..)| *id).filter(finds_none).collect();
     assert_eq!(idle, [""; 0]);
+}
+
+#[test]
+fn repeats_of_one_violation_do_not_hide_a_lost_write() {
+    let lines = "option nodes = 3; load on; after 1 s load off; after 500 ms hold_disk n1; hold_disk n2; hold_disk n3; \
+                 write 5 2; after 100 ms crash n1 for 1 ms; crash n2 for 1 ms; crash n3 for 1 ms; release_disk n1; \
+                 release_disk n2; release_disk n3; after 6 s read 5; wait 2 s";
+    let file = ScriptFile::parse(&lines.replace("; ", "\n")).expect("the script is valid");
+    let options = Options { plant: Some(Plant::AcknowledgedBeforeFlush), ..Options::default() };
+    let mut run = Simulation::new(&file.options_from(&options).expect("valid")).expect("valid");
+    file.script.run(&mut run, std::time::Duration::from_secs(20)).expect("no command is refused");
+    assert!(run.omitted_violations() > 100);
+    assert!(
+        run.violations().iter().any(|violation| violation.id == "S27"),
+        "{:?}",
+        run.violations()
+    );
 }

@@ -1328,6 +1328,10 @@ export type SceneDetails = {
   farNodes: Array<number>,
   /** The extra time that a message takes to or from there. */
   farLatencyNs: number,
+  /** The nodes that run no replica yet, because they are checking their disks. */
+  starting: Array<number>,
+  /** The nodes that have met another history of the cluster, and serve nothing. */
+  halted: Array<number>,
   /** The nodes that are out of service. */
   draining: Array<number>,
   /** Those of them that can be switched off. */

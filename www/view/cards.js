@@ -7,6 +7,9 @@ import { shardName } from '../selection.js';
 import { nothing, svg } from '../vendor/lit-html.js';
 import { fits } from './queues.js';
 
+/** The labels of nodes that run but do not serve. The first one that applies is shown. */
+const SERVICE_STATES = /** @type {const} */ (['halted', 'starting', 'drained', 'draining']);
+
 /** @import { Node, SceneDetails, Selection, View } from '../types.d.ts' */
 /** @import { Box, Geometry } from './geometry.js' */
 
@@ -100,7 +103,7 @@ export class Cards {
    * @param {SceneDetails | null} details
    */
   update(view, geometry, selection, isDetailed, details) {
-    const { sides = [], draining = [], drained = [], busyMs = [] } = details ?? {};
+    const { sides = [], busyMs = [] } = details ?? {};
     const holders = view.replicas.filter((r) => r.role !== 'tombstone').map((r) => r.node);
     const isEmpty = (/** @type {Node} */ { id, sleepingReplicas }) =>
       sleepingReplicas === 0 && !holders.includes(id);
@@ -120,7 +123,7 @@ export class Cards {
       const hasTombstone = view.replicas.some((replica) => replica.node === id);
       // Where keys are drawn, an empty card needs no words.
       const isUnused = !geometry.size.keyed && isEmpty(node) && !hasTombstone && !faultOf(node);
-      const service = drained.includes(id) ? 'drained' : draining.includes(id) ? 'draining' : '';
+      const service = SERVICE_STATES.find((state) => details?.[state].includes(id)) ?? '';
       const trouble = faultsOf(node)[0] ?? service;
       return { node, trouble, look: look.filter(Boolean).join(' '), isSelected, isUnused };
     });

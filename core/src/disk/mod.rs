@@ -65,6 +65,8 @@ pub trait DiskObserver<K, V> {
     fn written(&self, changes: &[RowChange<K, V>]);
     /// The oldest `batches` that were not durable have become durable.
     fn durable(&self, batches: usize);
+    /// A row has become durable in the background, perhaps before earlier batches.
+    fn written_in_background(&self, _changes: &[RowChange<K, V>]) {}
     /// The node crashed: all batches that were not durable are lost.
     fn crashed(&self);
     /// The disk was erased.
@@ -195,6 +197,11 @@ impl<K: Ord + Copy + 'static, V: 'static> Disk<K, V> {
         self.flush();
     }
 
+    /// Writes a batch, and starts its flush without waiting for it. Otherwise a medium may keep it back until the next one.
+    pub(crate) fn write_and_flush(&self, batch: Batch<K, V>) {
+        self.write(batch, Some(Box::new(|| ())));
+    }
+
     /// Writes a batch at once. The returned future completes when the batch is durable.
     #[doc(hidden)]
     pub fn write_durable(&self, batch: Batch<K, V>) -> impl Future<Output = ()> + use<K, V> {
@@ -227,8 +234,8 @@ impl<K: Ord + Copy + 'static, V: 'static> Disk<K, V> {
     }
 
     /// Makes a large row durable [without holding up](Medium::write_in_background) later batches. Readers do not see it:
-    /// unless its key has changed meanwhile, the caller must then add it with [`tamper`](Self::tamper). Returns false if
-    /// the medium has not written it.
+    /// unless its key has changed meanwhile, the caller must then [`publish`](Self::publish) it. Returns false if the
+    /// medium has not written it.
     pub(crate) async fn write_in_background(&self, key: &K, row: &V) -> bool {
         let medium = self.0.borrow().medium.clone();
         let Some(written) = medium.and_then(|it| it.write_in_background(key, row)) else {
@@ -236,6 +243,12 @@ impl<K: Ord + Copy + 'static, V: 'static> Disk<K, V> {
         };
         drop(self.write_durable(Batch::default()));
         written.await.is_ok()
+    }
+
+    /// Lets readers see a row that was written in the background.
+    pub(crate) fn publish(&self, batch: Batch<K, V>) {
+        self.0.borrow().notify(|observer| observer.written_in_background(&batch.0));
+        self.tamper(batch);
     }
 
     /// Starts a flush, unless one is in progress. Later batches wait for the next one.

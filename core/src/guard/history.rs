@@ -113,7 +113,10 @@ impl History {
     }
 
     /// The nodes of which `other` knows a later run.
-    pub fn nodes_restarted_in<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = NodeId> {
+    pub(super) fn nodes_restarted_in<'a>(
+        &'a self,
+        other: &'a Self,
+    ) -> impl Iterator<Item = NodeId> {
         let run = |sighting: &Sighting| sighting.stamps.last().map(|stamp| stamp.run);
         self.pairs(other)
             .filter(move |(own, other)| own.lacks_end_of(other) && run(own) != run(other))

@@ -3,10 +3,9 @@
 //! * Each node announces the [`Lineage`] of its disk, and the other nodes and placement are its witnesses
 //!   (`node/disk_check.rs`).
 //! * Placement stores its [`Ledger`] on a majority of the nodes (`placement/recovery.rs`).
-//!
-//! A host switches both on with `Node::guard_disk` and `Placement::guard_disk`. If its disks can be copied
-//! together, it must also keep processes apart whose [`History`] differs.
+//! * Processes compare their [`History`] before they talk. The host's wire must give each one a [`Greeter`] for that.
 
+mod handshake;
 mod history;
 mod ledger;
 mod lineage;
@@ -15,6 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::id::ReplicaId;
 use crate::key::Descriptor;
+pub use handshake::{Greeter, Greeting, Handshake, HistoryOwner};
 pub use history::{Halt, History, OldCopy};
 pub use ledger::Ledger;
 pub(crate) use ledger::{Drains, OpenMerge, Target};

@@ -104,7 +104,7 @@ impl Node {
             let record = Record { shard, state: RecordState::Live };
             let mut batch = NodeBatch::default();
             batch.put(replica.row(Part::Record), Row::Record(record));
-            disk.write(batch, None);
+            disk.write_and_flush(batch);
         }
         self.start_replica(address, Start::new(crate::event::Origin::Message));
         Admission::Admitted

@@ -11,7 +11,8 @@ use std::time::Duration;
 use super::Node;
 use crate::event::{EventKind, Origin};
 use crate::guard::{GuardMessage, Halt, History, Lineage, Stamp, Verdict};
-use crate::id::{NodeId, ReplicaId};
+use crate::id::{NodeId, ReplicaId, ShardId};
+use crate::key::Descriptor;
 use crate::message::Message;
 use crate::network::Envelope;
 use crate::raft::rows;
@@ -26,8 +27,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 #[derive(Default)]
 pub(super) struct DiskCheck {
-    /// The number of nodes in the cluster; 0 if the disk is not guarded.
-    nodes: Cell<u16>,
+    /// The nodes of the cluster.
+    nodes: RefCell<Vec<NodeId>>,
     /// Whether the node waits for its witnesses, and has not started its replicas.
     pub(super) is_waiting: Cell<bool>,
     /// The witnesses that have answered the last question, or know the last announcement.
@@ -35,33 +36,42 @@ pub(super) struct DiskCheck {
     /// The guards' own writes are no progress. Otherwise idle nodes would keep each other busy.
     own_writes: Cell<u64>,
     /// The lineage that a crash would leave, while a newer one is being flushed.
-    durable: RefCell<Option<Lineage>>,
+    pub(super) durable: RefCell<Option<Lineage>>,
     /// A copy of the row `Halted`, because every message needs it.
     pub(super) halt: Cell<Option<Halt>>,
 }
 
 impl Node {
-    /// Makes the node check its disk from now on, with the other nodes and placement as witnesses.
+    /// Names all nodes of the cluster as witnesses. By default, a node knows only those with which it shares a shard.
     #[doc(hidden)]
-    pub fn guard_disk(&self, nodes: u16) {
-        self.0.disk_check.nodes.set(nodes);
-        if self.status() != super::NodeStatus::Down {
-            self.0.context.spawn(self.clone().announce_progress());
+    pub fn set_node_count(&self, nodes: u16) {
+        self.0.disk_check.nodes.replace((1..=nodes).map(NodeId).collect());
+    }
+
+    pub(super) fn find_witnesses(&self) {
+        let mut nodes = self.0.disk_check.nodes.borrow_mut();
+        if nodes.is_empty() {
+            nodes.extend(
+                self.stored_shards().flat_map(|shard| shard.members).map(|member| member.node),
+            );
+            nodes.sort_unstable();
+            nodes.dedup();
         }
     }
 
-    pub(super) fn is_guarded(&self) -> bool {
-        self.0.disk_check.nodes.get() > 0
+    fn stored_shards(&self) -> impl Iterator<Item = Descriptor> {
+        let live = rows::live(self.id(), self.disk()).into_iter();
+        live.filter_map(|address| rows::descriptor(self.disk(), address.replica))
     }
 
-    /// Whether the node was started but still counts as down, because it does not know whether its disk is an old copy.
+    /// Whether the node runs no replica yet, because it does not know whether its disk is an old copy.
     #[doc(hidden)]
     pub fn is_checking_disk(&self) -> bool {
         self.0.disk_check.is_waiting.get()
     }
 
-    /// Asks the witnesses, and then starts the node.
-    pub(super) async fn check_and_start(self) {
+    /// Asks the witnesses, and then starts the replicas.
+    pub(super) async fn check_and_start(self, origin: Origin, campaigns: Vec<ShardId>) {
         let (runtime, check) = (&self.0.context.runtime, &self.0.disk_check);
         let (began, mut next_question) = (runtime.now(), runtime.now());
         check.answered.take();
@@ -75,7 +85,7 @@ impl Node {
         }
         // The disk must show that it has run before any replica can write to it.
         if self.halted().is_none() {
-            self.advance_lineage(self.starts() + 1).await;
+            self.advance_lineage().await;
             self.announce();
         }
         // A split before this could give its child ids that the disk then refuses.
@@ -86,9 +96,8 @@ impl Node {
             return;
         }
         check.is_waiting.set(false);
-        self.start_replicas(Origin::Restart, &|_| false);
+        self.start_replicas(origin, &campaigns);
         self.deliver_inbox();
-        self.announce_progress().await;
     }
 
     /// Whether the node has used another disk since this one, and has not joined again.
@@ -100,18 +109,16 @@ impl Node {
         plant!(OldDiskTrusted => return false);
         let (answered, disk) = (self.0.disk_check.answered.borrow(), self.disk());
         // Without another node, only a shard with one voter can do anything.
-        let votes_alone = || {
-            let live = rows::live(self.id(), disk).into_iter();
-            let mut shards = live.filter_map(|address| rows::descriptor(disk, address.replica));
-            shards.any(|shard| shard.members.iter().all(|m| !m.voter || m.node == self.id()))
-        };
+        let is_only_voter =
+            |shard: Descriptor| shard.members.iter().all(|m| !m.voter || m.node == self.id());
+        let votes_alone = || self.stored_shards().any(is_only_voter);
         let has_heard_node = answered.iter().any(|witness| *witness != Endpoint::Placement);
         rows::min_replica_id(disk).is_some()
             && answered.len() < self.witnesses().count()
             && (waited < WAIT_FOR_ALL || !(has_heard_node || votes_alone()))
     }
 
-    async fn announce_progress(self) {
+    pub(super) async fn announce_progress(self) {
         let (context, check) = (&self.0.context, &self.0.disk_check);
         let mut announced = None;
         while self.halted().is_none() {
@@ -121,7 +128,7 @@ impl Node {
             }
             let progress = Some(self.disk().write_count() - check.own_writes.get());
             if std::mem::replace(&mut announced, progress) != progress {
-                self.advance_lineage(self.starts()).await;
+                self.advance_lineage().await;
             }
             self.announce();
             context.runtime.sleep(INTERVAL).await;
@@ -129,11 +136,13 @@ impl Node {
     }
 
     /// Counts a step of the run that belongs to this start of the node, and waits until that is durable.
-    async fn advance_lineage(&self, start: u32) {
+    async fn advance_lineage(&self) {
         let (context, check) = (&self.0.context, &self.0.disk_check);
         let Some(mut lineage) = rows::lineage(self.disk()) else { return };
         check.durable.replace(Some(lineage.clone()));
-        lineage.advance(context.runtime.rng("run", &[self.id().0.into(), start.into()]).next_u64());
+        lineage.advance(
+            context.runtime.rng("run", &[self.id().0.into(), self.starts().into()]).next_u64(),
+        );
         self.write_own_row(Part::Lineage, Row::Lineage(lineage.into())).await;
         check.durable.take();
         check.answered.take();
@@ -146,14 +155,14 @@ impl Node {
     }
 
     /// What the node knows about the past of all disks. No crash can undo any of it.
-    #[doc(hidden)]
-    pub fn history(&self) -> History {
+    pub(super) fn history(&self) -> History {
         let durable = self.0.disk_check.durable.borrow().clone();
         rows::history_with(self.id(), self.disk(), durable.or_else(|| rows::lineage(self.disk())))
     }
 
     fn witnesses(&self) -> impl Iterator<Item = Endpoint> {
-        let others = (1..=self.0.disk_check.nodes.get()).map(NodeId).filter(|id| *id != self.id());
+        let others =
+            self.0.disk_check.nodes.borrow().clone().into_iter().filter(|id| *id != self.id());
         others.map(Endpoint::Node).chain([Endpoint::Placement])
     }
 
@@ -211,7 +220,7 @@ impl Node {
     pub(super) fn distrust_disk(&self, witness: Endpoint) {
         let context = &self.0.context;
         context.trace.record(EventKind::OldDiskFound { node: context.node, witness });
-        drop(self.disk().write_durable(rows::distrust(self.disk(), witness)));
+        self.disk().write_and_flush(rows::distrust(self.disk(), witness));
         self.fence_off_lost_replicas();
         if !self.is_checking_disk() {
             context.spawn(self.clone().join());

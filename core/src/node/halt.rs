@@ -5,16 +5,27 @@
 
 use super::Node;
 use crate::event::EventKind;
-use crate::guard::{Halt, History};
+use crate::guard::{Greeting, Halt, History, HistoryOwner};
 use crate::raft::rows;
-use crate::raft::types::{Part, Row};
+use crate::raft::types::{Part, ReplicaRows, Row};
 use crate::traffic::Endpoint;
 
-impl Node {
-    /// Judges the node's disk by the history of `peer`. The host calls this before it delivers any message of that
-    /// process, and says whether their histories fork. Returns whether the node has given up its replicas.
-    #[doc(hidden)]
-    pub fn meet(&self, peer: Endpoint, history: &History, is_fork: bool) -> bool {
+#[doc(hidden)]
+impl HistoryOwner for Node {
+    fn greeting(&self) -> Greeting {
+        Greeting { history: self.history(), is_halted: self.halted().is_some() }
+    }
+
+    /// An old copy stores nothing: if an operator accepts that copy, it must not testify against the other ones.
+    fn learn(&self, history: &History) {
+        if self.disk().get(&rows::NODE.row(Part::Distrusted)).is_none() {
+            for (node, stamps) in self.history().news_in(history) {
+                drop(self.write_own_row(Part::Stamps(node), Row::Stamps(stamps)));
+            }
+        }
+    }
+
+    fn meet(&self, peer: Endpoint, history: &History, is_fork: bool) -> bool {
         let lineage = rows::lineage(self.disk()).filter(|_| self.halted().is_none());
         let Some(lineage) = lineage else { return false };
         // The peer may have heard it from the original of this very disk.
@@ -29,7 +40,9 @@ impl Node {
         }
         true
     }
+}
 
+impl Node {
     /// Why the node has stopped serving.
     #[doc(hidden)]
     pub fn halted(&self) -> Option<Halt> {

@@ -17,7 +17,9 @@ use crate::raft::rows;
 use crate::raft::types::{NodeBatch, Part, ReplicaRows, Row};
 use crate::traffic::Endpoint;
 
-/// Timeout of a request to join. The node repeats the request at the same interval.
+/// Timeout of a request to join. Placement may first have to store the id on other nodes.
+const TIMEOUT: Duration = Duration::from_millis(1_500);
+/// Minimum time between two requests.
 const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
 impl Node {
@@ -27,11 +29,9 @@ impl Node {
         let context = &self.0.context;
         let from = Endpoint::Node(context.node);
         let to = Endpoint::Placement;
-        // With guards, placement may first have to store the id on other nodes.
-        let timeout = RETRY_INTERVAL * if self.is_guarded() { 3 } else { 1 };
         loop {
             let asked = context.runtime.now();
-            let answer = context.network.call(from, to, None, Message::Join, timeout).await;
+            let answer = context.network.call(from, to, None, Message::Join, TIMEOUT).await;
             if let Ok(Message::JoinReply(first)) = answer {
                 return self.set_min_replica_id(first);
             }
@@ -49,10 +49,10 @@ impl Node {
         if let Some(mut lineage) = rows::lineage(&context.disk) {
             lineage.rejoin(min_replica_id);
             batch.put(rows::NODE.row(Part::Lineage), Row::Lineage(lineage.into()));
-            return context.disk.write(batch, None);
+            return context.disk.write_and_flush(batch);
         }
         rows::put_min_replica_id(&mut batch, min_replica_id);
-        context.disk.write(batch, None);
+        context.disk.write_and_flush(batch);
         context.trace.record(EventKind::NodeJoined { node: context.node, min_replica_id });
     }
 }

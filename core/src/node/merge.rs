@@ -145,7 +145,6 @@ mod tests {
     fn an_order_that_reuses_an_id_is_refused() {
         let cluster = with_frozen_shard();
         let node = &cluster.nodes[0];
-        cluster.runtime.enter(Owner::WORLD, || node.guard_disk(3));
         let (PlacementOrder::Split(old), PlacementOrder::Split(new)) =
             (split(1, 101), split(2, 51))
         else {

@@ -190,8 +190,11 @@ impl Node {
     /// Whether the node has checked its disk, and all its replicas have replayed their logs.
     #[doc(hidden)]
     pub fn has_started(&self) -> bool {
-        self.status() != NodeStatus::Down
-            && self.0.replicas.borrow().values().all(Replica::has_started)
+        self.runs_replicas() && self.0.replicas.borrow().values().all(Replica::has_started)
+    }
+
+    fn runs_replicas(&self) -> bool {
+        self.status() != NodeStatus::Down && !self.is_checking_disk() && self.halted().is_none()
     }
 
     /// How many times the node has been started.
@@ -207,38 +210,47 @@ impl Node {
 
     /// Starts the node from its disk. If `leads` is true for a shard, its replica campaigns at once.
     ///
+    /// Unless `origin` is `Bootstrap`, the replicas wait until other nodes have confirmed that the disk is no old copy.
+    ///
     /// Call this inside [`Runtime::enter`].
     pub fn start(&self, origin: Origin, leads: impl Fn(ShardId) -> bool) {
         let context = &self.0.context;
         let node = self.clone();
         context.network.attach(Endpoint::Node(context.node), Rc::new(move |e| node.receive(e)));
-        if self.is_guarded() {
-            self.0.disk_check.is_waiting.set(true);
-            self.0.disk_check.halt.set(rows::halt(&context.disk));
-            context.trace.record(EventKind::DiskCheckStarted { node: context.node });
-            context.spawn(self.clone().check_and_start());
-        } else {
-            self.start_replicas(origin, &leads);
-        }
-    }
-
-    /// Starts the replicas on the disk, and the node's own tasks.
-    fn start_replicas(&self, origin: Origin, leads: &dyn Fn(ShardId) -> bool) {
-        let context = &self.0.context;
-        let records = rows::catalog(&context.disk).into_iter().map(|(replica, _)| replica);
-        self.0.damaged.replace(records.filter(|id| rows::is_damaged(&context.disk, *id)).collect());
         self.0.status.set(NodeStatus::Up);
         self.0.starts.set(self.0.starts.get() + 1);
         let addresses = rows::live(context.node, &context.disk);
         let replicas = u32::try_from(addresses.len()).unwrap_or(u32::MAX);
         context.trace.record(EventKind::NodeStarted { node: context.node, replicas });
+        let campaigns: Vec<_> =
+            addresses.iter().map(|it| it.shard).filter(|it| leads(*it)).collect();
+        self.find_witnesses();
+        // A disk that the host has just formatted has no past to ask about.
+        if origin == Origin::Bootstrap {
+            return self.start_replicas(origin, &campaigns);
+        }
+        self.0.disk_check.is_waiting.set(true);
+        self.0.disk_check.halt.set(rows::halt(&context.disk));
+        context.trace.record(EventKind::DiskCheckStarted { node: context.node });
+        context.spawn(self.clone().check_and_start(origin, campaigns));
+    }
+
+    /// Starts the replicas on the disk, and the node's own tasks.
+    fn start_replicas(&self, origin: Origin, campaigns: &[ShardId]) {
+        let context = &self.0.context;
+        plant!(HealthyReplicaFenced if self.starts() == 2 => {
+            rows::live(context.node, &context.disk).into_iter().take(1).for_each(|it| self.fence(it));
+        });
+        let records = rows::catalog(&context.disk).into_iter().map(|(replica, _)| replica);
+        self.0.damaged.replace(records.filter(|id| rows::is_damaged(&context.disk, *id)).collect());
+        let addresses = rows::live(context.node, &context.disk);
         context.probe.record(|| {
             let found = row_facts::found(&context.disk, &addresses);
             Fact::NodeStarted { node: context.node, found }
         });
         for address in addresses {
             if !self.start_asleep(address, origin) {
-                let campaigns = leads(address.shard);
+                let campaigns = campaigns.contains(&address.shard);
                 self.start_replica(address, Start { campaigns, ..Start::new(origin) });
             }
         }
@@ -250,6 +262,7 @@ impl Node {
         }
         context.spawn(self.clone().send_heartbeats());
         context.spawn(self.clone().check_quorums());
+        context.spawn(self.clone().announce_progress());
     }
 
     /// Stops the node at once.
@@ -265,9 +278,9 @@ impl Node {
         drop((replicas, inbox, neighbours));
         self.0.operations.clear();
         context.is_stopping.set(false);
-        if !self.0.disk_check.is_waiting.take() {
-            context.trace.record(EventKind::NodeCrashed { node: context.node, unflushed });
-        }
+        self.0.disk_check.is_waiting.set(false);
+        self.0.disk_check.durable.take();
+        context.trace.record(EventKind::NodeCrashed { node: context.node, unflushed });
     }
 
     /// Pauses the node: its tasks stop, and messages wait until it resumes.

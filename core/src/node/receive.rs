@@ -91,8 +91,9 @@ impl Node {
         self.is_checking_disk()
             && match message {
                 Message::Guard(GuardMessage::AskInventory) => !self.must_rejoin(),
-                // Clients are told at once to ask another node.
+                // Clients and placement are told at once to ask another node.
                 Message::Guard(_)
+                | Message::Order(PlacementOrder::Status)
                 | Message::Request(_)
                 | Message::Retry(_)
                 | Message::Forward(_)

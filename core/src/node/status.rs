@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Node, NodeStatus};
+use super::Node;
 use crate::event::Role;
 use crate::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
 use crate::key::Descriptor;
@@ -56,10 +56,10 @@ impl Node {
         ReplicaStatus { since_leader_message, ..replica.status() }
     }
 
-    /// The status of the replicas on the disk of a node that is down, by id; none while it runs.
+    /// The status of the replicas on the disk, by id; none while the node runs them.
     #[doc(hidden)]
     pub fn stored_replicas(&self) -> Vec<ReplicaStatus> {
-        if self.status() != NodeStatus::Down {
+        if self.runs_replicas() {
             return Vec::new();
         }
         let disk = &self.0.context.disk;
@@ -72,9 +72,9 @@ impl Node {
     #[doc(hidden)]
     pub fn logs(&self, entries: usize) -> Vec<LogTail> {
         let disk = &self.0.context.disk;
-        let addresses: Vec<ReplicaAddress> = match self.status() {
-            NodeStatus::Down => rows::live(self.0.context.node, disk),
-            NodeStatus::Up | NodeStatus::Paused => {
+        let addresses: Vec<ReplicaAddress> = match self.runs_replicas() {
+            false => rows::live(self.0.context.node, disk),
+            true => {
                 let started = self.replicas().into_iter().filter(Replica::has_started);
                 started.map(|replica| replica.address()).collect()
             }

@@ -2,7 +2,7 @@
 
 use super::Node;
 use crate::event::Refusal;
-use crate::guard::{GuardMessage, History, Inventory, Ledger, Lineage, newest_stamps};
+use crate::guard::{GuardMessage, Inventory, Ledger, Lineage, newest_stamps};
 use crate::id::{NodeId, ReplicaId, ShardId};
 use crate::message::{Message, PlacementOrder};
 use crate::network::ReplyTo;
@@ -71,17 +71,6 @@ impl Node {
         self.send_guard_message(to, GuardMessage::Stamps(stamps));
     }
 
-    /// Stores what a process with the same history knows. An old copy stores none of it: if an operator accepts that
-    /// copy, it must not testify against the other ones.
-    #[doc(hidden)]
-    pub fn learn_history(&self, history: &History) {
-        if self.disk().get(&rows::NODE.row(Part::Distrusted)).is_none() {
-            for (node, stamps) in self.history().news_in(history) {
-                drop(self.write_own_row(Part::Stamps(node), Row::Stamps(stamps)));
-            }
-        }
-    }
-
     fn store_ledger(&self, new: Ledger) -> impl Future<Output = ()> + use<> {
         let mut ledger = rows::ledger(self.disk());
         ledger.absorb(new);
@@ -129,7 +118,7 @@ impl Node {
             _ => return None,
         };
         // An order that was carried out and is repeated has an older epoch.
-        let is_current = self.is_guarded() && self.replica(shard)?.descriptor()?.epoch == epoch;
+        let is_current = self.replica(shard)?.descriptor()?.epoch == epoch;
         let disk = self.disk();
         let reuses = || {
             rows::catalog(disk).into_iter().any(|(id, record)| {

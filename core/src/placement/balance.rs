@@ -6,7 +6,9 @@
 //! one move at a time, and moves load only if the improvement exceeds a tolerance. Once the nodes are
 //! balanced, it takes a greater difference to start again, so noise causes no moves.
 
+use super::Layout;
 use super::health::{Allowed, Rights};
+use super::view::{ClusterView, ShardView};
 use crate::id::{NodeId, ShardId};
 
 /// Two nodes are balanced if their loads differ by at most `TOLERANCE` plus a fifth (`1 / TOLERANCE_PART`) of
@@ -102,8 +104,31 @@ fn counts(nodes: &[NodeId], shards: &[ShardPlacement]) -> Vec<(u32, NodeId)> {
     nodes.iter().map(|node| (u32::try_from(of(*node)).unwrap_or(u32::MAX), *node)).collect()
 }
 
-/// The next move; `None` if the nodes are balanced. All `nodes` are live.
-pub(crate) fn next_move(
+/// The next move; `None` if the nodes are balanced.
+pub(super) fn best_move(view: &ClusterView, activity: Activity) -> Option<Move> {
+    let live: Vec<_> =
+        view.nodes.iter().filter(|it| it.has_reported && it.is_live).map(|it| it.id).collect();
+    let placement =
+        |&ShardView { ref descriptor, leader, operations_per_second, is_reconciled, .. }| {
+            let (shard, Layout { voters, learners }) = (descriptor.shard, Layout::of(descriptor));
+            // While a node is down, its shards need all other voters, and the node may come back soon.
+            let movable =
+                is_reconciled && descriptor.members.iter().all(|m| live.contains(&m.node));
+            Some(ShardPlacement {
+                shard,
+                leader: leader?,
+                voters,
+                learners,
+                operations_per_second,
+                movable,
+            })
+        };
+    let shards: Vec<_> = view.shards.iter().filter_map(placement).collect();
+    next_move(&live, &|node| view.state(node).rights(), &shards, activity)
+}
+
+/// All `nodes` are live.
+fn next_move(
     nodes: &[NodeId],
     rights: &dyn Fn(NodeId) -> Rights,
     shards: &[ShardPlacement],

@@ -2,14 +2,14 @@
 //! the node once it is empty: it then no longer counts towards the majority that keeps the ledger.
 
 use std::fmt;
-use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::Placement;
+use super::driver::Author;
+use super::view::{ClusterView, ShardView};
+use super::{Placement, repair};
 use crate::event::EventKind;
 use crate::id::NodeId;
-use crate::key::Descriptor;
 
 /// How far the drain of a node has come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -63,7 +63,11 @@ impl Placement {
             false => EventKind::DrainEnded { node },
         });
         if !is_draining {
-            self.0.store.shards().iter().for_each(|shard| self.cancel_repair(shard, node));
+            for shard in self.view().shards {
+                if let Some(target) = repair::cancellation(&shard, node) {
+                    self.set_target(shard.descriptor.shard, target, Author::Repair);
+                }
+            }
         }
         self.0.take_overs.take();
         self.0.next_check_at.take();
@@ -79,17 +83,17 @@ impl Placement {
     pub fn drains(&self) -> Vec<DrainProgress> {
         let drains = self.0.store.drains();
         let progress = |&node: &NodeId| {
-            let mut shards = self.0.store.shards();
-            shards.retain(|shard| self.is_or_will_be_on(shard, node));
-            let lacks_spare = |shard: &&Arc<Descriptor>| {
-                self.target_of(shard).contains(node) && self.spares(shard, node).is_empty()
+            let view = self.view();
+            let shards = || view.shards_on(node);
+            let lacks_spare = |shard: &&ShardView| {
+                shard.target.contains(node) && repair::spares(&view, shard, node).next().is_none()
             };
             DrainProgress {
                 node,
-                leaders: shards.iter().filter(|it| self.leader(it.shard) == Some(node)).count(),
-                replicas: shards.len(),
-                without_spare: shards.iter().filter(lacks_spare).count(),
-                is_complete: shards.is_empty()
+                leaders: shards().filter(|it| it.leader == Some(node)).count(),
+                replicas: shards().count(),
+                without_spare: shards().filter(lacks_spare).count(),
+                is_complete: shards().next().is_none()
                     && drains.released.contains(&node)
                     && self.is_release_recorded(node),
             }
@@ -99,13 +103,10 @@ impl Placement {
 
     /// Releases one node that is empty, or takes back one that is in service again. As with Raft's single-server
     /// changes, the previous change must be recorded first, so that consecutive majorities overlap.
-    pub(super) fn release_drained(&self, shards: &[Arc<Descriptor>]) {
+    pub(super) fn release_drained(&self, view: &ClusterView) {
         let mut drains = self.0.store.drains();
         // The node may have a replica of a new shard that placement has not heard of.
-        let is_empty = |node| {
-            !self.holds_replicas(node)
-                && !shards.iter().any(|shard| self.is_or_will_be_on(shard, node))
-        };
+        let is_empty = |node| !self.holds_replicas(node) && view.shards_on(node).next().is_none();
         let returned = drains.released.iter().filter(|node| !drains.requested.contains(node));
         let emptied = drains
             .requested

@@ -319,8 +319,10 @@ impl Driver {
         match plan {
             NextAction::Do(step) => {
                 let unavailable = obstacles.unavailable;
+                let needs_id = matches!(step, PlacementStep::AddLearner { .. });
                 match quorum::check(&step, &report.descriptor, &unavailable) {
                     Some(why) => self.refuse(step, why),
+                    None if needs_id && !self.secure_ids(None, 1).await => ReconcileResult::Waiting,
                     None if self
                         .must_wait(&step, (report.descriptor.epoch, leader, unavailable)) =>
                     {
@@ -410,6 +412,15 @@ impl Driver {
         false
     }
 
+    async fn secure_ids(&self, child: Option<ShardId>, replicas: usize) -> bool {
+        let is_secured = self.placement.secure_ids(child, replicas).await;
+        if !is_secured {
+            let note = format!("{} waits until most nodes have stored its new ids", self.shard);
+            self.placement.set_note(self.shard, note);
+        }
+        is_secured
+    }
+
     fn refuse(&mut self, step: PlacementStep, why: Refusal) -> ReconcileResult {
         let shard = self.shard;
         self.placement.set_note(shard, format!("{shard}: cannot {step}, because {why}"));
@@ -438,13 +449,14 @@ impl Driver {
         }
         let step = PlacementStep::Split { key, child };
         let unavailable = placement.unavailable_nodes(report);
-        if self.must_wait(&step, (epoch, leader, unavailable)) {
+        if !self.secure_ids(Some(child), members.len()).await
+            || self.must_wait(&step, (epoch, leader, unavailable))
+        {
             return ReconcileResult::Waiting;
         }
         let child_members =
             members.iter().map(|m| Member { replica: store.allocate_replica(), ..*m });
         let child_members: Vec<Member> = child_members.collect();
-        placement.wait_until_recorded().await;
         let replicas = child_members.iter().map(|m| (m.node, m.replica)).collect();
         placement.record_step(shard, step.clone());
         let order = PlacementOrder::Split(Split { epoch, key, child, replicas });
@@ -493,11 +505,7 @@ impl Driver {
         let Some((step, order)) = self.order_for(report, step) else {
             return ReconcileResult::Waiting;
         };
-        if matches!(step, PlacementStep::AddLearner { .. }) {
-            placement.wait_until_recorded().await;
-        } else {
-            placement.0.store.wait_until_durable().await;
-        }
+        placement.0.store.wait_until_durable().await;
         placement.record_step(shard, step.clone());
         match placement.order(shard, leader, order).await {
             Some(OrderReply::Done(report)) => {

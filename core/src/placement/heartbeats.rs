@@ -1,28 +1,23 @@
-//! What placement learns from heartbeats and replies, and its regular check of all shards.
+//! What placement learns from heartbeats and replies.
 //!
 //! A crash loses all of it except the descriptors, which `store` keeps. Placement needs the old
 //! descriptor to notice which members have left a shard.
 
 use std::collections::BTreeSet;
-use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::select;
 use litemap::LiteMap;
 
 use super::health::{Evidence, HEARTBEAT_TTL, NodeState, REPORT_TTL};
 use super::store::ReplicaLocation;
-use super::{Layout, ORDER_TTL, OWNER, Placement};
+use super::{Layout, OWNER, Placement};
 use crate::id::{NodeId, ReplicaId, ShardId};
 use crate::key::{Descriptor, Key, Member};
 use crate::message::{Heartbeat, LedShard, Message, ShardLocation};
 use crate::network::{Envelope, ReplyTo};
 use crate::runtime::Time;
 use crate::traffic::Endpoint;
-
-/// Interval at which placement looks at all shards.
-const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// What placement has learned since it started.
 #[derive(Default)]
@@ -143,9 +138,7 @@ impl Placement {
     pub(super) fn destroyable(&self, replica: ReplicaId) -> Option<ReplicaLocation> {
         let store = &self.0.store;
         let location = store.removed_replica(replica)?;
-        if !self.is_guarded()
-            || !self.0.heartbeats.borrow().damaged.get(&location.node)?.contains(&replica)
-        {
+        if !self.0.heartbeats.borrow().damaged.get(&location.node)?.contains(&replica) {
             return Some(location);
         }
         let works =
@@ -183,17 +176,9 @@ impl Placement {
 
     /// Replies to a node with an empty disk with a new replica id.
     async fn handle_join(self, reply_to: ReplyTo) {
-        let allocated = pin!(async {
-            self.wait_until_recovered().await;
-            let min_replica_id = self.0.store.allocate_replica();
-            self.wait_until_recorded().await;
-            self.0.network.reply(&reply_to, Message::JoinReply(min_replica_id));
-        });
-        if self.is_guarded() {
-            // The node has asked again by then.
-            select(allocated, pin!(self.0.runtime.sleep(ORDER_TTL))).await;
-        } else {
-            allocated.await;
+        // Otherwise the node asks again.
+        if self.secure_ids(None, 1).await {
+            self.0.network.reply(&reply_to, Message::JoinReply(self.0.store.allocate_replica()));
         }
     }
 
@@ -220,26 +205,13 @@ impl Placement {
         }
         self.find_strays(node, &heartbeat.holds);
         self.destroy_removed_replicas(node);
-        self.check_shards();
-        self.rebalance();
+        self.schedule();
         let held = heartbeat.holds.iter().copied();
         let gone: Vec<(ShardId, ReplicaId)> =
             held.filter(|(_, replica)| self.destroyable(*replica).is_some()).collect();
         if !gone.is_empty() {
             let (from, to) = (Endpoint::Placement, Endpoint::Node(node));
             self.0.network.send(Envelope::new(from, to, None, Message::DestroyReplicas(gone)));
-        }
-    }
-
-    fn check_shards(&self) {
-        let now = self.0.runtime.now();
-        if now >= self.0.next_check_at.get() {
-            self.0.next_check_at.set(now + CHECK_INTERVAL);
-            let shards = self.0.store.shards();
-            self.repair(&shards);
-            self.replace_leaders(&shards);
-            self.release_drained(&shards);
-            self.merge_cold_shards(shards);
         }
     }
 
@@ -260,7 +232,7 @@ impl Placement {
             .insert(node, min_replica_id)
             .unwrap_or_default();
         // A node that has checked its disk may be back with an earlier one.
-        let is_back = self.is_guarded() && (ReplicaId(1)..before).contains(&min_replica_id);
+        let is_back = (ReplicaId(1)..before).contains(&min_replica_id);
         if before >= min_replica_id && !is_back {
             // The heartbeat was delayed, or its node has not joined yet.
             self.0.heartbeats.borrow_mut().min_replica_ids.insert(node, before);
@@ -295,10 +267,7 @@ impl Placement {
     }
 
     fn store_shard(&self, descriptor: &Descriptor) {
-        let mut gone = self.0.store.update_shard(descriptor);
-        if self.is_guarded() {
-            gone.extend(self.0.store.remove_superseded(descriptor));
-        }
+        let gone = self.0.store.update_shard(descriptor);
         gone.into_iter().for_each(|replica| self.ensure_destroyed(replica));
     }
 
@@ -316,11 +285,7 @@ impl Placement {
         }
         // Only a target gives a shard learners. If placement has lost it, the shard stays as it is.
         let has_learners = !descriptor.joint && descriptor.members.iter().any(|m| !m.voter);
-        if has_learners
-            && self.is_guarded()
-            && !self.is_recovering()
-            && self.0.store.layout(shard).is_none()
-        {
+        if has_learners && !self.is_recovering() && self.0.store.layout(shard).is_none() {
             self.0.store.set_layout(shard, Layout::of(descriptor));
         }
         // The driver that started this change may be gone, and the child of a split has never had one. If a driver

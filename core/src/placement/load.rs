@@ -1,20 +1,16 @@
-//! Reacts to the load that nodes report: splits or reports hot shards, and balances the nodes.
-//!
-//! Every heartbeat triggers a check. The rules are in `hot` and `balance`. Their results become
-//! ordinary split and layout requests. A crash of placement loses the collected load.
+//! Collects the load that nodes report, and splits or reports hot shards. A crash of placement loses the collected load.
 
 use std::time::Duration;
 
 use litemap::LiteMap;
 
 use super::Placement;
-use super::balance::{Activity, Move, ShardPlacement, next_move};
+use super::balance::{Activity, Move};
 use super::demand::Demand;
-use super::driver::Author;
 use super::health::Evidence;
 use super::hot::{AutoSplit, HotStreak, best_split_key};
 use super::large::SizeCheck;
-use super::plan::Layout;
+use super::leaders::UNREPORTED_MAX;
 use super::policy::Policy;
 use crate::event::EventKind;
 use crate::id::{NodeId, ShardId};
@@ -55,8 +51,7 @@ pub(super) struct LoadTracker {
     shards: LiteMap<ShardId, ShardLoadTracker>,
     /// No balancing move is made before this time.
     next_move_at: Option<Time>,
-    /// The last leadership transfer that balancing ordered: the shard, and the nodes from and to.
-    last_transfer: Option<(ShardId, NodeId, NodeId)>,
+    last_move: Option<Move>,
 }
 
 impl LoadTracker {
@@ -77,9 +72,12 @@ impl LoadTracker {
         *count = if is_merged { 0 } else { count.saturating_add(1) };
     }
 
-    /// Whether clients may have been held up since the last call.
-    pub(super) fn check_demand(&mut self, now: Time) -> bool {
-        self.demand.check(self.shards.values().map(|entry| u64::from(entry.latest)).sum(), now)
+    pub(super) fn average(&self, shard: ShardId) -> u32 {
+        self.shards.get(&shard).map_or(0, |entry| entry.average.get())
+    }
+
+    pub(super) fn record_move(&mut self, chosen: Move, now: Time) {
+        (self.last_move, self.next_move_at) = (Some(chosen), Some(now + MOVE_COOLDOWN));
     }
 
     pub(super) fn size_check(&mut self, shard: ShardId) -> Option<&mut SizeCheck> {
@@ -200,87 +198,42 @@ impl Placement {
         }
     }
 
-    /// Makes the next balancing move, if there is one and no other change is in progress.
-    pub(super) fn rebalance(&self) {
-        if !self.0.policy.get().balance {
-            return;
+    /// Restarts the cold time of all shards if they may only look cold.
+    pub(super) fn update_cold_times(&self) {
+        let LoadTracker { demand, shards, .. } = &mut *self.0.load.borrow_mut();
+        let total = shards.values().map(|entry| u64::from(entry.latest)).sum();
+        if demand.check(total, self.0.runtime.now())
+            || self
+                .0
+                .store
+                .shards()
+                .iter()
+                .any(|it| self.unreported_for(it.shard) >= UNREPORTED_MAX)
+        {
+            shards.iter_mut().for_each(|(_, entry)| entry.cold = None);
         }
-        let mut tracker = self.0.load.borrow_mut();
-        let now = self.0.runtime.now();
-        let mut nodes = self.0.health.borrow().nodes();
-        nodes.retain(|node| self.is_live(*node));
-        let placements = self.placements(&tracker, &nodes);
+    }
+
+    /// Records the outcome of the last balancing move. Returns `None` unless it is time for another one.
+    pub(super) fn update_balancing(&self) -> Option<Activity> {
+        if !self.0.policy.get().balance {
+            return None;
+        }
+        let (mut tracker, now) = (self.0.load.borrow_mut(), self.0.runtime.now());
         let next_move_at = tracker.next_move_at.get_or_insert(now + FIRST_MOVE_DELAY);
         // A shard may be stuck for ever, so it must not block the others.
-        if placements.iter().any(|p| self.is_busy(p.shard)) {
+        if self.0.store.shards().iter().any(|it| self.is_busy(it.shard)) {
             *next_move_at = (*next_move_at).max(now + MOVE_COOLDOWN);
         }
         if now < *next_move_at {
-            return;
+            return None;
         }
-        let activity = if now.since(*next_move_at) < AT_REST_AFTER {
-            Activity::Moving
-        } else {
-            Activity::AtRest
-        };
-        if let Some((shard, from, to)) = tracker.last_transfer.take() {
+        let is_at_rest = now.since(*next_move_at) >= AT_REST_AFTER;
+        if let Some(Move::Leader { shard, from, to }) = tracker.last_move.take() {
             let has_failed = self.leader(shard) == Some(from);
             self.record(to, if has_failed { Evidence::Failed } else { Evidence::Succeeded });
         }
-        let rights = |node| self.node_state(node).rights();
-        let Some(chosen) = next_move(&nodes, &rights, &placements, activity) else { return };
-        if let Move::Leader { shard, from, to } = chosen {
-            tracker.last_transfer = Some((shard, from, to));
-        }
-        tracker.next_move_at = Some(now + MOVE_COOLDOWN);
-        drop(tracker);
-        self.execute_move(chosen, &placements);
-    }
-
-    /// The placement of all shards whose leader is known. Shards with a node that is not in `live`
-    /// cannot be moved.
-    fn placements(&self, tracker: &LoadTracker, live: &[NodeId]) -> Vec<ShardPlacement> {
-        let shards = self.0.store.shards();
-        let placements = shards.iter().filter_map(|d| {
-            let nodes = |voter| {
-                let members = d.members.iter().filter(move |m| m.voter == voter);
-                members.map(|m| m.node).collect::<Vec<NodeId>>()
-            };
-            let operations_per_second =
-                tracker.shards.get(&d.shard).map_or(0, |entry| entry.average.get());
-            let (shard, leader) = (d.shard, self.leader(d.shard)?);
-            let (voters, learners) = (nodes(true), nodes(false));
-            // While a node is down, its shards need all other voters, and the node may come back
-            // soon.
-            let movable =
-                self.is_reconciled(shard) && d.members.iter().all(|m| live.contains(&m.node));
-            Some(ShardPlacement { shard, leader, voters, learners, operations_per_second, movable })
-        });
-        placements.collect()
-    }
-
-    fn execute_move(&self, chosen: Move, placements: &[ShardPlacement]) {
-        let (Move::Leader { shard, from, to } | Move::Replica { shard, from, to }) = chosen;
-        let Some(now) = placements.iter().find(|p| p.shard == shard) else {
-            return;
-        };
-        let replica = matches!(chosen, Move::Replica { .. });
-        self.0.trace.record(EventKind::BalanceMoves { shard, from, to, replica });
-        match chosen {
-            Move::Leader { .. } => {
-                let known = self.0.store.shard(shard);
-                if let Some(member) = known.and_then(|d| d.member_on(to)) {
-                    self.spawn_transfer(shard, member, Author::Balancer);
-                }
-            }
-            Move::Replica { .. } => {
-                let kept = now.voters.iter().copied().filter(|node| *node != from);
-                // The first voter of a layout gets the leadership if the leader has to move.
-                let voters = [to].into_iter().chain(kept).collect();
-                let target = Layout { voters, learners: now.learners.clone() };
-                self.set_target(shard, target, Author::Balancer);
-            }
-        }
+        Some(if is_at_rest { Activity::AtRest } else { Activity::Moving })
     }
 
     /// The suggested splits of hot shards, one sentence each, if placement may not split by itself.

@@ -29,6 +29,7 @@
 //!   already been promoted, the move continues instead, as soon as they all work.
 //! * A shard has no leader, or a replica is not ready. Placement starts new checks for [`STUCK_AFTER`], and waits for
 //!   the last one. Nothing is frozen meanwhile.
+//! * Most nodes of the cluster do not store the attempt in their ledgers (`recovery.rs`).
 //! * After the freeze was ordered, a leader or a replica does not confirm its step, or placement restarts.
 //!
 //! In the last case, an entry first *fences* the left shard (`shard_fenced`): it raises the version, so a late absorb
@@ -171,7 +172,7 @@ impl Placement {
         intent.attempt = Some(merge);
         self.set_merge_note(&merge, "merging");
         self.0.store.set_merge(*intent);
-        self.wait_until_recorded().await;
+        self.record_plans().await.map_err(MergeFailure::NotReady)?;
 
         self.order_merge_step(MergeStep::Freeze, merge).await?;
         plant!(AbsorbedWithoutConfirmation => return self.order_merge_step(MergeStep::Absorb, merge).await);

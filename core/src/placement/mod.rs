@@ -6,26 +6,31 @@
 //! Placement communicates with nodes only by messages: it receives heartbeats and sends orders. After a crash, it
 //! continues from its disk and from new heartbeats.
 
-// store       the durable state: ids, targets, descriptors, replicas to destroy
-// heartbeats  who leads each shard, and the regular check of all shards
-// health      the state of each node, and what it allows
-// driver      a task for each shard that has not reached its target
-// plan        chooses the next step
-// log_history where a leader's log ended a moment ago
-// quorum      refuses steps that would leave a shard without a live quorum
-// destroy     a task for each replica that must be destroyed
-// load        splits hot shards and balances the nodes
-// merge       a task for each merge
-// mergeable   checks whether two shards can be merged
-// cold        merges small, cold neighbours
-// demand      whether shards only look cold
-// large       splits large shards
+// These modules decide. They are pure functions:
+//
 // repair      replaces the replicas that their nodes may not keep
+// cold        merges small, cold neighbours
+// balance     spreads leaders and replicas over the nodes
+// hot         finds the key at which to split a hot shard
+// plan        chooses a shard's next step, and `quorum` refuses one that would cost its quorum
+//
+// These collect what they need:
+//
+// store       the durable state: ids, targets, descriptors, replicas to destroy
+// recovery    keeps a ledger on the nodes, and starts from it
+// heartbeats  who leads each shard; `health`, `load`, `demand` and `log_history` keep further reports
+// view        all of that at one instant, as plain data
+//
+// And these act:
+//
+// requests    checks an operator's requests, with `mergeable`
+// schedule    chooses among the proposals of `repair`, `cold` and `balance`
+// driver      a task for each shard that has not reached its target
+// merge       a task for each merge
+// destroy     a task for each replica that must be destroyed, and `strays` finds forgotten ones
+// large       splits large shards
 // leaders     moves leaderships away from unreachable and draining nodes
 // drain       takes nodes out of service
-// recovery    keeps a ledger on the nodes, and starts from it
-// strays      finds replicas whose removal is not on record
-// policy      the settings for automatic changes
 
 mod balance;
 mod cold;
@@ -47,8 +52,11 @@ mod policy;
 mod quorum;
 mod recovery;
 mod repair;
+mod requests;
+mod schedule;
 mod store;
 mod strays;
+mod view;
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
@@ -65,6 +73,8 @@ pub use plan::Layout;
 pub use policy::Policy;
 #[doc(hidden)]
 pub use quorum::voters_after;
+#[doc(hidden)]
+pub use requests::{OperatorRequest, RequestRefusal};
 
 use litemap::LiteMap;
 
@@ -112,8 +122,8 @@ struct Inner {
     trace: Trace,
     store: Store,
     up: Cell<bool>,
-    /// The number of nodes in the cluster; 0 if placement's disk is not guarded.
-    guarded_nodes: Cell<u16>,
+    /// The number of nodes in the cluster, if the host has named it.
+    node_count: Cell<Option<u16>>,
     recovery: RefCell<recovery::Recovery>,
     heartbeats: RefCell<HeartbeatState>,
     active: RefCell<ActiveTasks>,
@@ -145,42 +155,37 @@ struct ActiveTasks {
 }
 
 impl Placement {
-    /// Starts placement from the state on its disk.
+    /// Starts placement from the state on its disk. That may be old, so placement changes nothing until most nodes have
+    /// confirmed which ids are in use.
     pub fn open(
         disk: PlacementDisk,
         runtime: Runtime,
         network: Network<Message>,
         trace: Trace,
     ) -> Self {
-        Self::open_guarded(disk, runtime, network, trace, 0)
+        let placement = Self::with_disk(disk, runtime, network, trace);
+        placement.begin_recovery();
+        placement
     }
 
-    /// Like [`open`](Self::open), but the disk may be empty or old, and all `nodes` guard their disks too.
-    #[doc(hidden)]
-    pub fn open_guarded(
+    fn with_disk(
         disk: PlacementDisk,
         runtime: Runtime,
         network: Network<Message>,
         trace: Trace,
-        nodes: u16,
     ) -> Self {
-        let store = Store::open(disk);
-        let (up, policy) = (Cell::new(false), Cell::default());
-        let heartbeats = Default::default();
-        let active = Default::default();
-        let load = Default::default();
         let placement = Self(Rc::new(Inner {
             runtime,
             network,
             trace,
-            store,
-            up,
-            guarded_nodes: Cell::new(nodes),
+            store: Store::open(disk),
+            up: Cell::default(),
+            node_count: Cell::default(),
             recovery: RefCell::default(),
-            heartbeats,
-            active,
-            load,
-            policy,
+            heartbeats: RefCell::default(),
+            active: RefCell::default(),
+            load: RefCell::default(),
+            policy: Cell::default(),
             health: RefCell::default(),
             take_overs: RefCell::default(),
             next_check_at: Cell::default(),
@@ -202,7 +207,9 @@ impl Placement {
         next_replica: u64,
     ) -> Self {
         disk.format(first_rows(known.iter().map(|l| l.descriptor.clone()), next_replica));
-        let placement = Self::open(disk, runtime, network, trace);
+        let placement = Self::with_disk(disk, runtime, network, trace);
+        let members = known.iter().flat_map(|it| &it.descriptor.members);
+        placement.0.store.format_ledger(members.map(|member| member.node).collect());
         for located in known {
             if let Some(leader) = located.leader {
                 placement.record_leader(located.descriptor.shard, leader, 0);
@@ -211,7 +218,6 @@ impl Placement {
         placement
     }
 
-    /// Restores the state from disk and resumes unfinished work.
     fn start(&self) {
         self.0.up.set(true);
         self.0.store.recover();
@@ -219,7 +225,6 @@ impl Placement {
         *self.0.health.borrow_mut() = Health::new(self.0.runtime.now());
         let placement = self.clone();
         self.0.network.attach(Endpoint::Placement, Rc::new(move |e| placement.receive(&e)));
-        if self.is_guarded() { self.begin_recovery() } else { self.resume_work() }
     }
 
     fn resume_work(&self) {
@@ -275,12 +280,15 @@ impl Placement {
     pub fn restart(&self) {
         self.0.trace.record(EventKind::PlacementRestarted {});
         self.start();
+        self.begin_recovery();
     }
 
     /// Requests a split of `shard` at `key`. Returns the new shard's id. The split starts once the
     /// request is durable. The shard must not be [merging](Self::is_merging).
     pub fn request_split(&self, shard: ShardId, key: Key) -> ShardId {
         let child = self.0.store.request_split(shard, key);
+        // The nodes store the new id while the driver asks for its first report.
+        self.sync_all();
         self.ensure_driver(shard);
         child
     }

@@ -13,7 +13,7 @@ use litemap::LiteMap;
 use super::store::{PlacementDisk, Store};
 use super::{ORDER_TTL, OWNER, Placement};
 use crate::event::EventKind;
-use crate::guard::{GuardMessage, History, Inventory, Ledger};
+use crate::guard::{Greeting, GuardMessage, History, HistoryOwner, Inventory, Ledger};
 use crate::id::{NodeId, ShardId};
 use crate::message::Message;
 use crate::network::Envelope;
@@ -22,6 +22,9 @@ use crate::traffic::Endpoint;
 /// The pause between two looks at whether a majority has the ledger. It doubles each time, up to the maximum.
 const POLL_DELAY: Duration = Duration::from_millis(2);
 const POLL_DELAY_MAX: Duration = Duration::from_millis(128);
+
+/// This many replica ids are reserved ahead, so that a few repairs are possible even without a majority.
+const SPARE_IDS: u64 = 8;
 
 /// What placement knows about the ledgers on the nodes, since it started.
 #[derive(Default)]
@@ -42,27 +45,36 @@ struct Keeper {
     stored: Ledger,
 }
 
+#[doc(hidden)]
+impl HistoryOwner for Placement {
+    fn greeting(&self) -> Greeting {
+        Greeting { history: self.0.store.history(), is_halted: false }
+    }
+
+    /// Only an empty disk learns. A restored one would otherwise be named as the witness, instead of the folder that was
+    /// forgotten.
+    fn learn(&self, history: &History) {
+        if self.0.store.is_empty() {
+            self.0.store.learn_history(history);
+        }
+    }
+}
+
 impl Placement {
-    /// Keeps the ledger on the first `nodes` nodes from now on. Returns the first ledger, which the host must put on their
-    /// disks. A host that starts placement with [`open_guarded`](Self::open_guarded) does not need this.
+    /// Says that the cluster has the first `nodes` nodes. Call it right after the start. By default, placement knows only
+    /// the nodes that have a shard or have reported to it.
     #[doc(hidden)]
-    pub fn guard_disk(&self, nodes: u16) -> Ledger {
-        self.0.guarded_nodes.set(nodes);
-        let keepers: BTreeSet<_> = (1..=nodes).map(NodeId).collect();
-        self.0.store.begin_ledger(Ledger {
-            next_keepers: keepers.clone(),
-            keepers,
-            ..Ledger::default()
-        });
-        self.ledger_with_plans()
+    pub fn set_node_count(&self, nodes: u16) {
+        self.0.node_count.set(Some(nodes));
+        // Only the placement of a new cluster does not recover.
+        if !self.is_recovering() {
+            self.0.store.format_ledger((1..=nodes).map(NodeId).collect());
+        }
+        self.sync_all();
     }
 
-    pub(super) fn is_guarded(&self) -> bool {
-        self.0.guarded_nodes.get() > 0
-    }
-
-    fn last_node(&self) -> NodeId {
-        NodeId(self.0.guarded_nodes.get())
+    pub(super) fn last_node(&self) -> NodeId {
+        NodeId(self.0.node_count.get().unwrap_or(u16::MAX))
     }
 
     /// Whether placement has yet to learn which ids are in use.
@@ -80,9 +92,7 @@ impl Placement {
             Some(_) => recovery.keepers.contains_key(&node),
             None => self.is_live(node),
         };
-        if !self.is_guarded()
-            || !self.is_recovering() && ledger.has_majority(self.last_node(), &answers)
-        {
+        if !self.is_recovering() && ledger.has_majority(self.last_node(), &answers) {
             return None;
         }
         let missing = ledger.expected(self.last_node()).filter(|node| !answers(**node));
@@ -103,25 +113,10 @@ impl Placement {
         self.sync_all();
     }
 
-    /// What placement knows about the past of the nodes' disks.
-    #[doc(hidden)]
-    pub fn history(&self) -> History {
-        self.0.store.history()
-    }
-
-    /// The same, for the disk of a stopped placement.
+    /// What the disk of a stopped placement says about the past of the nodes' disks.
     #[doc(hidden)]
     pub fn history_on(disk: PlacementDisk) -> History {
         Store::open(disk).history()
-    }
-
-    /// Gives an empty disk what a node knows. A restored disk would otherwise be named as the witness, instead of the
-    /// folder that was forgotten.
-    #[doc(hidden)]
-    pub fn learn_history(&self, history: &History) {
-        if self.0.store.is_empty() {
-            self.0.store.learn_history(history);
-        }
     }
 
     /// The first client id that is not reserved, as far as placement has heard.
@@ -145,56 +140,94 @@ impl Placement {
     /// Reserves ids for clients on a majority of the nodes, none of them below `first`.
     #[doc(hidden)]
     pub async fn reserve_client_ids(&self, first: u64, count: u64) -> Range<u64> {
-        self.wait_until_recovered().await;
+        while !self.wait_briefly(&|| !self.is_recovering()).await {}
         let first = first.max(self.0.store.ledger().client_ids);
-        self.0.store.raise_ledger(Ledger { client_ids: first + count, ..Ledger::default() });
-        self.wait_until_recorded().await;
+        let wanted = Ledger { client_ids: first + count, ..Ledger::default() };
+        self.0.store.raise_ledger(wanted.clone());
+        while !self.record_on_nodes(&|| wanted.clone()).await {}
         first..first + count
     }
 
-    pub(super) async fn wait_until_recovered(&self) {
-        self.poll_until(&|| !self.is_recovering()).await;
+    /// Makes sure that no later placement gives out the id of `shard`, or the next `replicas` replica ids. Returns false
+    /// if too few nodes confirm that.
+    pub(super) async fn secure_ids(&self, shard: Option<ShardId>, replicas: usize) -> bool {
+        let wanted = || Ledger {
+            shard_ids: shard.map_or(0, |shard| shard.0 + 1),
+            replica_ids: self.0.store.reserve_replicas(replicas as u64),
+            ..Ledger::default()
+        };
+        self.wait_briefly(&|| !self.is_recovering()).await && self.record_on_nodes(&wanted).await
     }
 
-    /// Waits until the ids and plans so far would survive the loss of placement's disk.
-    pub(super) async fn wait_until_recorded(&self) {
-        self.0.store.wait_until_durable().await;
-        if self.is_guarded() {
-            let wanted = self.0.store.ledger();
-            self.sync_all();
-            self.poll_until(&|| self.is_recorded(&wanted)).await;
+    /// Waits until a majority has stored the `wanted` part of the ledger, which can grow meanwhile.
+    async fn record_on_nodes(&self, wanted: &dyn Fn() -> Ledger) -> bool {
+        let is_recorded = || {
+            let is_recorded = self.is_recorded(&wanted());
+            if !is_recorded {
+                self.sync_all();
+            }
+            is_recorded
+        };
+        self.wait_briefly(&is_recorded).await
+    }
+
+    /// Waits until a majority has stored the whole ledger. The error names the nodes that have not.
+    pub(super) async fn record_plans(&self) -> Result<(), Vec<NodeId>> {
+        let ledger = self.0.store.ledger();
+        if self.record_on_nodes(&|| ledger.clone()).await {
+            return Ok(());
         }
+        Err(ledger
+            .expected(self.last_node())
+            .copied()
+            .filter(|it| !self.has_stored(*it, &ledger))
+            .collect())
     }
 
     /// Whether the ids and plans so far would survive the loss of placement's disk.
     #[doc(hidden)]
     pub fn is_all_recorded(&self) -> bool {
-        !self.is_guarded() || self.is_recorded(&self.0.store.ledger())
+        self.is_recorded(&self.0.store.ledger())
     }
 
     /// Whether a majority knows that a drained node is released, even if it lacks later changes of the ledger.
     pub(super) fn is_release_recorded(&self, node: NodeId) -> bool {
         let at_start = (self.0.store.ledger().version.0, 0);
         let version = self.0.recovery.borrow().released_in.get(&node).copied().unwrap_or(at_start);
-        !self.is_guarded() || self.is_recorded(&Ledger { version, ..Ledger::default() })
+        self.is_recorded(&Ledger { version, ..Ledger::default() })
     }
 
     fn is_recorded(&self, wanted: &Ledger) -> bool {
-        let keepers = &self.0.recovery.borrow().keepers;
-        let has_it = |node| keepers.get(&node).is_some_and(|keeper| keeper.stored.covers(wanted));
-        self.0.store.ledger().has_majority(self.last_node(), &has_it)
+        self.0.store.ledger().has_majority(self.last_node(), &|node| self.has_stored(node, wanted))
     }
 
-    async fn poll_until(&self, is_met: &dyn Fn() -> bool) {
-        let mut delay = POLL_DELAY;
+    fn has_stored(&self, node: NodeId, wanted: &Ledger) -> bool {
+        self.0
+            .recovery
+            .borrow()
+            .keepers
+            .get(&node)
+            .is_some_and(|keeper| keeper.stored.covers(wanted))
+    }
+
+    /// Returns false after a timeout, so that the caller can do what needs no majority.
+    async fn wait_briefly(&self, is_met: &dyn Fn() -> bool) -> bool {
+        let (mut delay, deadline) = (POLL_DELAY, self.0.runtime.now() + ORDER_TTL);
         while !is_met() {
+            if self.0.runtime.now() >= deadline {
+                return false;
+            }
             self.0.runtime.sleep(delay).await;
             delay = (delay * 2).min(POLL_DELAY_MAX);
         }
+        true
     }
 
     pub(super) fn sync_all(&self) {
-        (1..=self.last_node().0).map(NodeId).for_each(|node| self.sync(node));
+        match self.0.node_count.get() {
+            Some(nodes) => (1..=nodes).for_each(|node| self.sync(NodeId(node))),
+            None => self.0.store.ledger().next_keepers.iter().for_each(|node| self.sync(*node)),
+        }
     }
 
     /// Gets the inventory of a node again, because it may have another disk now.
@@ -205,7 +238,7 @@ impl Placement {
 
     /// Gets a node's inventory, and gives it the ledger. If that fails, the node's next heartbeat repeats it.
     pub(super) fn sync(&self, node: NodeId) {
-        if self.is_guarded() && self.0.recovery.borrow_mut().busy.insert(node) {
+        if self.0.recovery.borrow_mut().busy.insert(node) {
             let placement = self.clone();
             self.0.runtime.spawn(OWNER, async move {
                 while placement.sync_step(node).await.is_some() {}
@@ -215,6 +248,9 @@ impl Placement {
     }
 
     async fn sync_step(&self, node: NodeId) -> Option<()> {
+        if node > self.last_node() {
+            return None;
+        }
         let stored =
             self.0.recovery.borrow().keepers.get(&node).map(|keeper| keeper.stored.clone());
         let Some(stored) = stored else {
@@ -226,7 +262,11 @@ impl Placement {
             self.take_inventory(node, *inventory);
             return Some(());
         };
-        if self.is_recovering() || stored.covers(&self.0.store.ledger()) {
+        if self.is_recovering() {
+            return None;
+        }
+        self.0.store.reserve_replicas(SPARE_IDS);
+        if stored.covers(&self.0.store.ledger()) {
             return None;
         }
         let (stored, ledger) = (self.0.store.ledger(), self.ledger_with_plans());
@@ -242,7 +282,7 @@ impl Placement {
         Some(())
     }
 
-    fn ledger_with_plans(&self) -> Ledger {
+    pub(crate) fn ledger_with_plans(&self) -> Ledger {
         let active = self.0.active.borrow();
         self.0.store.ledger_with_plans(&|shard| active.drivers.contains_key(&shard))
     }

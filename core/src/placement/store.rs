@@ -133,8 +133,7 @@ impl IdAllocator {
         self.next.set(self.reserved(disk));
     }
 
-    /// [`Plant::ShardIdReused`](crate::plant::Plant::ShardIdReused) and
-    /// [`Plant::ReplicaIdReused`](crate::plant::Plant::ReplicaIdReused): allocates the last ids again.
+    /// [`Plant::ShardIdReused`](crate::plant::Plant::ShardIdReused): allocates the last ids again.
     #[cfg(feature = "plants")]
     fn reuse_ids(&self) {
         self.next.set(self.next.get().saturating_sub(IDS_RESERVED).max(1));
@@ -186,7 +185,10 @@ impl Store {
         self.shard_ids.recover(&self.disk);
         self.replica_ids.recover(&self.disk);
         plant!(ShardIdReused => self.shard_ids.reuse_ids());
-        plant!(ReplicaIdReused => self.replica_ids.reuse_ids());
+        plant!(ReplicaIdReused => {
+            let members = self.shards().iter().flat_map(|it| &it.members).map(|it| it.replica.0).max();
+            self.replica_ids.next.set(members.unwrap_or(0) + 1);
+        });
     }
 
     /// Waits until all earlier writes are durable.
@@ -199,6 +201,17 @@ impl Store {
     /// The number of rows.
     pub(super) fn row_count(&self) -> usize {
         self.disk.row_counts().0
+    }
+
+    /// Reserves the next `count` replica ids, and returns the first one after them.
+    pub(super) fn reserve_replicas(&self, count: u64) -> u64 {
+        let end = self.replica_ids.next.get() + count;
+        if end > self.replica_ids.reserved(&self.disk) {
+            let mut batch = Batch::default();
+            batch.put(PlacementRowKey::ReplicaIds, PlacementRow::Ids(end + IDS_RESERVED));
+            self.disk.write(batch, None);
+        }
+        end
     }
 
     /// Allocates a replica id. It must not be sent in a message before it is durable.
@@ -236,6 +249,7 @@ impl Store {
     pub(super) fn update_shard(&self, descriptor: &Descriptor) -> Vec<ReplicaId> {
         let (shard, mut batch) = (descriptor.shard, Batch::default());
         let is_member = |replica| descriptor.members.iter().any(|m| m.replica == replica);
+        batch.put(PlacementRowKey::Shard(shard), PlacementRow::Shard(Arc::new(descriptor.clone())));
         let mut gone = self.remove_absorbed(descriptor, &mut batch);
         for m in self.shard(shard).iter().flat_map(|old| &old.members) {
             if !is_member(m.replica) {
@@ -253,7 +267,6 @@ impl Store {
         for (replica, location) in &gone {
             batch.put(PlacementRowKey::Removed(*replica), PlacementRow::Removed(*location));
         }
-        batch.put(PlacementRowKey::Shard(shard), PlacementRow::Shard(Arc::new(descriptor.clone())));
         self.disk.write(batch, None);
         gone.into_iter().map(|(replica, _)| replica).collect()
     }
@@ -330,38 +343,22 @@ impl Store {
         self.disk.get(&PlacementRowKey::Absorbed(shard)).is_some()
     }
 
-    /// If `left` has absorbed its neighbour, replaces the neighbour's rows by a tombstone. Returns its replicas.
-    fn remove_absorbed(
-        &self,
-        left: &Descriptor,
-        batch: &mut Batch<PlacementRowKey, PlacementRow>,
-    ) -> Vec<(ReplicaId, ReplicaLocation)> {
-        let right = match self.disk.get(&PlacementRowKey::Merge(left.shard)) {
-            Some(PlacementRow::Merge(intent)) => self.shard(intent.right),
-            _ => None,
-        };
-        right
-            .filter(|right| left.supersedes(right))
-            .map(|right| self.bury(&right, batch))
-            .unwrap_or_default()
-    }
-
     /// Concludes from a new descriptor which shards were absorbed, even without a record of their merge. Returns their
     /// replicas.
-    pub(super) fn remove_superseded(&self, new: &Descriptor) -> Vec<ReplicaId> {
-        let (mut gone, mut batch) = (Vec::new(), Batch::default());
+    fn remove_absorbed(
+        &self,
+        new: &Descriptor,
+        batch: &mut Batch<PlacementRowKey, PlacementRow>,
+    ) -> Vec<(ReplicaId, ReplicaLocation)> {
+        let mut gone = Vec::new();
         for other in self.shards() {
             if new.supersedes(&other) {
-                gone.extend(self.bury(&other, &mut batch));
+                gone.extend(self.bury(&other, batch));
             } else if other.supersedes(new) {
-                gone.extend(self.bury(new, &mut batch));
+                gone.extend(self.bury(new, batch));
             }
         }
-        for (replica, location) in &gone {
-            batch.put(PlacementRowKey::Removed(*replica), PlacementRow::Removed(*location));
-        }
-        self.disk.write(batch, None);
-        gone.into_iter().map(|(replica, _)| replica).collect()
+        gone
     }
 
     /// Replaces the rows of an absorbed shard by a tombstone. Returns its replicas.
@@ -450,7 +447,7 @@ impl Store {
     pub(super) fn forget_removed_replica(&self, replica: ReplicaId) {
         let (key, mut batch) = (PlacementRowKey::Removed(replica), Batch::default());
         batch.delete_range(key..=key);
-        self.disk.write(batch, None);
+        self.disk.write_and_flush(batch);
     }
 
     fn rows<T>(

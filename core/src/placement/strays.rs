@@ -15,7 +15,7 @@ impl Placement {
     /// Checks the replicas that a node holds.
     pub(super) fn find_strays(&self, node: NodeId, held: &[(ShardId, ReplicaId)]) {
         plant!(StraysKept => return);
-        for &(shard, replica) in held.iter().filter(|_| self.is_guarded()) {
+        for &(shard, replica) in held {
             if self.is_stray(shard, replica) && self.0.active.borrow_mut().strays.insert(replica) {
                 self.0.runtime.spawn(
                     OWNER,

@@ -15,7 +15,7 @@ use super::error::ReadError;
 use super::handle::RaftHandle;
 use super::log_store::LogStore;
 use super::message::{AppendEntriesResponse, C, RaftReply};
-use super::state::{Pairs, ShardState};
+use super::state::ShardState;
 use super::transport::{Carrier, Connection};
 use super::types::{Entry, EntryPayload, LogId, NodeBatch, Part, ReplicaRows, Vote};
 use crate::key::KeyRange;
@@ -121,13 +121,22 @@ impl ShardState {
     pub(super) fn without_sessions(self) -> Self {
         Self { sessions: Arc::default(), sessions_digest: 0, ..self }
     }
-}
 
-impl Pairs {
-    /// Adds the pairs that a split has moved, and returns a copy of all.
-    pub(super) fn copy_to_both(&mut self, moved: &Self) -> Self {
-        self.extend(moved.iter());
-        self.clone()
+    /// Changes the halves of a correct split into those of the run's bug. Returns the child.
+    pub(super) fn spoil_split(&mut self, mut child: Self) -> Self {
+        plant!(EpochNotBumped => for half in [&mut *self, &mut child] {
+            half.epoch.version -= 1;
+        });
+        plant!(SplitKeyOffByOne => if let Some(value) = Arc::make_mut(&mut child.data).remove(&child.range.start) {
+            Arc::make_mut(&mut self.data).insert(child.range.start, value);
+        });
+        plant!(ChildGetsEverything => {
+            Arc::make_mut(&mut self.data).append(&child.data);
+            child.data = Arc::clone(&self.data);
+        });
+        plant!(ChildGetsWrongHalf => std::mem::swap(&mut self.data, &mut child.data));
+        plant!(SessionsNotSplit => child = child.without_sessions());
+        child
     }
 }
 

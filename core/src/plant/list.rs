@@ -67,7 +67,7 @@ plants! {
 
     // What is applied.
     NoEpochCheckAtApply, "no-epoch-check-at-apply",
-        "Entries are applied without a check of range and epoch.", ["S7"];
+        "Writes are applied without a check of range and epoch.", ["S7"];
     EpochNotBumped, "epoch-not-bumped",
         "A split does not change its shard's version.", ["S8", "S7"];
     ConfVerNotBumped, "conf-ver-not-bumped",
@@ -175,7 +175,7 @@ plants! {
     ReplicaIdReused, "replica-id-reused",
         "Restarted placement allocates the same replica ids again.", ["S9"];
     DiskLossForgotten, "disk-loss-forgotten",
-        "A node that lost its disk continues with its old replica ids.", ["S9"];
+        "A node that lost its disk continues with its old replica ids.", ["S28", "S9"];
     ShardIdReused, "shard-id-reused",
         "Restarted placement allocates the same shard ids again.", ["S8"];
     JointConfigurationSkipped, "joint-configuration-skipped",
@@ -267,4 +267,10 @@ plants! {
         "Placement takes the next ids from its own disk, even if that is empty or old.", ["S9"];
     StraysKept, "strays-kept",
         "Placement never destroys a replica whose removal it has forgotten.", ["liveness"];
+
+    // False claims.
+    HealthyReplicaFenced, "healthy-replica-fenced",
+        "A restarted node reports an intact replica as damaged.", ["S28"];
+    GrowingMoveDropped, "growing-move-dropped",
+        "Placement accepts a move to more voters, and does not store it.", ["T4"];
 }

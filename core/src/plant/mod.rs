@@ -48,6 +48,21 @@ macro_rules! plant {
     };
 }
 
+/// Panics unless a condition holds that only a bug of this crate or of OpenRaft can break. Real processes have no other
+/// checkers. With a planted bug the run continues, because it must show that a checker finds the bug.
+macro_rules! invariant {
+    ($holds:expr, $reason:literal) => {
+        assert!($holds || $crate::plant::is_any(), $reason)
+    };
+}
+
+pub(crate) fn is_any() -> bool {
+    #[cfg(feature = "plants")]
+    return Plant::ALL.iter().copied().any(is);
+    #[cfg(not(feature = "plants"))]
+    false
+}
+
 /// Why a bug cannot be planted.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PlantError {

@@ -214,6 +214,7 @@ impl<R: AsyncRuntime> RaftLogStorage<Types<R>> for LogStore {
     }
 
     async fn purge(&mut self, log_id: LogId) -> io::Result<()> {
+        invariant!(log_id.index >= self.purged(), "a purged entry stays purged");
         plant!(PurgesTooMuch => let log_id = LogId { index: log_id.index + 1, ..log_id });
         let mut batch = NodeBatch::default();
         batch.put(self.row(Part::Purged), Row::LogId(Some(log_id)));

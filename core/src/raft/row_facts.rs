@@ -50,6 +50,13 @@ impl DiskObserver<RowKey, Row> for RowFacts {
         }
     }
 
+    fn written_in_background(&self, changes: &[RowChange<RowKey, Row>]) {
+        self.written(changes);
+        if let Some(rows) = self.unflushed.borrow_mut().pop_back() {
+            self.probe.record(|| Fact::Durable { node: self.node, rows });
+        }
+    }
+
     fn crashed(&self) {
         self.unflushed.borrow_mut().clear();
         self.probe.record(|| Fact::Crashed { node: self.node });

@@ -146,6 +146,7 @@ impl ShardState {
     }
 
     fn set(&mut self, key: Key, value: Option<Value>) {
+        invariant!(self.range.contains(key), "a write is checked against the range");
         let data = Arc::make_mut(&mut self.data);
         let before = data.digest();
         match value {
@@ -178,46 +179,45 @@ impl ShardState {
     /// # Errors
     /// The result for the proposer, if the epoch is stale or the split is invalid. The state is unchanged.
     pub fn split(&mut self, split: &Split, members: &[Member]) -> Result<SplitResult, Applied> {
-        let fits = split.epoch == self.epoch;
-        plant!(NoEpochCheckAtApply => let fits = true);
-        if !fits {
+        if split.epoch != self.epoch {
             return Err(Applied::Stale);
         }
-        let named = |m: &Member| split.replicas.iter().any(|(node, _)| *node == m.node);
-        let Some((left, right)) = self.range.split_at(split.key) else {
-            return Err(Applied::Refused);
-        };
-        if !members.iter().all(named) {
+        let (left, right) = self.range.split_at(split.key).ok_or(Applied::Refused)?;
+        let has_new_id = |m: &Member| split.replicas.iter().any(|(node, _)| *node == m.node);
+        if !members.iter().all(has_new_id) {
             return Err(Applied::Refused);
         }
         let before = self.data_digest;
-        let first_moved = split.key;
-        plant!(SplitKeyOffByOne => let first_moved = Key(first_moved.0 + 1));
-        let kept = Arc::make_mut(&mut self.data);
-        let moved = kept.split_off(&first_moved);
-        plant!(ChildGetsEverything => let moved = kept.copy_to_both(&moved));
-        plant!(ChildGetsWrongHalf => let moved = std::mem::replace(kept, moved));
-        let moved_digest = moved.digest();
+
+        let moved = Arc::make_mut(&mut self.data).split_off(&split.key);
         self.range = left;
         self.epoch.version += 1;
-        plant!(EpochNotBumped => self.epoch.version -= 1);
-        self.data_digest = self.data_digest.wrapping_sub(moved_digest);
         let child = Self {
             shard: split.child,
             range: right,
             epoch: self.epoch,
+            data_digest: moved.digest(),
             data: Arc::new(moved),
             // A client may retry a write after the split: both halves must recognize it.
             sessions: Arc::clone(&self.sessions),
-            data_digest: moved_digest,
             sessions_digest: self.sessions_digest,
         };
-        plant!(SessionsNotSplit => let child = child.without_sessions());
+        self.data_digest = before.wrapping_sub(child.data_digest);
+
+        invariant!(
+            self.data.last().is_none_or(|(key, _)| key < split.key),
+            "the parent keeps only the left half"
+        );
+        invariant!(
+            child.data.first().is_none_or(|(key, _)| key >= split.key),
+            "the child gets only the right half"
+        );
         Ok(SplitResult { child, before })
     }
 
     /// Takes over the range, the data and the client sessions of the right neighbour.
     pub(crate) fn absorb(&mut self, right: &Self, version: u64) {
+        invariant!(version > self.epoch.version, "a merge raises the version");
         self.range.end = right.range.end;
         self.epoch.version = version;
         Arc::make_mut(&mut self.data).append(&right.data);

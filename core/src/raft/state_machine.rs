@@ -167,6 +167,7 @@ impl StateMachine {
             digest: entry::digest(&entry),
         });
         let Entry { log_id, payload } = entry;
+        let epoch_before = self.state(|state| state.epoch);
         let (kind, answer, to_node) = match payload {
             EntryPayload::Blank => (EntryKind::Blank, Applied::Nothing, None),
             EntryPayload::Membership(membership) => {
@@ -190,6 +191,14 @@ impl StateMachine {
             }
         };
         let mut applied = self.0.applied.borrow_mut();
+        invariant!(
+            applied.last.is_none_or(|last| last.index < log_id.index),
+            "entries are applied in order"
+        );
+        invariant!(
+            epoch_before <= applied.shard.as_ref().map(|it| it.epoch),
+            "no entry lowers the epoch"
+        );
         applied.last = Some(log_id);
         let ReplicaAddress { node, shard, replica } = self.0.address;
         self.0.trace.record(EventKind::Applied {
@@ -292,6 +301,8 @@ impl StateMachine {
                 return (refused, None);
             }
         };
+        #[cfg(feature = "plants")]
+        let child = state.spoil_split(child);
         let child_membership = bootstrap::child_membership(membership.membership(), split);
         let parent = state.descriptor(membership.membership());
         let child_descriptor = child.descriptor(&child_membership);
@@ -314,7 +325,7 @@ impl StateMachine {
             bootstrap::put_first_rows(&mut batch, replica, child, child_membership, vote);
             Some(address)
         });
-        self.0.disk.write(batch, None);
+        self.0.disk.write_and_flush(batch);
 
         self.0.trace.record(EventKind::SplitApplied {
             node,

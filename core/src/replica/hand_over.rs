@@ -18,6 +18,7 @@ use crate::key::Member;
 use crate::message::Message;
 use crate::network::Envelope;
 use crate::raft::message::{RaftMessage, Rpc};
+use crate::raft::state::members;
 use crate::raft::{RaftHandle, WriteError};
 use crate::traffic::Endpoint;
 
@@ -37,9 +38,10 @@ impl Replica {
         raft.transfer(to).await
     }
 
-    /// The other voters. The one with the most entries comes first.
+    /// The other voters, including those whose promotion a stuck leader has not applied. The one with the most entries
+    /// comes first.
     fn successors(&self, raft: &RaftHandle) -> Vec<Member> {
-        let members = raft.machine().descriptor().map(|shard| shard.members).unwrap_or_default();
+        let members = members(&raft.newest_membership());
         let mut matched = raft.status().matched;
         matched.sort_by_key(|(_, index)| Reverse(*index));
         let voter =

@@ -19,7 +19,7 @@ use crate::id::ReplicaId;
 use crate::key::Member;
 use crate::message::Message;
 use crate::raft::message::{C, RaftMessage, RaftReply, Rpc};
-use crate::raft::state::has_quorum;
+use crate::raft::state::{has_quorum, members};
 use crate::raft::{RaftHandle, WriteError};
 use crate::runtime::Time;
 use crate::traffic::Endpoint;
@@ -164,9 +164,8 @@ impl Replica {
         raft: &RaftHandle,
         to: ReplicaId,
     ) -> Result<(), Refusal> {
-        let descriptor = raft.machine().descriptor();
-        let members = descriptor.iter().flat_map(|shard| &shard.members);
-        let member = members.copied().find(|member| member.replica == to);
+        let member =
+            members(&raft.newest_membership()).into_iter().find(|member| member.replica == to);
         let health = async {
             match member {
                 Some(member) => {

@@ -61,7 +61,7 @@ impl HistoryChecker {
             if let Err(text) = self.histories.check(&event)
                 && self.violation.is_none()
             {
-                let (id, name) = ("S16", "an order explains the histories");
+                let (id, name) = ("S27", "an order explains the histories");
                 self.violation = Some(Violation { id, name, text, event, operations: Vec::new() });
             }
         }

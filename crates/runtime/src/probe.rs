@@ -185,7 +185,7 @@ pub struct ClusterState {
     pub sick: BTreeSet<NodeId>,
     /// The sick nodes that placement counts as down: they do not run, or do not reach it.
     pub down: BTreeSet<NodeId>,
-    /// Whether placement runs.
+    /// Whether placement runs, and most nodes are healthy enough to store its ledger.
     pub has_placement: bool,
     /// All shards.
     pub shards: Vec<ShardFact>,
@@ -201,7 +201,7 @@ pub struct ShardFact {
     pub range: KeyRange,
     /// Its replicas.
     pub members: Vec<Member>,
-    /// While placement changes the shard: the nodes of its target. Empty if placement only splits it.
+    /// While a change of the shard is due: the nodes of its target. Empty if it is only to be split.
     pub target: Option<BTreeSet<NodeId>>,
     /// The nodes that lack a replica of the shard, or have one that they should not have.
     pub misplaced: BTreeSet<NodeId>,

@@ -8,7 +8,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use shardscope_core::event::{Event, EventKind, Origin};
-use shardscope_core::guard::{Halt, History};
+use shardscope_core::guard::{Halt, History, HistoryOwner};
 use shardscope_core::id::{NodeId, ReplicaId};
 use shardscope_core::node::{Node, NodeOptions};
 use shardscope_core::probe::Probe;
@@ -29,7 +29,7 @@ pub use crate::process::{ProcessConfig, ServeError};
 use crate::process::{admission, bind, parent_ended, scarce_bytes};
 use crate::store::{DiskFailure, OpenedDisk, Store};
 use crate::watch::ProcessStatus;
-use crate::wire::{HistoryOwner, Services, WatchSource};
+use crate::wire::{Services, WatchSource};
 use crate::{flight, metrics};
 
 #[doc(hidden)]
@@ -131,7 +131,7 @@ pub async fn run(
     flight::record(&node, &host, &process.folder, RAFT);
     host.handle.run_as(Owner::WORLD, || {
         node.fence_off(damaged);
-        node.guard_disk(addresses.node_count());
+        node.set_node_count(addresses.node_count());
         node.start(Origin::Restart, |_| false);
     });
     log_halt(&node);
@@ -176,11 +176,11 @@ struct HostedNode(Node, RuntimeHandle);
 
 impl HistoryOwner for HostedNode {
     fn greeting(&self) -> Greeting {
-        greeting(&self.0)
+        self.0.greeting()
     }
 
     fn learn(&self, history: &History) {
-        self.0.learn_history(history);
+        self.0.learn(history);
     }
 
     fn meet(&self, peer: Endpoint, history: &History, is_fork: bool) -> bool {
@@ -191,10 +191,6 @@ impl HistoryOwner for HostedNode {
         }
         has_given_up
     }
-}
-
-fn greeting(node: &Node) -> Greeting {
-    Greeting { history: node.history(), is_halted: node.halted().is_some() }
 }
 
 fn log_halt(node: &Node) {
@@ -235,7 +231,7 @@ fn inspect(node: &Node, folder: &Path, known_nodes: u16) -> Inspection {
         distrusted_by: rows::distrusted_by(node.disk()),
         frozen,
         details: Some(Box::new(Details {
-            own: greeting(node),
+            own: node.greeting(),
             known_nodes,
             scarce_bytes: scarce_bytes(folder),
             ..Details::default()

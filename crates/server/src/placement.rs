@@ -9,7 +9,7 @@ use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
 
-use shardscope_core::guard::History;
+use shardscope_core::guard::HistoryOwner;
 use shardscope_core::placement::hot::AutoSplit;
 use shardscope_core::placement::{OWNER, Placement, PlacementDisk, Policy};
 use shardscope_core::traffic::Endpoint;
@@ -24,14 +24,14 @@ use self::sessions::Sessions;
 use crate::addresses::Addresses;
 use crate::frame::MOVABLE_KEYS_MAX;
 use crate::frame::inspection::Inspection;
-use crate::frame::supplement::{Details, Greeting};
+use crate::frame::supplement::Details;
 use crate::host::Host;
 use crate::metrics;
 use crate::node::run_until_stopped;
 use crate::process::{ProcessConfig, ServeError, admission, bind, scarce_bytes};
 use crate::store::Store;
 use crate::watch::ProcessStatus;
-use crate::wire::{HistoryOwner, Services, WatchSource};
+use crate::wire::{Services, WatchSource};
 
 /// Maximum number of waiting requests. Most come from clients that are about to write and need a session.
 const PENDING_REQUESTS_MAX: usize = 256;
@@ -166,13 +166,9 @@ pub async fn run(
     let listener = bind(&process.listen).await?;
     let (runtime, network) = (host.runtime.clone(), host.network.clone());
     let placement = host.runtime.enter(OWNER, || {
-        Placement::open_guarded(
-            disk.clone(),
-            runtime,
-            network,
-            host.trace.clone(),
-            addresses.node_count(),
-        )
+        let placement = Placement::open(disk.clone(), runtime, network, host.trace.clone());
+        placement.set_node_count(addresses.node_count());
+        placement
     });
     placement.set_policy(config.policy());
     placement.set_shard_keys_max(Some(config.shard_keys_max).filter(|keys| *keys > 0));
@@ -208,16 +204,6 @@ pub async fn run(
     tokio::select! {
         result = run_until_stopped(&host, &failure, &store, async {}, |event| handler.note_failure(&event.kind)) => result,
         Err(error) = handler.sessions.refill(&store, &placement, (&host.handle, &host.wire), !has_rows) => Err(error.into()),
-    }
-}
-
-impl HistoryOwner for Placement {
-    fn greeting(&self) -> Greeting {
-        Greeting { history: self.history(), is_halted: false }
-    }
-
-    fn learn(&self, history: &History) {
-        self.learn_history(history);
     }
 }
 

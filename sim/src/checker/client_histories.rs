@@ -29,7 +29,7 @@ use shardscope_core::id::{ClientId, ShardId};
 use shardscope_core::key::Key;
 use shardscope_core::operation::{Answer, Operation, WriteAnswer};
 
-/// The checker for `S16` that knows the order of writes.
+/// The checker for `S16`.
 #[derive(Default)]
 pub(crate) struct ClientHistories {
     /// One row for each key that any client has used.

@@ -67,10 +67,10 @@ impl LearnersNeverLead {
             return Ok(());
         }
         Err(format!(
-            "{replica} became leader of {shard} in term {term} with votes of {:?}, which are no \
-             quorum of the voters {:?}",
-            votes.into_iter().flatten().collect::<Vec<_>>(),
-            config.voters
+            "{replica} became leader of {shard} in term {term} with votes of [{}], which are no \
+             quorum of the voters {}",
+            super::names(votes.into_iter().flatten()),
+            super::voter_names(config)
         ))
     }
 }
@@ -167,8 +167,8 @@ impl Property for LearnersNeverLead {
                 let completes_removal = !removed && known.voters_before.contains(&leader);
                 if !completes_removal && !known.voters.contains(&leader) {
                     return Err(format!(
-                        "{leader} led {shard} in term {term}, but the voters are {:?}",
-                        known.voters
+                        "{leader} led {shard} in term {term}, but the voters are {}",
+                        super::names(&known.voters)
                     ));
                 }
             }

@@ -1,4 +1,4 @@
-//! S16, client histories are linearizable, checked by search: for each key, some order of its
+//! S27, client histories are linearizable, checked by search: for each key, some order of its
 //! operations explains every response (Wing and Gong; Lowe; see `linearization_search`).
 //!
 //! Uses only the calls and responses that clients saw. Unlike `client_histories`, it does not assume that the order in
@@ -14,7 +14,7 @@ use shardscope_core::id::ClientId;
 use shardscope_core::key::Key;
 use shardscope_core::operation::Operation;
 
-/// The checker for `S16` that searches for an order.
+/// The checker for `S27`.
 #[derive(Default)]
 pub(crate) struct Linearizability {
     /// One search for each key that any client has used.
@@ -26,7 +26,7 @@ pub(crate) struct Linearizability {
 impl Property for Linearizability {
     fn info(&self) -> PropertyInfo {
         PropertyInfo {
-            id: "S16",
+            id: "S27",
             name: "an order explains the histories",
             topics: &[Topic::ClientOperation],
         }

@@ -119,10 +119,10 @@ impl LiveQuorum {
         let mut gone: Vec<String> = gone.map(|(_, node)| node.to_string()).collect();
         gone.dedup();
         Err(format!(
-            "{replica} on {node} proposed the voters {:?} for {shard} instead of {:?}, which \
+            "{replica} on {node} proposed the voters {} for {shard} instead of {}, which \
              leaves no live quorum: [{}] are down, stuck or without the shard's data",
-            config.voters,
-            before.voters,
+            super::voter_names(config),
+            super::voter_names(before),
             gone.join(" ")
         ))
     }

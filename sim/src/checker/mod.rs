@@ -19,6 +19,7 @@ mod linearizability;
 mod linearization_search;
 mod live_quorum;
 mod liveness;
+mod losses_have_faults;
 mod lost_voters_replaced;
 mod nearest_replica_read;
 mod no_overlap;
@@ -50,7 +51,8 @@ use crate::options::Options;
 use shardscope_core::checker::OneMembershipChange;
 pub use shardscope_core::checker::Violation;
 pub(crate) use shardscope_core::checker::{
-    Checkers, Property, PropertyInfo, Topic, disks, log_history, raft_properties,
+    Checkers, Property, PropertyInfo, Topic, disks, log_history, names, raft_properties,
+    voter_names,
 };
 #[cfg(test)]
 use shardscope_core::checker::{test_events, test_facts};
@@ -99,6 +101,7 @@ pub(crate) fn checkers(options: &Options) -> Checkers {
         Box::new(frozen_is_still::FrozenIsStill::default()),
         Box::new(frozen_copies::FrozenCopies::default()),
         Box::new(thaw_follows_fence::ThawFollowsFence::default()),
+        Box::new(losses_have_faults::LossesHaveFaults::default()),
         Box::new(answered_in_time::AnsweredInTime::new(options)),
         Box::new(sleeping_shard_failover::SleepingShardFailover::new(options)),
         Box::new(retries_back_off::RetriesBackOff::default()),

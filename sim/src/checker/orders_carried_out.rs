@@ -3,6 +3,8 @@
 //! (Redpanda moved no partition while another one was stuck, redpanda#5330; a CockroachDB replica never
 //! caught up under load, cockroach#8629).
 //!
+//! The targets are those of placement, and those of the commands that it has accepted (`observer/expected_changes.rs`).
+//!
 //! A change must finish within 20 s plus 100 round trips. A node counts as a healthy target only 75 s after its last
 //! restart, however short the outage was, because the balancer avoids nodes that keep crashing.
 
@@ -57,12 +59,12 @@ impl Property for OrdersCarriedOut {
         let Some((shard, target)) = self.reachable.take_overdue(state.at, self.bound) else {
             return Ok(());
         };
-        let goal = match target.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ") {
-            nodes if nodes.is_empty() => "split or merged".to_owned(),
-            nodes => format!("on its way to {nodes}"),
+        let goal = match super::names(target) {
+            nodes if nodes.is_empty() => "been split or merged".to_owned(),
+            nodes => format!("reached {nodes}"),
         };
         Err(format!(
-            "{shard} has not been {goal} for {} s, although it has a healthy quorum",
+            "{shard} has not {goal} within {} s, although it has a healthy quorum",
             self.bound.as_secs()
         ))
     }
@@ -83,7 +85,7 @@ mod tests {
         };
         checker.accepts_fact(&moving(0, &[3]));
         checker.accepts_fact(&moving(20, &[3]));
-        checker.rejects_fact(&moving(22, &[3]), "shard_a has not been on its way to n1 n2 n4");
+        checker.rejects_fact(&moving(22, &[3]), "shard_a has not reached n1 n2 n4");
         // The change is complete.
         checker.accepts_fact(&cluster_state(23, &[3], |_| ()));
         assert_eq!(checker.compared, 1);

@@ -45,7 +45,8 @@ impl Property for ReplicasInPlace {
             return Ok(());
         };
         let is_member = state.shards.iter().any(|s| s.shard == shard && s.is_on(node));
-        let what = if is_member { "has no proper replica" } else { "has an extra replica" };
+        let what =
+            if is_member { "has no proper replica" } else { "has a missing or extra replica" };
         Err(format!(
             "{node} {what} of {shard} for {} s, although it is healthy and placement has nothing to do",
             BOUND.as_secs()
@@ -64,7 +65,9 @@ mod tests {
 
     #[test]
     fn a_replica_must_not_stay_missing_or_superfluous() {
-        for (node, text) in [(3, "n3 has no proper replica"), (4, "n4 has an extra replica")] {
+        for (node, text) in
+            [(3, "n3 has no proper replica"), (4, "n4 has a missing or extra replica")]
+        {
             let mut checker = CheckerTest::new(ReplicasInPlace::default());
             checker.accepts_fact(&misplaced(0, &[], node));
             checker.accepts_fact(&misplaced(20, &[], node));

@@ -43,7 +43,10 @@ impl Property for RestartRecovery {
             };
             let was = durable.remove(at);
             if was != *found {
-                return Err(format!("{node} started with {found:?}, but {was:?} was durable"));
+                let (replica, found, was) = (found.replica, describe(found), describe(&was));
+                return Err(format!(
+                    "{node} started {replica} with {found}, but {was} was durable"
+                ));
             }
         }
         match durable.first() {
@@ -53,6 +56,14 @@ impl Property for RestartRecovery {
             }
         }
     }
+}
+
+fn describe(rows: &Found) -> String {
+    let vote = rows
+        .vote
+        .map_or("no vote".into(), |it| format!("a vote for {} in term {}", it.candidate, it.term));
+    let snapshot = rows.snapshot.unwrap_or_default().index;
+    format!("a snapshot up to entry {snapshot}, a log up to entry {} and {vote}", rows.last)
 }
 
 #[cfg(test)]

@@ -3,12 +3,14 @@
 use std::time::Duration;
 
 use super::Cluster;
+use super::operator::POSTPONED_MAX;
 use crate::command::Command;
 use crate::error::CommandError;
 use crate::medium::Stall;
 use shardscope_core::event::{EventKind, Origin};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::node::{FaultError, Node, NodeStatus};
+use shardscope_core::traffic::Endpoint;
 
 /// Refuses a command that does not fit the current state.
 pub(super) fn not_now(text: String) -> Result<(), CommandError> {
@@ -19,6 +21,14 @@ impl Cluster {
     /// Begins or ends a fault. The network handles faults of links and messages.
     pub(super) fn inject(&self, command: &Command) -> Result<(), CommandError> {
         match *command {
+            Command::Elect { node, shard }
+            | Command::HoldApply { node, shard }
+            | Command::ReleaseApply { node, shard }
+                if self.can_postpone(node, shard) =>
+            {
+                self.postponed_faults.borrow_mut().push((node, command.clone()));
+                Ok(())
+            }
             Command::Crash { node } => self.crash(node),
             Command::Restart { node } => self.restart(node),
             Command::Pause { node } => self.running_node(node).map(Node::pause),
@@ -59,14 +69,34 @@ impl Cluster {
         }
     }
 
+    /// Whether a fault of this replica can wait until its node has checked its disk.
+    fn can_postpone(&self, id: NodeId, shard: ShardId) -> bool {
+        let postponed = self.postponed_faults.borrow();
+        let is_starting =
+            |node: &Node| node.stored_replicas().iter().any(|it| it.address.shard == shard);
+        postponed.len() < POSTPONED_MAX
+            && (self.running_node(id).is_ok_and(is_starting)
+                || postponed.iter().any(|it| it.0 == id))
+    }
+
+    /// Injects the postponed faults of the replicas that have started.
+    pub(crate) fn inject_postponed(&self) {
+        let is_due =
+            |(id, _): &mut (NodeId, Command)| self.running_node(*id).is_ok_and(Node::has_started);
+        let due: Vec<_> = self.postponed_faults.borrow_mut().extract_if(.., is_due).collect();
+        // The replica may have turned out to be an old copy.
+        due.iter().for_each(|(_, command)| drop(self.inject(command)));
+    }
+
     fn crash(&self, id: NodeId) -> Result<(), CommandError> {
         let node = self.node(id)?;
-        if node.status() == NodeStatus::Down && !node.is_checking_disk() {
+        if node.status() == NodeStatus::Down {
             return Err(CommandError::NotUp(id));
         }
         if node.status() == NodeStatus::Paused {
             self.runtime.resume_node(id.0);
         }
+        self.postponed_faults.borrow_mut().retain(|it| it.0 != id);
         node.crash();
         Ok(())
     }
@@ -81,11 +111,7 @@ impl Cluster {
         if node.status() != NodeStatus::Down {
             return Err(CommandError::NotDown(id));
         }
-        if node.is_checking_disk() {
-            return not_now(format!(
-                "{id} is already starting: it waits for another node to vouch for its disk"
-            ));
-        }
+        self.connections.restart(Endpoint::Node(id));
         node.start(Origin::Restart, |_| false);
         Ok(())
     }
@@ -111,15 +137,13 @@ impl Cluster {
         if self.placement.is_up() {
             return Err(CommandError::PlacementUp);
         }
+        self.connections.restart(Endpoint::Placement);
         self.placement.restart();
         Ok(())
     }
 
-    /// Refuses a command that needs placement while it is down or recovers.
+    /// Refuses a command that needs placement while it is down.
     pub(crate) fn check_placement_up(&self) -> Result<(), CommandError> {
-        if self.placement.is_recovering() {
-            return not_now(format!("placement is {}", self.placement.note()));
-        }
         if self.placement.is_up() { Ok(()) } else { Err(CommandError::PlacementDown) }
     }
 
@@ -187,7 +211,7 @@ impl Cluster {
             NodeStatus::Down if disk.row_counts().0 == 0 => {
                 return not_now(format!("{id}'s disk is lost already: restart it"));
             }
-            NodeStatus::Down => self.stop(id),
+            NodeStatus::Down => {}
         }
         self.erase(self.node(id)?);
         self.trace.record(EventKind::DiskLost { node: id });

@@ -33,9 +33,11 @@ impl Cluster {
             None => m.voter,
         };
         let unwanted = shard.members.iter().filter(|m| !is_wanted(m)).map(|m| m.node);
+        let wanted = target.iter().flat_map(|layout| layout.voters.iter().chain(&layout.learners));
+        let never_added = wanted.copied().filter(|node| shard.member_on(*node).is_none());
         let is_absorbed =
             |r: &&ReplicaStatus| r.descriptor.as_ref().is_some_and(|d| shard.supersedes(d));
         let absorbed = replicas.iter().filter(is_absorbed).map(|r| r.address.node);
-        missing.chain(superfluous).chain(unwanted).chain(absorbed).collect()
+        missing.chain(never_added).chain(superfluous).chain(unwanted).chain(absorbed).collect()
     }
 }

@@ -4,10 +4,13 @@
 //! `faults`. `simulation` owns the cluster and records the commands. This module must not know
 //! phases or views.
 
+mod connections;
 mod faults;
 mod misplaced;
+mod operator;
 mod wrong_disks;
 
+use std::cell::RefCell;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -15,6 +18,7 @@ use crate::command::Command;
 use crate::error::{CommandError, Error};
 use crate::medium::{SimulatedMedium, Stall};
 use crate::options::Options;
+use connections::Connections;
 use shardscope_core::client::{Client, ClientTask};
 use shardscope_core::event::Origin;
 use shardscope_core::id::{ClientId, NodeId, ShardId};
@@ -23,10 +27,9 @@ use shardscope_core::message::{Message, ShardLocation};
 use shardscope_core::network::{Dispatcher, Network};
 use shardscope_core::node::{Node, NodeOptions, NodeStatus, status};
 use shardscope_core::operation::{Change, Operation};
-use shardscope_core::placement::{self, Layout, Placement, PlacementDisk};
-use shardscope_core::plant::Plant;
+use shardscope_core::placement::{self, Layout, OperatorRequest, Placement, PlacementDisk};
 #[cfg(feature = "plants")]
-use shardscope_core::plant::Planted;
+use shardscope_core::plant::{Plant, Planted};
 use shardscope_core::probe::Probe;
 use shardscope_core::raft::bootstrap;
 use shardscope_core::raft::config::raft_config;
@@ -52,6 +55,10 @@ pub(crate) struct Cluster {
     pub(crate) clients: Vec<Client>,
     pub(crate) placement: Placement,
     disks: wrong_disks::Disks,
+    connections: Rc<Connections>,
+    pub(crate) operator: operator::Operator,
+    /// The faults of replicas whose nodes are still starting.
+    postponed_faults: RefCell<Vec<(NodeId, Command)>>,
 }
 
 impl Cluster {
@@ -73,28 +80,20 @@ impl Cluster {
         Ok(outer.enter(Owner::WORLD, || {
             let (wire, network) = connect(&runtime, &trace, options);
             let node = |n: u16| {
-                let (id, owner) = (NodeId(n), Owner { node: n, scope: 0 });
-                let latency = Duration::from_nanos(options.flush_latency_ns);
-                let medium = SimulatedMedium::new(runtime.clone(), owner, latency);
-                let disk = NodeDisk::with_medium(Rc::new(medium.clone()));
-                if checked {
-                    disk.set_observer(Rc::new(RowFacts::new(id, probe.clone())));
-                }
-                let shards = first.iter().map(|l| &l.descriptor);
-                disk.format(bootstrap::first_rows(id, shards, sleep_after.is_some()));
-                let spread = options.clock_offset_ns;
-                let drawn = runtime.rng("clock", &[n.into()]).below(2 * spread + 1);
-                let offset = drawn.cast_signed() - spread.cast_signed();
-                runtime.set_clock(n, offset, 0);
+                let (disk, medium) = prepare_machine(NodeId(n), &runtime, &probe, options, &first);
                 let observers = (trace.clone(), probe.clone());
                 let (runtime, network) = (runtime.clone(), network.clone());
-                (Node::new(id, runtime, network, disk, observers, node_options.clone()), medium)
+                (
+                    Node::new(NodeId(n), runtime, network, disk, observers, node_options.clone()),
+                    medium,
+                )
             };
             let (nodes, media): (Vec<Node>, Vec<_>) = (1..=options.nodes).map(node).unzip();
             for node in &nodes {
                 let leads = |shard| {
                     first.iter().any(|l| l.descriptor.shard == shard && l.leader == Some(node.id()))
                 };
+                node.set_node_count(options.nodes);
                 node.start(Origin::Bootstrap, leads);
             }
             let client = |c| {
@@ -104,6 +103,9 @@ impl Cluster {
             };
             let clients = (1..=options.clients.into()).map(client).collect();
             let (placement, disk) = start_placement(&runtime, &network, &trace, options, &first);
+            let connections = Rc::new(Connections::new(nodes.clone(), placement.clone()));
+            let gate = Rc::clone(&connections);
+            wire.set_gate(move |from, to| gate.admit(from, to));
             Self {
                 options: options.clone(),
                 runtime,
@@ -116,25 +118,33 @@ impl Cluster {
                 clients,
                 placement,
                 disks: wrong_disks::Disks::new(disk),
+                connections,
+                operator: Default::default(),
+                postponed_faults: RefCell::default(),
             }
         }))
     }
 
     /// Executes a command, or refuses it and changes nothing. The scenario handles phase commands.
     pub(crate) fn apply(&self, command: &Command) -> Result<(), CommandError> {
+        let request = |request| self.request(request).map(drop);
         match *command {
             Command::NextPhase | Command::Phase { .. } => {
                 Err(CommandError::NotNow("phases are run by the scenario".into()))
             }
-            Command::Split { shard, key } => self.split(shard, key).map(|_| ()),
-            Command::Merge { shard, with } => self.merge(shard, with),
-            Command::Drain { node } => self.set_draining(node, true),
-            Command::Undrain { node } => self.set_draining(node, false),
-            Command::TransferLeader { shard, node } => self.transfer_leader(shard, node),
+            Command::Split { shard, key } => request(OperatorRequest::Split(shard, key)),
+            Command::Merge { shard, with } => request(OperatorRequest::Merge(
+                [shard, with],
+                self.key_count(shard) + self.key_count(with),
+            )),
+            Command::Drain { node } => request(OperatorRequest::Drain(node)),
+            Command::Undrain { node } => request(OperatorRequest::Undrain(node)),
+            Command::TransferLeader { shard, node } => {
+                request(OperatorRequest::Transfer(shard, node))
+            }
             Command::Move { shard, ref voters, ref learners } => {
-                self.check_layout(shard, voters, learners)?;
-                self.check_quorum(shard, voters)?;
-                self.move_shard(shard, voters, learners)
+                let layout = Layout { voters: voters.clone(), learners: learners.clone() };
+                request(OperatorRequest::Move(shard, layout))
             }
             Command::Write { key, value } => {
                 self.submit_operation(key, Operation::Write(Change::Put { value }))
@@ -177,141 +187,6 @@ impl Cluster {
     fn running_node(&self, id: NodeId) -> Result<&Node, CommandError> {
         let node = self.node(id)?;
         if node.status() == NodeStatus::Up { Ok(node) } else { Err(CommandError::NotUp(id)) }
-    }
-
-    /// Asks placement to split a shard. Returns the id of the new shard.
-    pub(crate) fn split(&self, shard: ShardId, key: Key) -> Result<ShardId, CommandError> {
-        self.check_placement_up()?;
-        let range = self.shard(shard)?.range;
-        if range.width() < 2 {
-            return Err(CommandError::TooSmall(shard));
-        }
-        if range.split_at(key).is_none() {
-            return Err(CommandError::SplitKey { key, shard, range });
-        }
-        if !self.placement.is_reconciled(shard) {
-            return Err(CommandError::NotNow(format!(
-                "placement is still changing {shard}: wait until it is done"
-            )));
-        }
-        Ok(self.placement.request_split(shard, key))
-    }
-
-    fn merge(&self, one: ShardId, other: ShardId) -> Result<(), CommandError> {
-        self.check_placement_up()?;
-        let (replicas, mut keys) = (self.replicas(), 0);
-        for shard in [one, other] {
-            let version = self.shard(shard)?.epoch.version;
-            let is_current = |d: &Descriptor| (d.shard, d.epoch.version) == (shard, version);
-            let current = replicas.iter().filter(|r| r.descriptor.as_ref().is_some_and(is_current));
-            keys += current.map(|r| r.keys).max().unwrap_or(0);
-        }
-        let requested = self.placement.request_merge(one, other, keys);
-        requested.map_err(|why| CommandError::NotNow(why.to_string()))
-    }
-
-    fn set_draining(&self, node: NodeId, is_draining: bool) -> Result<(), CommandError> {
-        self.check_placement_up()?;
-        self.node(node)?;
-        let refusal = match (self.placement.is_draining(node), is_draining) {
-            _ if self.placement.is_recovering() => {
-                "placement is still starting: wait until it is done".into()
-            }
-            (true, true) => format!("{node} is already out of service"),
-            (false, false) => format!("{node} is in service: only a drained node can be undrained"),
-            _ => {
-                self.placement.set_draining(node, is_draining);
-                return Ok(());
-            }
-        };
-        Err(CommandError::NotNow(refusal))
-    }
-
-    pub(crate) fn check_in_service(&self, node: NodeId) -> Result<(), CommandError> {
-        self.node(node)?;
-        if self.placement.is_draining(node) {
-            return Err(CommandError::NotNow(format!(
-                "{node} is out of service: undrain it first"
-            )));
-        }
-        Ok(())
-    }
-
-    fn transfer_leader(&self, shard: ShardId, node: NodeId) -> Result<(), CommandError> {
-        self.check_placement_up()?;
-        self.check_in_service(node)?;
-        let descriptor = self.shard(shard)?;
-        let Some(member) = descriptor.member_on(node).filter(|m| m.voter) else {
-            return Err(CommandError::NotAVoter(shard, node));
-        };
-        if self.is_unavailable(node) {
-            return Err(CommandError::NotLive(shard, node));
-        }
-        self.placement.transfer(shard, member);
-        Ok(())
-    }
-
-    pub(crate) fn move_shard(
-        &self,
-        shard: ShardId,
-        voters: &[NodeId],
-        learners: &[NodeId],
-    ) -> Result<(), CommandError> {
-        self.check_layout(shard, voters, learners)?;
-        let layout = Layout { voters: voters.to_vec(), learners: learners.to_vec() };
-        self.placement.set_layout(shard, layout);
-        Ok(())
-    }
-
-    fn check_layout(
-        &self,
-        shard: ShardId,
-        voters: &[NodeId],
-        learners: &[NodeId],
-    ) -> Result<(), CommandError> {
-        self.check_placement_up()?;
-        self.shard(shard)?;
-        if self.placement.is_merging(shard) {
-            return Err(CommandError::NotNow(format!(
-                "placement is still merging {shard}: wait until it is done"
-            )));
-        }
-        for node in voters.iter().chain(learners) {
-            self.check_in_service(*node)?;
-        }
-        if voters.is_empty() {
-            return Err(CommandError::NotNow(format!(
-                "{shard} needs at least one voter: name its nodes"
-            )));
-        }
-        let twice = |n: &&NodeId| voters.iter().chain(learners).filter(|m| m == n).count() > 1;
-        if let Some(node) = voters.iter().chain(learners).find(twice) {
-            return Err(CommandError::NotNow(format!(
-                "{node} is named twice: a node holds one replica of a shard"
-            )));
-        }
-        Ok(())
-    }
-
-    /// Whether a node is down and placement knows it. A node that has just restarted counts as
-    /// available, although placement has not heard from it yet.
-    fn is_unavailable(&self, node: NodeId) -> bool {
-        let runs = self.node(node).is_ok_and(|node| node.status() == NodeStatus::Up);
-        !runs && !self.placement.is_live(node)
-    }
-
-    /// Refuses a layout whose voters have no live majority now.
-    fn check_quorum(&self, shard: ShardId, voters: &[NodeId]) -> Result<(), CommandError> {
-        if self.options.plant == Some(Plant::QuorumNotMinded) {
-            return Ok(());
-        }
-        let lost = voters.iter().filter(|node| self.is_unavailable(**node));
-        let lost: Vec<String> = lost.map(ToString::to_string).collect();
-        if lost.len() * 2 >= voters.len() {
-            let (voters, lost) = (voters.len(), lost.join(", "));
-            return Err(CommandError::NoQuorum { shard, voters, lost });
-        }
-        Ok(())
     }
 
     fn scan(&self, start: Key, end: Key) -> Result<(), CommandError> {
@@ -391,15 +266,22 @@ impl Cluster {
 
     /// All shards, each with the newest descriptor that any replica has applied, sorted by range.
     pub(crate) fn shards(&self) -> Vec<Descriptor> {
-        status::shards(self.replicas().into_iter().filter_map(|r| r.descriptor))
+        let starting =
+            self.nodes.iter().filter(|it| it.is_checking_disk()).flat_map(Node::stored_replicas);
+        status::shards(self.replicas().into_iter().chain(starting).filter_map(|r| r.descriptor))
+    }
+
+    fn unabsorbed_shards(&self) -> impl Iterator<Item = Descriptor> {
+        self.shards().into_iter().filter(|d| !self.placement.is_absorbed(d.shard))
     }
 
     fn shard(&self, shard: ShardId) -> Result<Descriptor, CommandError> {
-        let mut shards = self.shards();
-        shards.retain(|d| !self.placement.is_absorbed(d.shard));
-        let names = || shards.iter().map(|d| d.shard.to_string()).collect::<Vec<_>>().join(", ");
-        let found = shards.iter().find(|d| d.shard == shard).cloned();
-        found.ok_or_else(|| CommandError::NoSuchShard(shard, names()))
+        self.unabsorbed_shards().find(|d| d.shard == shard).ok_or_else(|| self.no_such_shard(shard))
+    }
+
+    fn no_such_shard(&self, shard: ShardId) -> CommandError {
+        let names: Vec<_> = self.unabsorbed_shards().map(|d| d.shard.to_string()).collect();
+        CommandError::NoSuchShard(shard, names.join(", "))
     }
 }
 
@@ -410,6 +292,28 @@ impl Drop for Cluster {
         self.network.shutdown();
         self.wire.shutdown();
     }
+}
+
+/// Sets the clock of a node, and formats its disk.
+fn prepare_machine(
+    id: NodeId,
+    runtime: &Runtime,
+    probe: &Probe,
+    options: &Options,
+    shards: &[ShardLocation],
+) -> (NodeDisk, SimulatedMedium) {
+    let spread = options.clock_offset_ns;
+    let drawn = runtime.rng("clock", &[id.0.into()]).below(2 * spread + 1);
+    runtime.set_clock(id.0, drawn.cast_signed() - spread.cast_signed(), 0);
+    let latency = Duration::from_nanos(options.flush_latency_ns);
+    let medium = SimulatedMedium::new(runtime.clone(), Owner { node: id.0, scope: 0 }, latency);
+    let disk = NodeDisk::with_medium(Rc::new(medium.clone()));
+    if probe.is_on() {
+        disk.set_observer(Rc::new(RowFacts::new(id, probe.clone())));
+    }
+    let shards = shards.iter().map(|it| &it.descriptor);
+    disk.format(bootstrap::first_rows(id, shards, options.sleep_after().is_some()));
+    (disk, medium)
 }
 
 /// Creates the simulated wire and the network on top of it.
@@ -447,6 +351,7 @@ fn start_placement(
         shards,
         next_replica,
     );
+    placement.set_node_count(options.nodes);
     placement.set_policy(options.placement_policy());
     placement.set_auto_merge(options.merge_after());
     placement.set_shard_keys_max(Some(options.shard_keys_max).filter(|keys| *keys > 0));

@@ -1,15 +1,12 @@
 //! The commands that give a node or placement an old, empty or damaged disk.
-//!
-//! The first of them switches on the layer's guards, which real processes always use. Other runs do without them, so
-//! that their pictures show no messages that have nothing to do with the story, and their recordings stay valid.
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 
 use super::Cluster;
 use super::faults::not_now;
 use crate::error::CommandError;
 use shardscope_core::event::EventKind;
-use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::id::{NodeId, ReplicaId, ShardId};
 use shardscope_core::node::Node;
 use shardscope_core::placement::PlacementDisk;
 use shardscope_core::raft::types::{NodeBatch, NodeDisk, Part, ReplicaRows, Row};
@@ -21,7 +18,8 @@ pub(super) struct Disks {
     placement_copy: RefCell<Option<PlacementDisk>>,
     /// Each node's copy, and whether an original that is gone had come further.
     node_copies: RefCell<Vec<(NodeDisk, Option<bool>)>>,
-    are_guarded: Cell<bool>,
+    /// The node of each erased disk, and the id with which that disk had joined.
+    erased: RefCell<Vec<(NodeId, Option<ReplicaId>)>>,
 }
 
 impl Disks {
@@ -30,7 +28,7 @@ impl Disks {
             placement,
             placement_copy: RefCell::default(),
             node_copies: RefCell::default(),
-            are_guarded: Cell::default(),
+            erased: RefCell::default(),
         }
     }
 }
@@ -38,21 +36,7 @@ impl Disks {
 const NO_BACKUP: &str = "there is no copy to restore: make one with back_up";
 
 impl Cluster {
-    fn guard_disks(&self) {
-        if self.disks.are_guarded.replace(true) {
-            return;
-        }
-        let ledger = self.placement.guard_disk(self.options.nodes);
-        for node in &self.nodes {
-            let mut batch = NodeBatch::default();
-            batch.put(rows::NODE.row(Part::Ledger), Row::Ledger(ledger.clone().into()));
-            node.disk().tamper(batch);
-            node.guard_disk(self.options.nodes);
-        }
-    }
-
     pub(super) fn back_up(&self) {
-        self.guard_disks();
         let copy = PlacementDisk::immediate();
         copy.format(self.disks.placement.durable_rows());
         self.disks.placement_copy.replace(Some(copy));
@@ -70,10 +54,33 @@ impl Cluster {
         Some((copy, is_old))
     }
 
+    /// Whether placement can give out ids with only these nodes, by the rule in `docs/recovery.md`: it needs a majority of
+    /// the nodes that are not drained, and a node that has lost its disk counts only if all answer.
+    pub(crate) fn has_ledger_majority(&self, is_up: &dyn Fn(NodeId) -> bool) -> bool {
+        let (answering, silent): (Vec<_>, Vec<_>) =
+            self.nodes.iter().partition(|node| is_up(node.id()));
+        let in_service = answering.iter().filter(|node| !self.placement.is_draining(node.id()));
+        let remembering = in_service.clone().filter(|node| !self.has_wrong_disk(node));
+        silent.is_empty() || remembering.count() * 2 > in_service.count() + silent.len()
+    }
+
+    /// Whether the node has an empty or old disk, and has not joined again.
+    pub(crate) fn has_wrong_disk(&self, node: &Node) -> bool {
+        let joined_with = rows::min_replica_id(node.disk());
+        self.disks
+            .erased
+            .borrow()
+            .iter()
+            .any(|(id, before)| *id == node.id() && joined_with <= *before)
+    }
+
     /// Erases the disk of a node that is down.
     pub(super) fn erase(&self, node: &Node) {
         if let Some((_, is_old)) = self.backup_of(node) {
             self.disks.node_copies.borrow_mut()[usize::from(node.id().0) - 1].1 = Some(is_old);
+        }
+        if !self.has_wrong_disk(node) {
+            self.disks.erased.borrow_mut().push((node.id(), rows::min_replica_id(node.disk())));
         }
         node.disk().erase();
     }
@@ -103,7 +110,6 @@ impl Cluster {
     }
 
     pub(super) fn replace_placement_disk(&self, copy: Option<&PlacementDisk>) {
-        self.guard_disks();
         if self.placement.is_up() {
             self.placement.crash();
         }
@@ -122,7 +128,6 @@ impl Cluster {
         let Some(Row::Vote(mut vote)) = durable.get(&replica.row(Part::Vote)) else {
             return not_now(format!("{id} stores no replica of {shard}: name a node that does"));
         };
-        self.guard_disks();
         self.stop(id);
         vote.leader_id.term ^= 1;
         let mut batch = NodeBatch::default();

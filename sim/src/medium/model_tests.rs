@@ -120,7 +120,7 @@ proptest! {
                             Step::Delete(from, to) => batch.delete_range((from, to)),
                         };
                     }
-                    disk.write(batch, None);
+                    drop(disk.write_durable(batch));
                     model.batches.push(steps);
                     model.start_flush();
                 }

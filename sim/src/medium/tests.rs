@@ -18,7 +18,7 @@ fn put(disk: &Disk<u64, u64>, rows: &[(u64, u64)]) {
     for &(key, value) in rows {
         batch.put(key, value);
     }
-    disk.write(batch, None);
+    drop(disk.write_durable(batch));
 }
 
 fn rows(disk: &Disk<u64, u64>) -> Vec<(u64, u64)> {
@@ -148,5 +148,31 @@ fn a_new_latency_applies_from_the_next_flush_on() {
     assert_eq!(durable(&disk), 1);
     advance(&runtime, 1);
     assert_eq!(durable(&disk), 2);
+    runtime.shutdown();
+}
+
+#[test]
+fn a_row_that_no_task_awaits_is_flushed_with_the_next_one() {
+    let (runtime, disk, _) = new_disk();
+    let mut batch = Batch::default();
+    batch.put(1, 10);
+    disk.write(batch, None);
+    advance(&runtime, 10_000);
+    assert_eq!(durable(&disk), 0);
+    put(&disk, &[(2, 20)]);
+    advance(&runtime, 100);
+    assert_eq!(durable(&disk), 2);
+    runtime.shutdown();
+}
+
+#[test]
+fn later_rows_overtake_a_row_in_the_background() {
+    let (runtime, disk, medium) = new_disk();
+    let mut written = medium.write_in_background(&1, &10).expect("the medium can do that");
+    put(&disk, &[(2, 20)]);
+    advance(&runtime, 1_000);
+    assert_eq!((durable(&disk), written.try_recv()), (1, Ok(None)));
+    advance(&runtime, 2_000);
+    assert_eq!(written.try_recv(), Ok(Some(())));
     runtime.shutdown();
 }

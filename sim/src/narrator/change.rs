@@ -115,11 +115,11 @@ impl Changes {
             self.followed = None;
             return Some(Step::Setback(shard, Setback::TransferFailed(to)));
         }
-        if cluster.placement.is_reconciled(shard) {
+        if cluster.is_reconciled(shard) {
             self.followed = None;
             return None;
         }
-        Some(Step::Setback(shard, Setback::Stuck(cluster.placement.note())))
+        Some(Step::Setback(shard, Setback::Stuck(cluster.placement_note())))
     }
 
     fn follow(&mut self, shard: ShardId, change: Change) {
@@ -220,7 +220,7 @@ impl Followed {
         match &self.change {
             Change::Transfer { to } => (history.working_leader(shard) == Some(*to))
                 .then_some(Step::Move(shard, MoveStep::Leads(*to))),
-            _ if !cluster.placement.is_reconciled(shard) => None,
+            _ if !cluster.is_reconciled(shard) => None,
             Change::Split(split) => split.ending(cluster, history),
             Change::Move(it) => Some(Step::Move(shard, it.ending(shard, cluster, history)?)),
             Change::Merge(merge) => merge.ending(cluster),

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use litemap::LiteMap;
 
+use super::expected_changes::ExpectedChanges;
 use crate::cluster::Cluster;
 use shardscope_core::id::NodeId;
 use shardscope_core::node::{Node, NodeStatus, status};
@@ -27,6 +28,7 @@ const AVOIDED_FOR: Duration = Duration::from_secs(75);
 /// Decides when to report the state.
 #[derive(Default)]
 pub(super) struct StateReporter {
+    pub(super) expected: ExpectedChanges,
     next_at: Time,
     last_at: Time,
     /// Whether all nodes ran and placement had nothing to do at the last report.
@@ -57,13 +59,6 @@ impl StateReporter {
     fn read(&mut self, cluster: &Cluster, at: Time) -> ClusterState {
         let replicas = cluster.replicas();
         let shards = status::shards(replicas.iter().filter_map(|r| r.descriptor.clone()));
-        let shards = shards.into_iter().map(|d| ShardFact {
-            shard: d.shard,
-            range: d.range,
-            target: cluster.placement.unreached_target(d.shard),
-            misplaced: cluster.misplaced(&d, &replicas),
-            members: d.members,
-        });
         let healthy = healthy_nodes(cluster, &replicas);
         let is_down = |node: &&Node| {
             let reaches_placement = cluster.wire.is_connected(node.id(), ExternalPeer::Placement);
@@ -83,12 +78,25 @@ impl StateReporter {
             !cluster.placement.is_draining(**node)
                 && self.sick_at.get(*node).is_none_or(|sick_at| at.since(*sick_at) > AVOIDED_FOR)
         };
+        let trusted = healthy.iter().filter(is_trusted).copied().collect();
+        self.expected.update(&shards, &trusted);
+        let shards = shards.into_iter().map(|d| ShardFact {
+            shard: d.shard,
+            range: d.range,
+            target: cluster
+                .placement
+                .unreached_target(d.shard)
+                .or_else(|| self.expected.target(d.shard)),
+            misplaced: cluster.misplaced(&d, &replicas),
+            members: d.members,
+        });
         ClusterState {
             at,
-            trusted: healthy.iter().filter(is_trusted).copied().collect(),
+            trusted,
             sick,
             down: down.map(Node::id).collect(),
-            has_placement: cluster.placement.is_up(),
+            has_placement: cluster.placement.is_up()
+                && cluster.has_ledger_majority(&|node| healthy.contains(&node)),
             shards: shards.collect(),
             healthy,
         }
@@ -108,6 +116,7 @@ fn healthy_nodes(cluster: &Cluster, replicas: &[ReplicaStatus]) -> BTreeSet<Node
         let is_reached = |by| cluster.wire.is_connected(node.id(), by);
         let applies = || !replicas.iter().any(|r| r.address.node == node.id() && r.is_apply_held);
         cluster.can_flush(node)
+            && node.halted().is_none()
             && is_fast()
             && is_reached(ExternalPeer::Clients)
             && is_reached(ExternalPeer::Placement)

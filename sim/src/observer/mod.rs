@@ -4,6 +4,7 @@
 
 mod checker_batch;
 mod cluster_state;
+mod expected_changes;
 mod figures;
 mod history;
 mod quorum;
@@ -61,7 +62,9 @@ impl Observer {
 
     /// Reads the events since the last call, and passes each of them to `each`.
     pub(crate) fn observe(&mut self, cluster: &Cluster, mut each: impl FnMut(&Event)) {
+        self.state.expected.add_accepted(cluster);
         cluster.trace.for_each_since(self.seen, |event| {
+            self.state.expected.note(event);
             self.history.note(event);
             self.traffic.note(event);
             self.servable_ranges.note(event);
@@ -128,6 +131,10 @@ impl Observer {
     /// The number of violations so far.
     pub(crate) fn violation_count(&self) -> usize {
         self.checkers.run().violations().len()
+    }
+
+    pub(crate) fn omitted_violations(&self) -> u64 {
+        self.checkers.run().omitted_violations()
     }
 
     /// Id and name of each property, and how many comparisons it has made.

@@ -9,7 +9,7 @@ use std::time::Duration;
 use crate::cluster::Cluster;
 use shardscope_core::event::{EventKind, PlacementStep};
 use shardscope_core::id::{NodeId, ReplicaId, ShardId};
-use shardscope_core::placement::voters_after;
+use shardscope_core::placement::{OperatorRequest, voters_after};
 use shardscope_core::raft::log_store::LogStore;
 use shardscope_core::raft::rows;
 use shardscope_core::raft::state::{has_quorum, members};
@@ -72,7 +72,12 @@ pub(crate) fn shard_without_quorum(cluster: &Cluster, up: &[NodeId]) -> Option<S
             .filter_map(move |it| Some(it.target_voters(shard)?.iter().copied().collect()));
         let ordered =
             ordered.iter().filter(move |(of, _)| *of == shard).map(|(_, voters)| voters.clone());
-        ordered.chain(cluster.placement.target_voters(shard)).chain(kept)
+        let postponed =
+            cluster.operator.postponed_for(shard).into_iter().filter_map(|it| match it {
+                OperatorRequest::Move(_, layout) => Some(layout.voters.into_iter().collect()),
+                _ => None,
+            });
+        ordered.chain(cluster.placement.target_voters(shard)).chain(kept).chain(postponed)
     };
     let lacks = |(shard, known): &(&ShardId, &ShardMemberships)| {
         let is_live = |replica| known.held.get(&replica).is_some_and(|node| up.contains(node));

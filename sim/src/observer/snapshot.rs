@@ -57,7 +57,7 @@ pub(super) fn take(cluster: &Cluster, steps: u64, logs: bool) -> ClusterSnapshot
         messages_total,
         links: cluster.wire.link_views(),
         clients: cluster.clients.iter().take(CLIENTS_SHOWN).map(|c| client(c, cluster)).collect(),
-        placement_note: cluster.placement.note(),
+        placement_note: cluster.placement_note(),
         placement_down: !cluster.placement.is_up(),
         traffic: Vec::new(),
         proposals: cluster.placement.proposals(),

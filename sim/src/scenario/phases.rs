@@ -21,7 +21,7 @@ use shardscope_core::event::EventKind;
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::KeyRange;
 use shardscope_core::node::NodeStatus;
-use shardscope_core::placement::Placement;
+use shardscope_core::placement::{OperatorRequest, RequestRefusal};
 use shardscope_core::runtime::Time;
 use shardscope_core::trace::Digest;
 use shardscope_core::traffic::Traffic;
@@ -113,7 +113,7 @@ impl Phases {
             running: self.running(),
             names: PhasePlan::names(),
             next: self.next_view(cluster),
-            waiting_for: self.waiting_for(&cluster.placement),
+            waiting_for: self.waiting_for(cluster),
             costs: self.costs.iter().map(|cost| cost.view(observer, now)).collect(),
         };
         Narration { phase, scenario: self.scenario.map(ScenarioView::from), captions }
@@ -142,10 +142,10 @@ impl Phases {
     }
 
     /// What the running phase waits for, in a sentence; empty if no phase is running.
-    pub(crate) fn waiting_for(&self, placement: &Placement) -> String {
+    pub(crate) fn waiting_for(&self, cluster: &Cluster) -> String {
         match &self.unmet {
             None => String::new(),
-            Some(UnmetCondition::Placement) => Some(placement.note())
+            Some(UnmetCondition::Placement) => Some(cluster.placement_note())
                 .filter(|note| !note.is_empty())
                 .unwrap_or_else(|| UnmetCondition::Placement.to_string()),
             Some(unmet) => unmet.to_string(),
@@ -197,9 +197,11 @@ impl Phases {
         if phase > 1 && is_child_gone(cluster) {
             return refuse(UnmetCondition::Merged.to_string());
         }
-        PhasePlan::nodes(phase)
-            .filter(|node| cluster.placement.is_draining(*node))
-            .try_for_each(|node| cluster.check_in_service(node))?;
+        if let Some(node) =
+            PhasePlan::nodes(phase).find(|node| cluster.placement.is_draining(*node))
+        {
+            return Err(cluster.explain(&RequestRefusal::Draining(node)));
+        }
         Self::submit(phase, cluster)?;
         observer.history.forget_gaps();
         self.running =
@@ -242,8 +244,9 @@ impl Phases {
                         first.shard, first.shard, last.shard
                     )));
                 }
-                let child = cluster.split(PhasePlan::PARENT, split_key)?;
-                if child == PhasePlan::CHILD {
+                let child =
+                    cluster.request(OperatorRequest::Split(PhasePlan::PARENT, split_key))?;
+                if child.is_none_or(|child| child == PhasePlan::CHILD) {
                     return Ok(());
                 }
                 Err(CommandError::NotNow("shard_b exists already: reset to see the phases".into()))
@@ -274,7 +277,7 @@ impl Phases {
             let shard = mismatch.shard();
             if !self.moved_by_command {
                 restore_layout(running.phase, cluster);
-            } else if cluster.placement.is_reconciled(shard) {
+            } else if cluster.is_reconciled(shard) {
                 self.unmet = Some(UnmetCondition::Moved(shard, running.phase));
             }
         }
@@ -308,7 +311,7 @@ fn restore_layout(phase: u8, cluster: &Cluster) {
         };
         let has_nodes = |nodes: BTreeSet<NodeId>, wanted: &[NodeId]| nodes.iter().eq(wanted);
         let is_there = has_nodes(nodes(true), voters) && has_nodes(nodes(false), learners);
-        if !is_there && cluster.placement.is_reconciled(descriptor.shard) {
+        if !is_there && cluster.is_reconciled(descriptor.shard) {
             // Refused only while placement is down: a later step tries again.
             drop(cluster.move_shard(descriptor.shard, voters, learners));
         }
@@ -431,9 +434,8 @@ fn unmet_condition(
     } else {
         let shard = if phase == 2 { PhasePlan::PARENT } else { PhasePlan::CHILD };
         // A spared node deletes its replica when it is back.
-        let is_done =
-            if spared.is_some() { Placement::is_reconciled } else { Placement::is_settled };
-        if !is_done(&cluster.placement, shard) {
+        let is_done = if spared.is_some() { Cluster::is_reconciled } else { Cluster::is_settled };
+        if !is_done(cluster, shard) {
             let is_up = cluster.placement.is_up();
             return Some(if is_up {
                 UnmetCondition::Placement

@@ -144,9 +144,11 @@ fn an_order_that_times_out_leads_to_its_command() {
 /// Given a leader that waits between two offers of a snapshot, while it serves clients.
 #[test]
 fn a_pause_before_a_retry_serves_no_request() {
-    let run =
-        run(7, "load on; at 500 ms hold_disk n1; after 5 s load off; release_disk n1; wait 500 ms");
-    let causes = causes_of_last(&run, "installed the snapshot");
+    let script =
+        "load on; at 500 ms hold_disk n1; after 5 s load off; release_disk n1; wait 500 ms";
+    let causes =
+        (1..=10).flat_map(|seed| causes_of_last(&run(seed, script), "installed the snapshot"));
+    let causes: Vec<_> = causes.collect();
     assert!(!causes.iter().any(|text| text.contains("serving a request")), "{causes:#?}");
     assert!(causes.iter().any(|text| text.contains("had waited for")), "{causes:#?}");
 }

@@ -101,3 +101,63 @@ fn an_empty_placement_finishes_a_move_and_cancels_a_merge() {
     assert_eq!(world.voters(B), [N3, N4, N5]);
     world.assert_recovers();
 }
+
+#[test]
+fn a_split_that_waits_for_its_id_does_not_hold_up_a_removal() {
+    let mut world = World::idle();
+    [N3, N4, N5].into_iter().for_each(|node| world.crash(node));
+    world.split(A, 101);
+    world.advance_ms(3_000);
+    world.move_to(A, &[N1, N2], &[]);
+    world.advance_ms(8_000);
+    assert_eq!((world.voters(A), world.sim.descriptors().len()), (vec![N1, N2], 1));
+    world.restart(N4);
+    world.advance_ms(5_000);
+    assert_eq!(world.sim.descriptors().len(), 2);
+    world.assert_safe();
+}
+
+#[test]
+fn a_restarted_node_waits_for_a_witness() {
+    let mut world = World::idle();
+    world.submit(Command::Isolate { node: N3 });
+    world.crash(N3);
+    world.restart(N3);
+    world.advance_ms(5_000);
+    assert_eq!(world.sim.scene_details().starting, [3]);
+    world.submit(Command::Heal);
+    world.advance_ms(1_000);
+    assert_eq!(world.placement_row(A), "L F F – –");
+}
+
+#[test]
+fn commands_can_follow_a_restart_at_once() {
+    let mut world = World::idle();
+    world.crash(N3);
+    world.submit(Command::CrashPlacement);
+    world.restart(N3);
+    world.submit(Command::RestartPlacement);
+    world.submit(Command::HoldApply { node: N3, shard: A });
+    world.split(A, 101);
+    world.settle();
+    assert_eq!(world.sim.descriptors().len(), 2);
+    assert!(world.replica(N3, A).is_some_and(|replica| replica.apply_held));
+}
+
+/// Only the handshake can stop the nodes that have their own disks.
+#[test]
+fn nodes_halt_when_two_histories_meet() {
+    let mut world = World::idle();
+    world.submit(Command::BackUp);
+    world.write(5, 1);
+    world.advance_ms(2_000);
+    world.submit(Command::CrashPlacement);
+    [N3, N4, N5].into_iter().for_each(|node| world.crash(node));
+    [N1, N2].into_iter().for_each(|node| world.submit(Command::RestoreDisk { node }));
+    [N1, N2].into_iter().for_each(|node| world.restart(node));
+    world.advance_ms(5_000);
+    world.restart(N3);
+    world.advance_ms(2_000);
+    assert_eq!(world.sim.scene_details().halted, [1, 2, 3]);
+    assert!(world.sim.view().placement_note.starts_with("two histories"));
+}

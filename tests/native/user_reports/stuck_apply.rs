@@ -86,3 +86,11 @@ fn a_stuck_replica_with_another_fault_is_counted_only_while_it_stores_entries() 
         }
     }
 }
+
+#[test]
+fn a_stuck_leader_hands_over_to_a_voter_whose_promotion_it_has_not_applied() {
+    let script = "after 100 ms move shard_a n1 learners n2\nafter 1 s hold_apply n1 shard_a\n\
+                  move shard_a n1 n2\nafter 100 ms write 5 1\nwait 8 s";
+    let simulation = run(&Options { voters: 1, ..Options::default() }, script);
+    assert_eq!(simulation.view().shards[0].leader, Some(2));
+}

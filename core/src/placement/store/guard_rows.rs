@@ -1,5 +1,6 @@
 //! The rows of the guards: placement's own ledger, and its stamps of the nodes' disks.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::{MergeIntent, PlacementRow as Row, PlacementRowKey as RowKey, Store};
@@ -62,6 +63,17 @@ impl Store {
         }
     }
 
+    /// Gives the disk of a new cluster its first ledger.
+    pub(crate) fn format_ledger(&self, keepers: BTreeSet<NodeId>) {
+        let ledger = Ledger { next_keepers: keepers.clone(), keepers, ..self.ledger() };
+        let mut batch = Batch::default();
+        batch.put(
+            RowKey::Ledger,
+            Row::Ledger(Ledger { version: ledger.version.max((1, 0)), ..ledger }.into()),
+        );
+        self.disk.format(batch);
+    }
+
     /// Continues after `found`, with a version that no earlier start has used.
     pub(crate) fn begin_ledger(&self, found: Ledger) {
         self.raise_ledger(Ledger { version: (found.version.0 + 1, 0), ..found });
@@ -95,7 +107,7 @@ impl Store {
             ledger.version.1 += 1;
             batch.put(RowKey::Ledger, Row::Ledger(ledger));
         }
-        self.disk.write(batch, None);
+        self.disk.write_and_flush(batch);
     }
 
     /// Drops the plans of an old disk, which may have been carried out and undone since, and takes those of `ledger`.
@@ -128,7 +140,7 @@ impl Store {
         if announced.is_some_and(|lineage| lineage.record_in(&mut stamps)) {
             let mut batch = Batch::default();
             batch.put(RowKey::Stamps(node), Row::Stamps(stamps.clone()));
-            drop(self.disk.write_durable(batch));
+            self.disk.write_and_flush(batch);
         }
         newest_stamps(&stamps)
     }
@@ -137,7 +149,7 @@ impl Store {
         for (node, stamps) in self.history().news_in(history) {
             let mut batch = Batch::default();
             batch.put(RowKey::Stamps(node), Row::Stamps(stamps));
-            drop(self.disk.write_durable(batch));
+            self.disk.write_and_flush(batch);
         }
     }
 

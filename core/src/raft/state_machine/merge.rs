@@ -91,7 +91,7 @@ impl StateMachine {
 
         let mut batch = self.snapshot_batch(Some(log_id));
         self.destroy_absorbed(&mut batch, copy, merge);
-        self.0.disk.write(batch, None);
+        self.0.disk.write_and_flush(batch);
 
         let ReplicaAddress { node, replica, .. } = self.0.address;
         let merged = Box::new(self.descriptor()?);

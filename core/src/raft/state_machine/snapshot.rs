@@ -54,6 +54,11 @@ impl<R: AsyncRuntime> RaftSnapshotBuilder<Types<R>> for StateMachine {
         let stored = StoredSnapshot { meta: meta.clone(), state: Arc::clone(&state) };
         let (key, row) = (replica.row(Part::Snapshot), Row::Snapshot(Arc::new(stored)));
         let before = self.stored_snapshot();
+        let stored_index = before.as_ref().and_then(|it| it.meta.last_log_id).map(|id| id.index);
+        invariant!(
+            stored_index <= meta.last_log_id.map(|id| id.index),
+            "a snapshot replaces an older one"
+        );
         let is_durable = self.0.disk.write_in_background(&key, &row).await;
         // Meanwhile, a split, a merge or a snapshot from the leader may have stored a newer state.
         let is_newer = |now: &Snapshot| {
@@ -67,7 +72,7 @@ impl<R: AsyncRuntime> RaftSnapshotBuilder<Types<R>> for StateMachine {
         batch.put(key, row);
         plant!(PurgeWithoutSnapshot => batch = NodeBatch::default());
         if is_durable {
-            self.0.disk.tamper(batch);
+            self.0.disk.publish(batch);
         } else {
             self.0.disk.write_durable(batch).await;
         }

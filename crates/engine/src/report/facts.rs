@@ -46,7 +46,7 @@ impl Facts {
     pub(super) fn of(run: &impl SimulatedCluster) -> Self {
         let (view, history, all) = (run.view_with(false), run.history(), run.interruptions());
         let mut violations = run.violations();
-        // Two checkers can report the same violation.
+        // One event can violate a property several times.
         violations.dedup_by_key(|violation| (violation.id, violation.event.seq));
         let describe = |Violation { id, name, text, event, .. }| {
             // The properties of users' applications have no names.

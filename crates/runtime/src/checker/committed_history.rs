@@ -44,6 +44,22 @@ enum Entry {
     },
 }
 
+impl std::fmt::Display for Entry {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Write { client, serial, key, change, fresh, .. } => {
+                let retry = if *fresh { "" } else { "a retry of " };
+                write!(f, "{retry}write {serial} of {client} to key {key} ({change})")
+            }
+            Self::Membership { digest } => write!(f, "a membership with the digest {digest:016x}"),
+            Self::Split { child, at } => write!(f, "a split at {at} into {child}"),
+            Self::Stale { named, current } => {
+                write!(f, "an entry for epoch {named}, refused at epoch {current}")
+            }
+        }
+    }
+}
+
 impl Property for CommittedHistory {
     fn info(&self) -> PropertyInfo {
         PropertyInfo {
@@ -61,9 +77,7 @@ impl Property for CommittedHistory {
         if first == now {
             return Ok(());
         }
-        Err(format!(
-            "{shard} has two different entries at index {index}: first {first:?}, now {now:?}"
-        ))
+        Err(format!("{shard} has two different entries at index {index}: first {first}, now {now}"))
     }
 }
 
@@ -115,13 +129,14 @@ mod tests {
     fn rejects_different_entries_at_the_same_index() {
         let mut checker = CheckerTest::new(CommittedHistory::default());
         checker.accepts(wrote((1, 1, 1), 8, (1, 4), (50, 500)));
-        checker.rejects(wrote((2, 1, 2), 8, (1, 4), (50, 501)), "at index 8: first Write");
+        checker.rejects(wrote((2, 1, 2), 8, (1, 4), (50, 501)), "at index 8: first write 4");
         let (node, shard) = (NodeId(2), ShardId(1));
         let (named, current) = (epoch(1, 1), epoch(2, 1));
         let refused = EventKind::StaleRefused { node, shard, index: 8, epoch: named, current };
-        checker.rejects(refused, "at index 8: first Write");
+        checker.rejects(refused, "at index 8: first write 4");
         checker.accepts(membership(9, 2, &[1, 2, 3], &[9], false));
-        checker.rejects(membership(9, 2, &[1, 2, 3], &[8], false), "at index 9: first Membership");
-        checker.rejects(split(3), "at index 9: first Membership");
+        checker
+            .rejects(membership(9, 2, &[1, 2, 3], &[8], false), "at index 9: first a membership");
+        checker.rejects(split(3), "at index 9: first a membership");
     }
 }

@@ -75,9 +75,9 @@ impl Property for DurableOnQuorum {
         let LogPoint { term, index } = at;
         Err(format!(
             "{node} applied entry {index} of {shard} (term {term}), which is durable only on [{}], \
-             not on a quorum of the voters {:?}",
+             not on a quorum of the voters {}",
             holders.join(" "),
-            config.voters
+            super::voter_names(config)
         ))
     }
 }

@@ -29,7 +29,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::event::{Event, EventKind};
 use crate::id::ClientId;
-use crate::probe::{Fact, Probe, RowFact, Timed};
+use crate::probe::{Config, Fact, Probe, RowFact, Timed};
 use crate::trace::Trace;
 
 use disks::Disks;
@@ -50,6 +50,16 @@ pub fn raft_properties() -> Vec<Box<dyn Property>> {
         Box::new(durable_before_reply::DurableBeforeReply::default()),
         Box::new(purge_covered::PurgeCovered),
     ]
+}
+
+/// Lists ids as in `n1 n2 n3`.
+pub fn names(ids: impl IntoIterator<Item = impl ToString>) -> String {
+    ids.into_iter().map(|id| id.to_string()).collect::<Vec<_>>().join(" ")
+}
+
+/// Lists the voters of a membership. A joint one has two groups.
+pub fn voter_names(config: &Config) -> String {
+    config.voters.iter().map(names).collect::<Vec<_>>().join(" and ")
 }
 
 /// A violation of a property.
@@ -202,12 +212,28 @@ pub struct Checkers {
     /// For each [`Topic`], the indices of the properties that need it.
     subscribers: [Vec<usize>; Topic::COUNT],
     disks: Disks,
-    violations: Vec<Violation>,
+    violations: Violations,
 }
 
-/// Maximum number of violations that are kept. The first one matters most, and the next few help to explain
-/// it.
-const VIOLATIONS_MAX: usize = 16;
+#[derive(Default)]
+struct Violations {
+    kept: Vec<Violation>,
+    omitted: u64,
+}
+
+/// After this many violations, only the first one of each further property is kept. The first of all matters most, and
+/// the next few help to explain it.
+const REPEATS_UNTIL: usize = 16;
+
+impl Violations {
+    fn add(&mut self, violation: Violation) {
+        if self.kept.len() < REPEATS_UNTIL || self.kept.iter().all(|it| it.id != violation.id) {
+            self.kept.push(violation);
+        } else {
+            self.omitted += 1;
+        }
+    }
+}
 
 impl Checkers {
     /// Creates checkers for these properties.
@@ -227,12 +253,10 @@ impl Checkers {
         self.disks.now = event.time;
         for index in &self.subscribers[Topic::of_event(&event.kind) as usize] {
             let (property, compared) = &mut self.properties[*index];
-            if let Err(text) = property.check_event(event, compared)
-                && self.violations.len() < VIOLATIONS_MAX
-            {
+            if let Err(text) = property.check_event(event, compared) {
                 let PropertyInfo { id, name, .. } = property.info();
                 let (event, operations) = (event.clone(), property.operations());
-                self.violations.push(Violation { id, name, text, event, operations });
+                self.violations.add(Violation { id, name, text, event, operations });
             }
         }
     }
@@ -242,12 +266,10 @@ impl Checkers {
         self.disks.on_fact(fact);
         for index in &self.subscribers[Topic::of_fact(fact) as usize] {
             let (property, compared) = &mut self.properties[*index];
-            if let Err(text) = property.check_fact(fact, &self.disks, compared)
-                && self.violations.len() < VIOLATIONS_MAX
-            {
+            if let Err(text) = property.check_fact(fact, &self.disks, compared) {
                 let PropertyInfo { id, name, .. } = property.info();
                 let (event, operations) = (last_event(), Vec::new());
-                self.violations.push(Violation { id, name, text, event, operations });
+                self.violations.add(Violation { id, name, text, event, operations });
             }
         }
     }
@@ -283,9 +305,14 @@ impl Checkers {
         facts.clear();
     }
 
-    /// The violations so far, at most 16.
+    /// The first 16 violations, and the first one of each further property.
     pub fn violations(&self) -> &[Violation] {
-        &self.violations
+        &self.violations.kept
+    }
+
+    /// The number of repeated violations that were not kept.
+    pub fn omitted_violations(&self) -> u64 {
+        self.violations.omitted
     }
 
     /// Each property's id and name, with its number of comparisons.

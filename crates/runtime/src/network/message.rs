@@ -20,6 +20,11 @@ pub trait Payload: Clone + 'static {
     fn summary(&self) -> String;
     /// Whether a reply reports success. True for requests.
     fn ok(&self) -> bool;
+    /// Whether views, counts and events leave the message out. Faults hit it like any other.
+    #[doc(hidden)]
+    fn is_background(&self) -> bool {
+        false
+    }
 }
 
 /// Identifies a request that waits for a reply.

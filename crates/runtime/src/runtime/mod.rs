@@ -263,6 +263,16 @@ impl Runtime {
         self.register(owner, time.max(self.now()), None, Action::Call(Box::new(f)))
     }
 
+    /// Like [`at`](Self::at), for work that no event describes.
+    pub(crate) fn after_wait(
+        &self,
+        time: Time,
+        owner: Owner,
+        f: impl FnOnce() + 'static,
+    ) -> TimerId {
+        self.register(owner, time.max(self.now()), None, Action::EndWait(Box::new(f)))
+    }
+
     /// Cancels a timer. Has no effect if it has fired.
     #[doc(hidden)]
     pub fn cancel(&self, id: TimerId) {
@@ -330,7 +340,7 @@ impl Runtime {
         self.0.nodes.borrow_mut().get_mut(owner.node).timers -= 1;
         running.run_as(owner, || match action {
             Action::Wake(waker) => waker.wake(),
-            Action::Call(f) => f(),
+            Action::Call(f) | Action::EndWait(f) => f(),
         });
         running.run_ready();
         Some(due)

@@ -31,6 +31,8 @@ pub(super) enum Action {
     Wake(Waker),
     /// Calls a function as the timer's owner.
     Call(Box<dyn FnOnce()>),
+    /// The same, but chains of causes show it as a wait instead of a flush.
+    EndWait(Box<dyn FnOnce()>),
 }
 
 /// The pending timers.
@@ -137,7 +139,7 @@ impl Timers {
     pub(super) fn next(&self) -> Option<(u64, bool)> {
         let entry = self.heap.first()?;
         let timer = self.slots[entry.slot as usize].timer.as_ref()?;
-        Some((entry.serial, matches!(timer.action, Action::Wake(_))))
+        Some((entry.serial, !matches!(timer.action, Action::Call(_))))
     }
 
     /// Removes the earliest timer.

@@ -150,7 +150,7 @@ impl<P: Payload> SimulatedWire<P> {
         if let Some(timer) = flight.timer {
             self.0.runtime.cancel(timer);
         }
-        self.0.trace.record(EventKind::MessageDropped { id, reason });
+        self.record(&flight.envelope, EventKind::MessageDropped { id, reason });
     }
 
     /// Delays the message, if it is in flight. Others may overtake it.
@@ -162,7 +162,7 @@ impl<P: Payload> SimulatedWire<P> {
         flight.envelope.due = flight.envelope.due + Duration::from_nanos(by_ns);
         if let Some(timer) = flight.timer.take() {
             self.0.runtime.cancel(timer);
-            flight.timer = Some(self.due_timer(id, flight.envelope.due));
+            flight.timer = Some(self.due_timer(&flight.envelope));
         }
         drop(state);
         self.0.trace.record(EventKind::MessageDelayed { id, by_ns });
@@ -213,7 +213,7 @@ impl<P: Payload> SimulatedWire<P> {
             if let Some(timer) = flight.timer.take() {
                 self.0.runtime.cancel(timer);
             }
-            flight.timer = Some(self.due_timer(id, flight.envelope.due));
+            flight.timer = Some(self.due_timer(&flight.envelope));
         }
     }
 

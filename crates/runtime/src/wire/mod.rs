@@ -26,7 +26,7 @@ use crate::event::{DropReason, EventKind};
 use crate::network::{Dispatcher, Envelope, Payload, Wire};
 use crate::runtime::{Owner, Runtime, Time, TimerId};
 use crate::trace::Trace;
-use crate::traffic::Traffic;
+use crate::traffic::{Endpoint, Traffic};
 
 /// How links behave. Part of the simulation's options.
 #[derive(Clone, Debug)]
@@ -58,7 +58,11 @@ struct Inner<P> {
     options: LinkOptions,
     arrivals: Rc<Dispatcher<P>>,
     state: RefCell<State<P>>,
+    gate: RefCell<Option<Gate>>,
 }
+
+/// Decides whether a message from the first endpoint may reach the second.
+type Gate = Box<dyn Fn(Endpoint, Endpoint) -> bool>;
 
 struct State<P> {
     links: Links,
@@ -101,20 +105,30 @@ impl<P: Payload> SimulatedWire<P> {
             next_message: 1,
             sent: SentTotals::default(),
         });
-        Self(Rc::new(Inner { runtime, trace, options, arrivals, state }))
+        Self(Rc::new(Inner { runtime, trace, options, arrivals, state, gate: RefCell::default() }))
+    }
+
+    /// Asks `gate` before each delivery, as a real wire runs a handshake before the first one.
+    pub fn set_gate(&self, gate: impl Fn(Endpoint, Endpoint) -> bool + 'static) {
+        self.0.gate.replace(Some(Box::new(gate)));
+    }
+
+    fn record(&self, about: &Envelope<P>, event: EventKind) {
+        if !about.payload.is_background() {
+            self.0.trace.record(event);
+        }
     }
 
     /// Drops all messages. They hold handles on the cluster, which would keep it alive.
     pub fn shutdown(&self) {
         let in_flight = std::mem::take(&mut self.0.state.borrow_mut().in_flight);
-        drop(in_flight);
+        drop((in_flight, self.0.gate.take()));
     }
 
     /// Puts a message in flight.
     fn launch(&self, state: &mut State<P>, envelope: Envelope<P>, held: bool) {
-        let (id, due) = (envelope.id, envelope.due);
-        let timer = (!held).then(|| self.due_timer(id, due));
-        let on_time = envelope.due;
+        let (id, on_time) = (envelope.id, envelope.due);
+        let timer = (!held).then(|| self.due_timer(&envelope));
         state.in_flight.insert(id, Box::new(Flight { envelope, timer, on_time }));
     }
 
@@ -122,13 +136,17 @@ impl<P: Payload> SimulatedWire<P> {
     fn launch_copy(&self, state: &mut State<P>, original: Envelope<P>, held: bool) {
         let (id, copy) = (original.id, state.next_message);
         state.next_message += 1;
-        self.0.trace.record(EventKind::MessageDuplicated { id, copy });
+        self.record(&original, EventKind::MessageDuplicated { id, copy });
         self.launch(state, Envelope { id: copy, ..original }, held);
     }
 
-    fn due_timer(&self, id: u64, due: Time) -> TimerId {
+    fn due_timer(&self, &Envelope { id, due, ref payload, .. }: &Envelope<P>) -> TimerId {
         let wire = self.clone();
-        self.0.runtime.at(due, Owner::WORLD, move || wire.deliver(id))
+        let deliver = move || wire.deliver(id);
+        match payload.is_background() {
+            true => self.0.runtime.after_wait(due, Owner::WORLD, deliver),
+            false => self.0.runtime.at(due, Owner::WORLD, deliver),
+        }
     }
 
     fn deliver(&self, id: u64) {
@@ -138,24 +156,33 @@ impl<P: Payload> SimulatedWire<P> {
         };
         drop(state);
         let envelope = flight.envelope;
+        if self.0.gate.borrow().as_ref().is_some_and(|passes| !passes(envelope.from, envelope.to)) {
+            return self.record(
+                &envelope,
+                EventKind::MessageDropped { id, reason: DropReason::NobodyThere },
+            );
+        }
         match self.0.arrivals.recipient(&envelope) {
             Ok(recipient) => {
                 self.record_delivery(&envelope);
                 recipient.deliver(envelope);
             }
-            Err(reason) => self.0.trace.record(EventKind::MessageDropped { id, reason }),
+            Err(reason) => self.record(&envelope, EventKind::MessageDropped { id, reason }),
         }
     }
 
     fn record_delivery(&self, envelope: &Envelope<P>) {
-        self.0.trace.record(EventKind::MessageDelivered {
-            id: envelope.id,
-            kind: envelope.payload.kind(),
-            reply: envelope.in_reply_to.is_some(),
-            shard: envelope.shard,
-            from: envelope.from,
-            to: envelope.to,
-        });
+        self.record(
+            envelope,
+            EventKind::MessageDelivered {
+                id: envelope.id,
+                kind: envelope.payload.kind(),
+                reply: envelope.in_reply_to.is_some(),
+                shard: envelope.shard,
+                from: envelope.from,
+                to: envelope.to,
+            },
+        );
     }
 
     /// Whether `traffic` is neither fully cut nor fully held.
@@ -174,13 +201,15 @@ impl<P: Payload> SimulatedWire<P> {
     }
 
     /// Calls `read` with the messages in flight, oldest first, each with whether it is held.
-    /// Returns its result.
+    /// Leaves out those in the background.
     pub fn in_flight<T>(
         &self,
         read: impl FnOnce(&mut dyn ExactSizeIterator<Item = (&Envelope<P>, bool)>) -> T,
     ) -> T {
         let state = self.0.state.borrow();
-        read(&mut state.in_flight.values().map(|f| (&f.envelope, f.timer.is_none())))
+        let shown: Vec<_> =
+            state.in_flight.values().filter(|f| !f.envelope.payload.is_background()).collect();
+        read(&mut shown.iter().map(|f| (&f.envelope, f.timer.is_none())))
     }
 
     /// What was sent so far.
@@ -191,22 +220,27 @@ impl<P: Payload> SimulatedWire<P> {
 
 impl<P: Payload> Wire<P> for SimulatedWire<P> {
     fn carry(&self, envelope: Envelope<P>) {
-        let Inner { runtime, trace, options, state, .. } = &*self.0;
+        let Inner { runtime, options, state, .. } = &*self.0;
         let mut state = state.borrow_mut();
         let bytes = envelope.payload.bytes();
         let id = state.next_message;
         state.next_message += 1;
-        state.sent.messages += 1;
-        state.sent.bytes += bytes;
-        trace.record(EventKind::MessageSent {
-            id,
-            kind: envelope.payload.kind(),
-            reply: envelope.in_reply_to.is_some(),
-            shard: envelope.shard,
-            from: envelope.from,
-            to: envelope.to,
-            bytes: u32::try_from(bytes).unwrap_or(u32::MAX),
-        });
+        if !envelope.payload.is_background() {
+            state.sent.messages += 1;
+            state.sent.bytes += bytes;
+        }
+        self.record(
+            &envelope,
+            EventKind::MessageSent {
+                id,
+                kind: envelope.payload.kind(),
+                reply: envelope.in_reply_to.is_some(),
+                shard: envelope.shard,
+                from: envelope.from,
+                to: envelope.to,
+                bytes: u32::try_from(bytes).unwrap_or(u32::MAX),
+            },
+        );
         let now = runtime.now();
         let (dropped, held) = (state.links.drops(&envelope), state.links.holds_back(&envelope));
         let link = state.links.between(envelope.from, envelope.to);
@@ -214,12 +248,12 @@ impl<P: Payload> Wire<P> for SimulatedWire<P> {
         let variable_ns =
             luck.below(options.jitter_ns + 1) + bytes.saturating_mul(options.ns_per_byte);
         if dropped {
-            trace.record(EventKind::MessageDropped { id, reason: DropReason::LinkCut });
+            self.record(&envelope, EventKind::MessageDropped { id, reason: DropReason::LinkCut });
             return;
         }
         let (latency_ns, lossy) = (link.latency_ns, link.lossy);
         if luck.chance(lossy.loss_permille.into(), 1_000) {
-            trace.record(EventKind::MessageDropped { id, reason: DropReason::Lost });
+            self.record(&envelope, EventKind::MessageDropped { id, reason: DropReason::Lost });
             return;
         }
         let mut due = now + Duration::from_nanos(latency_ns + link.slow_ns + variable_ns);

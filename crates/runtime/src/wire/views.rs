@@ -75,6 +75,17 @@ impl<P: Payload> SimulatedWire<P> {
         })
     }
 
+    /// The messages in flight that [`message_views`](Self::message_views) leaves out as background.
+    #[must_use]
+    pub fn background_views(&self) -> Vec<MessageView> {
+        let state = self.0.state.borrow();
+        let hidden = state.in_flight.values().filter(|f| f.envelope.payload.is_background());
+        hidden
+            .take(MESSAGE_VIEWS_MAX)
+            .map(|f| message_view((&f.envelope, f.timer.is_none())))
+            .collect()
+    }
+
     /// The faults of all links.
     #[must_use]
     pub fn link_views(&self) -> Vec<LinkView> {

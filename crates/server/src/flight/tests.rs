@@ -47,7 +47,6 @@ fn a_shard_whose_voter_rejects_its_data_has_an_outage_and_was_not_merged() {
     let node = Node::new(id, runtime.clone(), network.clone(), disk, observers, options);
     let clock = || 1_800_000_000_000_000_000 + Runtime::current().now().as_nanos();
     let file = runtime.enter(Owner::WORLD, || {
-        node.guard_disk(1);
         node.start(Origin::Bootstrap, |_| true);
         Recorder::in_memory(&vec![0; FILE_SIZE], id.0, clock).expect("the file is new")
     });

@@ -2,16 +2,8 @@
 //! variants of `Frame`, because that type is public and exhaustive.
 
 use serde::{Deserialize, Serialize};
-use shardscope_core::guard::History;
+pub(crate) use shardscope_core::guard::Greeting;
 use shardscope_core::id::ShardId;
-
-/// Follows the identity, unless one end of the connection is a client.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Greeting {
-    pub(crate) history: History,
-    /// Whether the process has met another history, and exchanges no messages any more.
-    pub(crate) is_halted: bool,
-}
 
 /// Follows an inspection.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

@@ -1,15 +1,15 @@
 //! Answers the administrative requests to placement.
 
 use std::cell::RefCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
 use shardscope_core::event::EventKind;
 use shardscope_core::id::{NodeId, ShardId};
-use shardscope_core::key::{Descriptor, Key};
-use shardscope_core::message::ShardLocation;
-use shardscope_core::placement::{Layout, OWNER, Placement, PlacementDisk};
+use shardscope_core::placement::{
+    Layout, OWNER, OperatorRequest, Placement, PlacementDisk, RequestRefusal,
+};
 use tokio::sync::mpsc;
 use tokio::task::spawn_local;
 use tokio::time::{Instant, sleep};
@@ -24,7 +24,7 @@ use crate::wire::{PendingRequest, TcpWire};
 pub(super) const NODES_WAIT: Duration = Duration::from_secs(4);
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// Checks administrative requests and passes them to the layer's placement.
+/// Passes administrative requests to the layer's placement.
 pub(super) struct AdminHandler {
     pub(super) placement: Placement,
     pub(super) disk: PlacementDisk,
@@ -73,9 +73,12 @@ impl AdminHandler {
                 return Ok(AdminResponse::Nodes { states, drains: self.placement.drains() });
             }
             AdminRequest::Drain { node } | AdminRequest::Undrain { node } => {
-                self.check_node(node)?;
-                let is_draining = matches!(request, AdminRequest::Drain { .. });
-                self.handle.run_as(OWNER, || self.placement.set_draining(node, is_draining));
+                let is_drain = matches!(request, AdminRequest::Drain { .. });
+                self.submit(if is_drain {
+                    OperatorRequest::Drain(node)
+                } else {
+                    OperatorRequest::Undrain(node)
+                })?;
                 // Then it survives the loss of placement's folder. It has taken effect even without a majority.
                 drop(self.wait_for(|| self.placement.is_all_recorded().then_some(())).await);
                 None
@@ -86,18 +89,18 @@ impl AdminHandler {
                     .await
                     .map(AdminResponse::Session);
             }
-            AdminRequest::Split { key } => Some(self.split(key)?),
+            AdminRequest::Split { key } => {
+                let mut shards = self.placement.shards().into_iter().map(|it| it.descriptor);
+                let holder =
+                    shards.find(|it| it.range.contains(key)).ok_or(AdminError::NoSuchKey(key))?;
+                self.submit(OperatorRequest::Split(holder.shard, key))?
+            }
             AdminRequest::Move { shard, voters, learners } => {
-                self.move_shard(shard, Layout { voters, learners })?;
-                None
+                self.submit(OperatorRequest::Move(shard, Layout { voters, learners }))?
             }
-            AdminRequest::Merge { shard, with } => {
-                self.merge(shard, with).await?;
-                None
-            }
+            AdminRequest::Merge { shard, with } => self.merge([shard, with]).await?,
             AdminRequest::Transfer { shard, node } => {
-                self.transfer(shard, node)?;
-                None
+                self.submit(OperatorRequest::Transfer(shard, node))?
             }
         };
         // An empty batch becomes durable after the change: an accepted request survives a crash.
@@ -142,93 +145,48 @@ impl AdminHandler {
         self.failures.borrow_mut().insert(*shard, why);
     }
 
-    /// Refuses to change a shard without a quorum. Otherwise forgets how its last change failed.
-    fn begin_change(&self, shard: ShardId) -> Result<(), AdminError> {
-        if !self.placement.has_quorum(&self.descriptor(shard)?) {
-            return Err(AdminError::Unavailable(shard));
-        }
-        self.failures.borrow_mut().remove(&shard);
-        Ok(())
-    }
-
-    fn split(&self, key: Key) -> Result<ShardId, AdminError> {
-        let holds_key = |l: &ShardLocation| l.descriptor.range.contains(key);
-        let found = self.placement.shards().into_iter().find(holds_key);
-        let Descriptor { shard, range, .. } = found.ok_or(AdminError::NoSuchKey(key))?.descriptor;
-        if range.split_at(key).is_none() {
-            return Err(AdminError::SplitAtStart { shard, range });
-        }
-        self.begin_change(shard)?;
-        self.check_idle(shard)?;
-        let mut child = ShardId::default();
-        self.handle.run_as(OWNER, || child = self.placement.request_split(shard, key));
-        Ok(child)
-    }
-
-    async fn merge(&self, one: ShardId, other: ShardId) -> Result<(), AdminError> {
-        self.begin_change(one)?;
-        self.begin_change(other)?;
+    async fn merge(&self, shards: [ShardId; 2]) -> Result<Option<ShardId>, AdminError> {
+        self.answer(self.placement.check(&OperatorRequest::Merge(shards, 0)))?;
         if let Some(node) = self.merge_gate.blocking_node(&self.placement) {
             return Err(AdminError::NotUpgraded(node));
         }
         let placement = self.placement.clone();
-        let request = async move {
-            let keys = placement.count_merged_keys(one, other).await?;
-            placement.request_merge(one, other, keys)
-        };
-        Ok(self.handle.complete(OWNER, request).await?)
+        let count = async move { placement.count_merged_keys(shards[0], shards[1]).await };
+        self.submit(OperatorRequest::Merge(shards, self.handle.complete(OWNER, count).await?))
     }
 
-    fn move_shard(&self, shard: ShardId, layout: Layout) -> Result<(), AdminError> {
-        self.descriptor(shard)?;
-        if self.placement.is_merging(shard) {
-            return Err(AdminError::Busy(shard));
-        }
-        let Layout { voters, learners } = &layout;
-        let mut named = BTreeSet::new();
-        for node in voters.iter().chain(learners) {
-            self.check_in_service(*node)?;
-            if !named.insert(node) {
-                return Err(AdminError::DuplicateNode(*node));
-            }
-        }
-        let silent = voters.iter().filter(|node| !self.placement.is_live(**node)).count();
-        if silent * 2 >= voters.len() {
-            return Err(AdminError::NoQuorum { silent, voters: voters.len() });
-        }
-        self.begin_change(shard)?;
-        self.handle.run_as(OWNER, || self.placement.set_layout(shard, layout));
-        Ok(())
+    /// Starts a change, and forgets how the last one of its shards failed.
+    fn submit(&self, request: OperatorRequest) -> Result<Option<ShardId>, AdminError> {
+        let (shards, mut result) = (request.shards().to_vec(), Ok(None));
+        self.handle.run_as(OWNER, || result = self.placement.submit(request));
+        let child = self.answer(result)?;
+        self.failures.borrow_mut().retain(|shard, _| !shards.contains(shard));
+        Ok(child)
     }
 
-    fn transfer(&self, shard: ShardId, node: NodeId) -> Result<(), AdminError> {
-        self.check_in_service(node)?;
-        let member = self.descriptor(shard)?.member_on(node).filter(|m| m.voter);
-        let member = member.ok_or(AdminError::NotAVoter { node, shard })?;
-        self.begin_change(shard)?;
-        // A membership change transfers leadership itself, when it removes the leader.
-        self.check_idle(shard)?;
-        self.handle.run_as(OWNER, || self.placement.transfer(shard, member));
-        Ok(())
-    }
-
-    fn descriptor(&self, shard: ShardId) -> Result<Descriptor, AdminError> {
-        let found = self.placement.shards().into_iter().find(|l| l.descriptor.shard == shard);
-        found.map(|l| l.descriptor).ok_or(AdminError::NoSuchShard(shard))
-    }
-
-    fn check_node(&self, node: NodeId) -> Result<(), AdminError> {
-        let exists = (1..=self.node_count).contains(&node.0);
-        exists.then_some(()).ok_or(AdminError::NoSuchNode(node, NodeId(self.node_count)))
-    }
-
-    fn check_in_service(&self, node: NodeId) -> Result<(), AdminError> {
-        self.check_node(node)?;
-        (!self.placement.is_draining(node)).then_some(()).ok_or(AdminError::Draining(node))
-    }
-
-    fn check_idle(&self, shard: ShardId) -> Result<(), AdminError> {
-        let idle = self.placement.is_reconciled(shard);
-        idle.then_some(()).ok_or(AdminError::Busy(shard))
+    fn answer<T: Default>(&self, result: Result<T, RequestRefusal>) -> Result<T, AdminError> {
+        use RequestRefusal as R;
+        result.or_else(|refusal| {
+            Err(match refusal {
+                // A client repeats its request if the reply is lost.
+                R::Unchanged(_) => return Ok(T::default()),
+                R::Starting => AdminError::Waiting(self.placement.note()),
+                R::NoSuchShard(shard) => AdminError::NoSuchShard(shard),
+                R::NoSuchNode(node) => AdminError::NoSuchNode(node, NodeId(self.node_count)),
+                R::SplitKey(shard, _, range) => AdminError::SplitAtStart { shard, range },
+                R::Busy(shard) => AdminError::Busy(shard),
+                R::Unavailable(shard) => AdminError::Unavailable(shard),
+                R::DuplicateNode(node) => AdminError::DuplicateNode(node),
+                R::NoQuorum(_, voters, silent) => {
+                    AdminError::NoQuorum { silent: silent.len(), voters }
+                }
+                R::NotAVoter(shard, node) => AdminError::NotAVoter { node, shard },
+                R::NotLive(shard, node) => AdminError::Waiting(format!(
+                    "not hearing from {node}, and only a live node can lead {shard}"
+                )),
+                R::Draining(node) => AdminError::Draining(node),
+                R::Merge(error) => error.into(),
+            })
+        })
     }
 }

@@ -1,38 +1,18 @@
-//! Keeps processes apart that belong to one cluster, but to different histories of it.
-//!
-//! Each end of a new connection sends all that it knows or has heard, before any message. So the evidence against an old
-//! copy always arrives before an order that follows from the other history.
+//! Exchanges the greetings by which processes compare their histories. They follow the identities.
 
 use std::cell::RefCell;
 use std::io;
 
-use shardscope_core::guard::History;
+use shardscope_core::guard::Greeter;
 use shardscope_core::traffic::Endpoint;
 use tokio::sync::watch;
 
 use super::permissions::is_client;
 use super::{CloseReason, Connection};
-use crate::frame::supplement::Greeting;
-
-/// A node or placement.
-pub(crate) trait HistoryOwner {
-    /// What its own folder says.
-    fn greeting(&self) -> Greeting;
-
-    /// Stores what a process with the same history knows.
-    fn learn(&self, history: &History);
-
-    /// Judges its folder by the history of `peer`. Returns whether it has given up its data.
-    fn meet(&self, _peer: Endpoint, _history: &History, _is_fork: bool) -> bool {
-        false
-    }
-}
 
 #[derive(Default)]
 pub(super) struct HistoryCheck {
-    pub(super) owner: RefCell<Option<Box<dyn HistoryOwner>>>,
-    /// All that other processes have said. An old copy passes it on, although it does not store it.
-    heard: RefCell<History>,
+    pub(super) greeter: RefCell<Option<Greeter>>,
     /// Ends the connections whose greetings lacked something important.
     news: watch::Sender<()>,
 }
@@ -61,34 +41,16 @@ impl HistoryCheck {
             return Ok(Clearance(None));
         }
         let clearance = Clearance(Some(self.news.subscribe()));
-        connection.send_supplement(&self.greeting()).await?;
-        let theirs: Greeting = connection.receive_supplement().await?.unwrap_or_default();
-        let known = self.greeting().history;
-        let is_fork = known.forks_from(&theirs.history);
-        if self.owner.borrow().as_ref().is_some_and(|it| it.meet(peer, &theirs.history, is_fork)) {
+        let greeting = self.greeter.borrow().as_ref().map(Greeter::greeting).unwrap_or_default();
+        connection.send_supplement(&greeting).await?;
+        let theirs = connection.receive_supplement().await?.unwrap_or_default();
+        let Some(greeter) = &*self.greeter.borrow() else { return Ok(clearance) };
+        let handshake = greeter.receive(peer, &theirs, &is_connected);
+        if handshake.has_news {
             self.news.send_replace(());
         }
-        if is_fork || theirs.is_halted || self.greeting().is_halted {
-            return Err(reason(
-                "two histories of the cluster have met: run `status` to see what to do",
-            ));
-        }
-        // Such a node may be an old copy that cannot reach the witness.
-        let mut restarted = known.nodes_restarted_in(&theirs.history).map(Endpoint::Node);
-        if restarted.any(|node| node != peer && is_connected(node)) {
-            self.news.send_replace(());
-        }
-        self.heard.borrow_mut().absorb(&theirs.history);
-        if let Some(owner) = &*self.owner.borrow() {
-            owner.learn(&theirs.history);
-        }
-        Ok(clearance)
-    }
-
-    fn greeting(&self) -> Greeting {
-        let mut greeting = self.owner.borrow().as_ref().map(|it| it.greeting()).unwrap_or_default();
-        greeting.history.absorb(&self.heard.borrow());
-        greeting
+        let refusal = "two histories of the cluster have met: run `status` to see what to do";
+        handshake.is_accepted.then_some(clearance).ok_or_else(|| reason(refusal))
     }
 }
 

@@ -23,6 +23,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
+use shardscope_core::guard::{Greeter, HistoryOwner};
 use shardscope_core::message::Message;
 use shardscope_core::network::{CallId, Envelope, Payload, RequestHandler, Wire};
 use shardscope_core::traffic::Endpoint;
@@ -41,7 +42,6 @@ use crate::secret::{Secret, Side};
 pub(crate) use admission::Admission;
 pub use connection::CloseReason;
 pub(crate) use connection::{Connection, WRITE_TIMEOUT};
-pub(crate) use history_check::HistoryOwner;
 use history_check::{Clearance, HistoryCheck};
 pub(crate) use outbox::Outbox;
 use permissions::is_client;
@@ -160,7 +160,7 @@ impl TcpWire {
     }
 
     pub(crate) fn set_history_owner(&self, owner: impl HistoryOwner + 'static) {
-        self.0.history_check.owner.replace(Some(Box::new(owner)));
+        self.0.history_check.greeter.replace(Some(Greeter::new(owner)));
     }
 
     pub(crate) fn admission(&self) -> Rc<Admission> {

@@ -183,7 +183,8 @@ fn a_restored_placement_gives_no_client_the_id_of_another() {
 /// n3 remembers the clients that wrote after the copy, and the restored placement does not. If a new client got one of
 /// their ids, n3 would take its write for a retry, and answer "done" without a majority.
 #[test]
-fn a_forgotten_node_takes_no_new_write_for_a_retry() {
+#[ignore = "long: runs with `cargo xtask test --ci`"]
+fn a_forgotten_node_does_not_treat_a_new_write_as_a_retry() {
     let mut cluster = Cluster::start();
     cluster.put(1, 1);
     let copy = cluster.back_up("copy");

@@ -303,6 +303,9 @@ fn print_run(args: &ReplayArgs, recording: &Recording, kind: FileKind) -> Result
     for v in &violations {
         println!("{} {}, event {}: {}", v.id, v.name, v.event.seq, v.text);
     }
+    if let count @ 1.. = run.omitted_violations() {
+        println!("further violations of these properties, not shown: {count}");
+    }
     print_observations(run);
     print_end(run);
     Ok(is_good)

@@ -36,6 +36,8 @@ pub(super) struct RunReport {
     /// How many short interruptions a long run has dropped.
     omitted_periods: u64,
     violations: Vec<Violation>,
+    /// How many repeated violations were not kept.
+    omitted_violations: u64,
 }
 
 /// An interruption.
@@ -78,6 +80,7 @@ impl RunReport {
             pauses: periods(InterruptionKind::Pause),
             omitted_periods: history.omitted_interruptions(),
             violations: run.violations(),
+            omitted_violations: run.omitted_violations(),
         }
     }
 }

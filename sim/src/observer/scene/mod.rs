@@ -35,6 +35,10 @@ pub struct SceneDetails {
     pub far_nodes: Vec<u16>,
     /// The extra time that a message takes to or from there.
     pub far_latency_ns: u64,
+    /// The nodes that run no replica yet, because they are checking their disks.
+    pub starting: Vec<u16>,
+    /// The nodes that have met another history of the cluster, and serve nothing.
+    pub halted: Vec<u16>,
     /// The nodes that are out of service.
     pub draining: Vec<u16>,
     /// Those of them that can be switched off.
@@ -55,8 +59,13 @@ impl SceneDetails {
         let drains = cluster.placement.drains();
         let limited = cluster.nodes.iter().filter(|_| cluster.options.node_capacity > 0);
         let ms = |time| nanos(time) / 1_000_000;
+        let nodes_that = |is: fn(&Node) -> bool| {
+            cluster.nodes.iter().filter(|it| is(it)).map(|it| it.id().0).collect()
+        };
         let mut details = Self {
             busy_ms: limited.map(Node::busy_times).map(|it| (ms(it.0), ms(it.1))).collect(),
+            starting: nodes_that(Node::is_checking_disk),
+            halted: nodes_that(|node| node.halted().is_some()),
             draining: drains.iter().map(|it| it.node.0).collect(),
             drained: drains.iter().filter(|it| it.is_complete).map(|it| it.node.0).collect(),
             keys_per_cell: cells.keys_per_cell,

@@ -25,9 +25,9 @@ pub(super) const HORIZONTAL_SCALING: Scenario = Scenario {
              load on\n\
              wait 1500 ms # measure before the change\n\
              when split_applied # placement splits a shard that is hot for two seconds\n\
-             wait 12 s # placement balances the nodes, one move at a time",
+             wait 14 s # placement balances the nodes, one move at a time",
     options: || Options {
-        clients: 24,
+        clients: 32,
         think_ns: 1_000_000,
         auto_split: AutoSplit::Split,
         balance: true,

@@ -284,6 +284,10 @@ impl RunLog {
                     false => Cause::first(format!("a timer of {actor} fired")),
                 };
             };
+            // Work can wait behind a flush of the node's own rows, which no event describes.
+            if is_sleep && let Some(input) = self.input_behind_flush(start, step, effect) {
+                return Cause::after(format!("{actor} flushed its disk"), Some(input));
+            }
             if is_sleep && until.since(before.time) > WORK_MAX {
                 return timeout(until.since(before.time));
             }
@@ -306,6 +310,17 @@ impl RunLog {
             _ => format!("{actor} finished serving a request after {}", format_duration(took)),
         };
         Cause { text, before: Some(step.event), is_turn }
+    }
+
+    /// If `end` is the end of a flush: the last input for the replica of `effect`, unless that came before `begin`.
+    fn input_behind_flush(&self, end: StepStart, begin: StepStart, effect: &Event) -> Option<u64> {
+        let is_flush = matches!(end.trigger, Trigger::Work(_)) && !is_campaign(&effect.kind);
+        let input = self.last_input(
+            effect.kind.node().filter(|_| is_flush)?,
+            effect.kind.shard()?,
+            end.event,
+        )?;
+        (input >= begin.event).then_some(input)
     }
 
     /// The start of a client's operation, if `effect` is its first request or the start itself. `first` began the step.

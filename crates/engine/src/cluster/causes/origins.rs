@@ -130,7 +130,12 @@ impl RunLog {
         if is_own || self.origin_of_step(start, shard).is_some() {
             return Some(created);
         }
-        self.last_event(fired.seq, |kind| {
+        self.last_input(node, shard, fired.seq)
+    }
+
+    /// The node's last major event or internal message for `shard`.
+    pub(super) fn last_input(&self, node: NodeId, shard: ShardId, before: u64) -> Option<u64> {
+        self.last_event(before, |kind| {
             let is_input = kind.is_major()
                 || matches!(
                     kind,

@@ -1,0 +1,130 @@
+//! What placement knows about the cluster at one instant, as plain data. Its automatic changes follow from this alone.
+
+use std::sync::Arc;
+
+use super::driver::Author;
+use super::health::NodeState;
+use super::{Layout, Placement};
+use crate::id::{NodeId, ShardId};
+use crate::key::Descriptor;
+
+#[derive(Clone)]
+pub(super) struct ClusterView {
+    /// The nodes that have reported, and those that a shard or a target names, in order.
+    pub(super) nodes: Vec<NodeView>,
+    pub(super) shards: Vec<ShardView>,
+    /// The number of merges in progress.
+    pub(super) merges: usize,
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct NodeView {
+    pub(super) id: NodeId,
+    pub(super) state: NodeState,
+    /// Whether it has sent a heartbeat since placement started.
+    pub(super) has_reported: bool,
+    pub(super) is_live: bool,
+    pub(super) is_draining: bool,
+}
+
+#[derive(Clone)]
+pub(super) struct ShardView {
+    pub(super) descriptor: Arc<Descriptor>,
+    pub(super) leader: Option<NodeId>,
+    pub(super) target: Arc<Layout>,
+    /// Who chose the target; `None` once the shard has reached it.
+    pub(super) author: Option<Author>,
+    pub(super) is_reconciled: bool,
+    pub(super) is_stuck: bool,
+    /// The nodes whose replicas are due to be replaced.
+    pub(super) leaving: Vec<NodeId>,
+    /// The nodes that are down or stuck, or do not answer the shard's leader.
+    pub(super) broken: Vec<NodeId>,
+    pub(super) operations_per_second: u32,
+    /// Whether it has been cold for long enough to be merged.
+    pub(super) is_cold: bool,
+}
+
+impl ClusterView {
+    pub(super) fn state(&self, node: NodeId) -> NodeState {
+        self.nodes.iter().find(|it| it.id == node).map_or(NodeState::Down, |it| it.state)
+    }
+
+    /// The shards that have a replica on `node`, or are to get one.
+    pub(super) fn shards_on(&self, node: NodeId) -> impl Iterator<Item = &ShardView> {
+        self.shards.iter().filter(move |shard| shard.nodes().any(|it| it == node))
+    }
+}
+
+impl ShardView {
+    fn nodes(&self) -> impl Iterator<Item = NodeId> {
+        self.descriptor.members.iter().map(|member| member.node).chain(self.target.nodes())
+    }
+
+    /// Whether the node has yet to get the role that the target gives it.
+    pub(super) fn is_newcomer(&self, node: NodeId) -> bool {
+        self.descriptor
+            .member_on(node)
+            .is_none_or(|it| !it.voter && self.target.voters.contains(&node))
+    }
+}
+
+impl Placement {
+    pub(super) fn view(&self) -> ClusterView {
+        let mut shards: Vec<_> =
+            self.0.store.shards().into_iter().map(|it| self.view_shard(it)).collect();
+        let (health, now) = (self.0.health.borrow(), self.0.runtime.now());
+        let reported = health.nodes();
+        let mut ids: Vec<_> =
+            shards.iter().flat_map(ShardView::nodes).chain(health.nodes()).collect();
+        ids.sort_unstable();
+        ids.dedup();
+        let view_node = |id| NodeView {
+            id,
+            state: self.node_state(id),
+            has_reported: reported.contains(&id),
+            is_live: self.is_live(id),
+            is_draining: self.is_draining(id),
+        };
+        let nodes: Vec<_> = ids.into_iter().map(view_node).collect();
+        for node in nodes.iter().filter(|node| !node.state.is_sound()) {
+            for shard in shards.iter_mut().filter(|shard| shard.nodes().any(|it| it == node.id)) {
+                let id = shard.descriptor.shard;
+                let is_broken =
+                    node.state >= NodeState::Stuck || health.silence(node.id, id, now).is_some();
+                shard.broken.extend(is_broken.then_some(node.id));
+                shard.leaving.extend(self.must_leave(id, node.id).then_some(node.id));
+            }
+        }
+        ClusterView { nodes, shards, merges: self.0.active.borrow().merges.len() }
+    }
+
+    fn view_shard(&self, descriptor: Arc<Descriptor>) -> ShardView {
+        let (id, load) = (descriptor.shard, self.0.load.borrow());
+        ShardView {
+            leader: self.leader(id),
+            target: self.target(id).unwrap_or_else(|| Arc::new(Layout::of(&descriptor))),
+            author: self.author(id),
+            is_reconciled: self.is_reconciled(id),
+            is_stuck: self.is_stuck(id),
+            leaving: Vec::new(),
+            broken: Vec::new(),
+            operations_per_second: load.average(id),
+            is_cold: self.0.merge_after.get().is_some_and(|after| load.is_cold(&descriptor, after)),
+            descriptor,
+        }
+    }
+
+    /// Whether the node's replica of `shard` is due to be replaced.
+    #[doc(hidden)]
+    pub fn must_leave(&self, shard: ShardId, node: NodeId) -> bool {
+        let (health, now) = (self.0.health.borrow(), self.0.runtime.now());
+        let is_kept = self.node_state(node).rights().keeps_replicas;
+        let failing_for = (!is_kept).then(|| health.failing_for(node, now));
+        let failing_for = failing_for.max(health.silence(node, shard, now));
+        let is_overdue =
+            self.0.policy.get().replace_after.is_some_and(|it| failing_for >= Some(it));
+        // If placement was cut off itself, all members seem to have failed, and they return one after the other.
+        self.is_draining(node) || is_overdue && self.is_in_contact(shard)
+    }
+}

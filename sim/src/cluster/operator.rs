@@ -1,0 +1,228 @@
+//! Sends an operator's requests to placement, which alone checks them.
+//!
+//! A script sees the cluster directly, and can be ahead of placement: it may name a shard in the instant of its split, or
+//! a node in that of its restart. A person would try again, and so does this module.
+
+use std::cell::RefCell;
+use std::time::Duration;
+
+use super::Cluster;
+use crate::error::CommandError;
+use shardscope_core::checker::names;
+use shardscope_core::event::{EventKind, MergeFailure};
+use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::key::Descriptor;
+use shardscope_core::node::Node;
+use shardscope_core::placement::{Layout, OperatorRequest, RequestRefusal as Refusal};
+use shardscope_core::runtime::Time;
+
+/// Maximum number of commands that wait for placement, and of those that wait for nodes.
+pub(super) const POSTPONED_MAX: usize = 64;
+/// How long a transfer or a merge waits. Placement makes only one attempt at these, too.
+const PATIENCE: Duration = Duration::from_secs(3);
+
+#[derive(Default)]
+pub(crate) struct Operator {
+    /// Each with its time and its last refusal.
+    postponed: RefCell<Vec<(OperatorRequest, Time, Refusal)>>,
+    /// The requests that placement has accepted since the observer last took them.
+    pub(crate) accepted: RefCell<Vec<OperatorRequest>>,
+}
+
+impl Operator {
+    pub(crate) fn postponed_for(&self, shard: ShardId) -> Vec<OperatorRequest> {
+        let all = self.postponed.borrow();
+        all.iter().map(|it| &it.0).filter(|it| it.shards().contains(&shard)).cloned().collect()
+    }
+
+    /// A move replaces an earlier one.
+    fn forget_overtaken(&self, request: &OperatorRequest) {
+        if let OperatorRequest::Move(shard, _) = request {
+            self.postponed
+                .borrow_mut()
+                .retain(|it| !matches!(it.0, OperatorRequest::Move(of, _) if of == *shard));
+        }
+    }
+}
+
+impl Cluster {
+    /// Returns the new shard, if placement starts a split at once.
+    pub(crate) fn request(
+        &self,
+        request: OperatorRequest,
+    ) -> Result<Option<ShardId>, CommandError> {
+        let is_merge = matches!(request, OperatorRequest::Merge(..));
+        let waits = |refusal: &Refusal| {
+            (!is_merge || self.placement.is_recovering()) && self.may_pass(refusal)
+        };
+        self.request_or_postpone(request, &waits)
+    }
+
+    /// Moves a shard for a phase, which waits for nodes that are down.
+    pub(crate) fn move_shard(
+        &self,
+        shard: ShardId,
+        voters: &[NodeId],
+        learners: &[NodeId],
+    ) -> Result<(), CommandError> {
+        let layout = Layout { voters: voters.to_vec(), learners: learners.to_vec() };
+        let waits =
+            |refusal: &Refusal| matches!(refusal, Refusal::NoQuorum(..)) || self.may_pass(refusal);
+        self.request_or_postpone(OperatorRequest::Move(shard, layout), &waits).map(drop)
+    }
+
+    fn request_or_postpone(
+        &self,
+        request: OperatorRequest,
+        waits: &dyn Fn(&Refusal) -> bool,
+    ) -> Result<Option<ShardId>, CommandError> {
+        self.check_placement_up()?;
+        let mut shards = request.shards().iter();
+        if matches!(request, OperatorRequest::Split(..) | OperatorRequest::Merge(..))
+            && let Some(shard) = shards.find(|it| !self.operator.postponed_for(**it).is_empty())
+        {
+            return Err(self.explain(&Refusal::Busy(*shard)));
+        }
+        let has_room = self.operator.postponed.borrow().len() < POSTPONED_MAX;
+        let result = self.send(&request);
+        if let Err(refusal) = &result
+            && !(has_room && waits(refusal))
+        {
+            return Err(self.explain(refusal));
+        }
+        self.operator.forget_overtaken(&request);
+        Ok(result.unwrap_or_else(|refusal| {
+            self.operator.postponed.borrow_mut().push((request, self.runtime.now(), refusal));
+            None
+        }))
+    }
+
+    fn send(&self, request: &OperatorRequest) -> Result<Option<ShardId>, Refusal> {
+        let child = self.placement.submit(request.clone())?;
+        self.operator.accepted.borrow_mut().push(request.clone());
+        Ok(child)
+    }
+
+    /// Whether a refusal is no mistake of the operator.
+    fn may_pass(&self, refusal: &Refusal) -> bool {
+        match *refusal {
+            Refusal::Starting => self.has_ledger_majority(&|node| self.is_up(node)),
+            Refusal::Unavailable(_) => true,
+            Refusal::NoSuchShard(shard) => self.shard(shard).is_ok(),
+            Refusal::NotLive(_, node) => self.is_up(node),
+            Refusal::NoQuorum(_, voters, ref silent) => {
+                silent.iter().filter(|it| !self.is_up(**it)).count() * 2 < voters
+            }
+            Refusal::NotAVoter(shard, node) => {
+                self.shard(shard).is_ok_and(|it| it.member_on(node).is_some_and(|m| m.voter))
+            }
+            _ => false,
+        }
+    }
+
+    /// Sends the postponed requests again.
+    pub(crate) fn repeat_requests(&self) {
+        if !self.placement.is_up() {
+            return;
+        }
+        self.operator.postponed.borrow_mut().retain_mut(|(request, since, refusal)| {
+            let Err(again) = self.send(request) else { return false };
+            *refusal = again;
+            let may_pass =
+                matches!(refusal, Refusal::Starting | Refusal::Busy(_) | Refusal::NoQuorum(..))
+                    || self.may_pass(refusal);
+            let given_up = match *request {
+                _ if may_pass && self.runtime.now().since(*since) <= PATIENCE => return true,
+                OperatorRequest::Transfer(shard, to) => EventKind::TransferDropped { shard, to },
+                OperatorRequest::Merge(mut shards, _) => {
+                    shards.sort_by_key(|shard| self.shard(*shard).ok().map(|it| it.range));
+                    let [left, right] = shards;
+                    EventKind::MergeCancelled { left, right, why: MergeFailure::PlacementRestarted }
+                }
+                _ => return may_pass,
+            };
+            self.trace.record(given_up);
+            false
+        });
+    }
+
+    /// Whether the shard has reached its target, and no further request waits for it.
+    pub(crate) fn is_reconciled(&self, shard: ShardId) -> bool {
+        self.placement.is_reconciled(shard) && self.operator.postponed_for(shard).is_empty()
+    }
+
+    /// The same, and its removed replicas are destroyed.
+    pub(crate) fn is_settled(&self, shard: ShardId) -> bool {
+        self.is_reconciled(shard) && self.placement.is_settled(shard)
+    }
+
+    /// What placement is doing, or why it has not accepted a request yet; empty if it is idle.
+    pub(crate) fn placement_note(&self) -> String {
+        let halted = names(self.nodes.iter().filter(|it| it.halted().is_some()).map(Node::id));
+        if !halted.is_empty() {
+            return format!("two histories of the cluster have met, and {halted} stopped serving");
+        }
+        match self.operator.postponed.borrow().first().filter(|_| self.placement.is_idle()) {
+            Some((.., Refusal::NotAVoter(shard, _))) => {
+                format!("{shard}: waits for a report of its leader")
+            }
+            Some((.., refusal)) => format!("a command waits, because {}", self.explain(refusal)),
+            None => self.placement.note(),
+        }
+    }
+
+    pub(crate) fn explain(&self, refusal: &Refusal) -> CommandError {
+        CommandError::NotNow(match *refusal {
+            Refusal::NoSuchShard(shard) if self.shard(shard).is_ok() => {
+                format!("placement has not heard of {shard} yet")
+            }
+            Refusal::NoSuchShard(shard) => return self.no_such_shard(shard),
+            Refusal::NoSuchNode(node) => {
+                return CommandError::NoSuchNode(node, NodeId(self.options.nodes));
+            }
+            Refusal::SplitKey(shard, _, range) if range.width() < 2 => {
+                return CommandError::TooSmall(shard);
+            }
+            Refusal::SplitKey(shard, key, range) => {
+                return CommandError::SplitKey { key, shard, range };
+            }
+            Refusal::NotAVoter(shard, node) => return CommandError::NotAVoter(shard, node),
+            Refusal::NotLive(shard, node) => return CommandError::NotLive(shard, node),
+            Refusal::NoQuorum(shard, 0, _) => {
+                format!("{shard} needs at least one voter: name its nodes")
+            }
+            Refusal::NoQuorum(shard, voters, ref silent) => {
+                let lost = silent.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
+                return CommandError::NoQuorum { shard, voters, lost };
+            }
+            Refusal::Starting => format!("placement is {}", self.placement.note()),
+            Refusal::Busy(shard) => {
+                let doing = if self.placement.is_merging(shard) { "merging" } else { "changing" };
+                format!("placement is still {doing} {shard}: wait until it is done")
+            }
+            Refusal::Unavailable(shard) => {
+                format!("{shard} cannot be changed without a majority of its voters")
+            }
+            Refusal::DuplicateNode(node) => {
+                format!("{node} is named twice: a node holds one replica of a shard")
+            }
+            Refusal::Draining(node) => format!("{node} is out of service: undrain it first"),
+            Refusal::Unchanged(node) if self.placement.is_draining(node) => {
+                format!("{node} is already out of service")
+            }
+            Refusal::Unchanged(node) => {
+                format!("{node} is in service: only a drained node can be undrained")
+            }
+            Refusal::Merge(error) => error.to_string(),
+        })
+    }
+
+    /// The number of keys in a shard; 0 if it does not exist.
+    pub(super) fn key_count(&self, shard: ShardId) -> u64 {
+        let version = self.shard(shard).map(|it| it.epoch.version).ok();
+        let is_current = |d: &Descriptor| d.shard == shard && Some(d.epoch.version) == version;
+        let current =
+            self.replicas().into_iter().filter(|r| r.descriptor.as_ref().is_some_and(is_current));
+        current.map(|r| r.keys).max().unwrap_or(0)
+    }
+}
