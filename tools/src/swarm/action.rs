@@ -1,6 +1,8 @@
 //! An action of a run, with the commands that undo it later.
 
-use shardscope_sim::Command;
+use shardscope_sim::{Command, Options};
+
+use super::fault::end_of;
 
 /// Commands that belong together, and the commands that undo them.
 pub(super) struct Action {
@@ -10,8 +12,8 @@ pub(super) struct Action {
 }
 
 impl Action {
-    pub(super) fn once(command: Command) -> Self {
-        Self { begin: vec![command], end: Vec::new() }
+    pub(super) fn fault(begin: Vec<Command>, options: &Options) -> Self {
+        Self { end: begin.iter().filter_map(|it| end_of(it, options)).collect(), begin }
     }
 
     pub(super) fn until(begin: Command, end: Command) -> Self {

@@ -60,50 +60,18 @@ struct Cli {
     /// List the bugs that can be planted, and exit
     #[arg(long)]
     list_plants: bool,
-    /// Answer reads from leases, on three nodes that crash and are isolated
-    #[arg(long)]
-    lease_reads: bool,
-    /// Let shards sleep in every run. By default they sleep in one of four runs from seed 1001 on
-    #[arg(long)]
-    sleep: bool,
-    /// Change shards and change them back while requests wait, in every run. By default this happens in one of four
-    /// runs from seed 1001 on
-    #[arg(long)]
-    races: bool,
-    /// Let some machines be alive and useless for most of a minute, while placement and an operator go on, in every
-    /// run. By default this happens in one of four runs from seed 5001 on
-    #[arg(long)]
-    sick: bool,
-    /// End the faults early, and then change nothing for most of a minute, in every run. By default this happens in one
-    /// of four runs from seed 9001 on
-    #[arg(long)]
-    rest: bool,
-    /// Merge shards, with faults between the steps, in every run. By default this happens in one of three runs
-    #[arg(long)]
-    merges: bool,
-    /// Replace disks by old or empty ones, and flip bits, in every run. By default this happens in one of four runs from
-    /// seed 20001 on
-    #[arg(long)]
-    wrong_disks: bool,
-    /// Drain nodes, and often split shards by size, in every run. By default this happens in one of four runs from seed
-    /// 20001 on
-    #[arg(long)]
-    drains: bool,
     /// Print how often each command, event and property check occurred
     #[arg(long)]
     table: bool,
+    #[command(flatten)]
+    mode: RunMode,
 }
 
 impl Cli {
-    fn mode(&self) -> RunMode {
-        let &Self { lease_reads, sleep, races, sick, rest, merges, wrong_disks, drains, .. } = self;
-        RunMode { lease_reads, sleep, races, sick, rest, merges, wrong_disks, drains }
-    }
-
     fn batch_config(&self) -> BatchConfig {
         let length = Duration::from_secs(self.seconds);
         let settings =
-            RunSettings { plant: self.plant, mode: self.mode(), ..RunSettings::of(length) };
+            RunSettings { plant: self.plant, mode: self.mode, ..RunSettings::of(length) };
         let limit = self.minutes.map(|minutes| Duration::from_secs(60 * minutes));
         BatchConfig { settings, jobs: self.jobs, limit, minimise: self.minimise, looks: self.looks }
     }
@@ -324,7 +292,7 @@ pub fn main() -> ExitCode {
     if cli.table {
         print!("{}", batch.coverage.table());
     }
-    let is_default = cli.plant.is_none() && cli.mode() == RunMode::default();
+    let is_default = cli.plant.is_none() && cli.mode == RunMode::default();
     let is_full_batch = is_default && batch.passed + batch.failed.len() as u64 >= FULL_BATCH_MIN;
     let missing = if is_full_batch { batch.coverage.missing() } else { Vec::new() };
     for what in &missing {
@@ -351,7 +319,7 @@ fn report(run: &SwarmRun, minimised: Option<&(RunScript, Recording)>, cli: &Cli)
     let seconds = cli.seconds;
     let planted = cli.plant.map(|plant| format!(" --plant {}", plant.name()));
     let planted = planted.unwrap_or_default();
-    let (seed, mode) = (run.seed, cli.mode());
+    let (seed, mode) = (run.seed, cli.mode);
     let repeat = format!("cargo xtask swarm --seeds {seed} --seconds {seconds}{planted} {mode}");
     println!("  repeat: {}", repeat.trim_end());
     let name = |kind: &str| cli.out.join(format!("{}-{}{kind}.json", run.verdict.name(), run.seed));

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use shardscope_sim::{Command, EventKind, Simulation};
 
 use super::fault::FaultKind;
+use super::modes::{MODES, Mode};
 
 /// The events that every full batch must reach.
 const EVENTS: [&str; 17] = [
@@ -27,7 +28,7 @@ const EVENTS: [&str; 17] = [
     "learner_added",
 ];
 
-/// How often each event, command and property check occurred.
+/// How often each mode, event, command and property check occurred.
 #[derive(Clone, Debug, Default)]
 pub struct Coverage {
     events: BTreeMap<&'static str, u64>,
@@ -53,6 +54,10 @@ impl Coverage {
         if matches!(command, Command::TransferLeader { .. }) {
             *self.events.entry("leader_transferred_by_command").or_default() += 1;
         }
+    }
+
+    pub(super) fn record_mode(&mut self, mode: &Mode) {
+        *self.events.entry(mode.name).or_default() += 1;
     }
 
     /// Counts the events after number `seen`, and returns the number of the last one.
@@ -100,14 +105,15 @@ impl Coverage {
     /// How many of the required events, faults and checks were reached, and how many there are.
     #[must_use]
     pub fn reached(&self) -> (usize, usize) {
-        let all = EVENTS.len() + FaultKind::ALL.len() + self.properties.len() + 2;
+        let all = EVENTS.len() + MODES.len() + FaultKind::ALL.len() + self.properties.len() + 2;
         (all - self.missing().len(), all)
     }
 
     /// The required coverage that is missing, as messages for the user.
     #[must_use]
     pub fn missing(&self) -> Vec<String> {
-        let events = EVENTS.iter().filter(|e| !self.events.contains_key(*e));
+        let events = EVENTS.into_iter().chain(MODES.map(|mode| mode.name));
+        let events = events.filter(|name| !self.events.contains_key(name));
         let idle = self.properties.iter().filter(|(_, compared)| **compared == 0);
         events
             .map(|e| format!("{e} never happened"))

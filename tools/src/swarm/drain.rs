@@ -9,10 +9,6 @@ use super::run::Runner;
 use super::targets::nodes;
 use super::verdict::Verdict;
 
-/// From this seed on, nodes are drained in one of [`DRAINS_IN`] runs.
-const DRAINS_FROM: u64 = 20_001;
-const DRAINS_IN: u64 = 4;
-const SALT: u64 = 0xd4a1_0000_0000_0000;
 const SECOND_NS: u64 = 1_000_000_000;
 /// The time limit for drains in a healed cluster. Placement may avoid a spare node for a minute.
 const LIMIT_SECONDS: u64 = 100;
@@ -20,16 +16,9 @@ const LIMIT_SECONDS: u64 = 100;
 const RETURN_NS: u64 = 6 * SECOND_NS;
 
 impl RunPlan {
-    pub(super) fn draw_drains(&mut self, seed: u64) {
-        if seed >= DRAINS_FROM && SwarmRng::new(seed ^ SALT).chance(1, DRAINS_IN) {
-            self.drain_nodes(seed);
-        }
-    }
-
-    pub(super) fn drain_nodes(&mut self, seed: u64) {
+    pub(super) fn drain_nodes(&mut self, rng: &mut SwarmRng) {
         (self.drains, self.phases) = (true, false);
-        self.options.shard_keys_max =
-            SwarmRng::new(!seed ^ SALT).choose(&[0, 0, self.options.last_key / 3]);
+        self.options.shard_keys_max = rng.choose(&[0, 0, self.options.last_key / 3]);
     }
 }
 
@@ -76,7 +65,7 @@ impl Runner {
         for node in self.draining() {
             self.submit(Command::Undrain { node });
         }
-        self.plan.wrong_disks.then(|| self.advance(self.now_ns() + RETURN_NS))?
+        self.advance(self.now_ns() + RETURN_NS)
     }
 
     /// Judges by the replicas on the nodes, not by placement's records.

@@ -3,9 +3,10 @@
 //! It is drawn once and part of the run's script. In half of the runs all other nodes are dead, as after a power cut.
 //! In the other half each of them keeps a fault of its own.
 
-use shardscope_sim::view::{NodeStatus, NodeView, RoleView, View};
+use shardscope_sim::view::{RoleView, View};
 use shardscope_sim::{Command, ExternalPeer, NodeId, Options, ShardId, Simulation};
 
+use super::fault::end_of;
 use super::rng::SwarmRng;
 use super::targets::nodes;
 
@@ -60,13 +61,8 @@ pub(super) const SLOW_STORAGE_NS: u64 = 250_000_000;
 
 impl Ending {
     /// Draws the end of a run from its current state. Without `faults_stay`, all unhealthy nodes are dead.
-    pub(super) fn draw(
-        rng: &mut SwarmRng,
-        simulation: &Simulation,
-        unhealthy_max: usize,
-        faults_stay: bool,
-    ) -> Self {
-        let mut ending = Self::draw_nodes(rng, simulation, unhealthy_max, faults_stay);
+    pub(super) fn draw(rng: &mut SwarmRng, simulation: &Simulation, faults_stay: bool) -> Self {
+        let mut ending = Self::draw_nodes(rng, simulation, usize::MAX, faults_stay);
         ending.placement_down = faults_stay && rng.chance(1, 4);
         ending.slow_storage = faults_stay && rng.chance(1, 4);
         ending
@@ -103,54 +99,40 @@ impl Ending {
     }
 
     /// The commands that end all faults of the healthy nodes and start those that stay.
-    pub(super) fn commands(&self, view: &View, options: &Options) -> Vec<Command> {
-        let mut commands = vec![Command::Heal];
-        match (view.placement_down, self.placement_down) {
-            (true, false) => commands.push(Command::RestartPlacement),
-            (false, true) => commands.push(Command::CrashPlacement),
-            _ => {}
+    pub(super) fn commands(&self, simulation: &Simulation) -> Vec<Command> {
+        let (view, options) = (simulation.view_with(false), simulation.options());
+        let mut commands = Vec::new();
+        for past in simulation.recording().commands {
+            let end = end_of(&past.command, options);
+            commands.retain(|open| *open != past.command && Some(open) != end.as_ref());
+            commands.extend(end);
         }
-        for node in &view.nodes {
-            let id = NodeId(node.id);
-            let fault = self.lasting.iter().find(|(n, _)| *n == id).map(|(_, fault)| *fault);
-            if fault == Some(LastingFault::Dead) {
-                // A node that is down may be checking its disk.
-                commands.push(Command::Crash { node: id });
-                continue;
-            }
-            heal_node(&mut commands, node, view, options);
-            if self.slow_storage {
-                let flush_latency_ns = SLOW_STORAGE_NS;
-                commands.push(Command::SlowDisk { node: id, flush_latency_ns });
-            }
-            commands.extend(fault.iter().flat_map(|fault| fault.begin(id, self, view, options)));
-        }
+        commands.retain(|end| match *end {
+            Command::Restart { node } => !self.lasting.contains(&(node, LastingFault::Dead)),
+            Command::RestartPlacement => !self.placement_down,
+            Command::Undrain { .. } => false,
+            _ => true,
+        });
+        // Some faults can end only on a node that runs.
+        commands.sort_by_key(|end| !matches!(end, Command::Resume { .. }));
+        commands.extend(self.placement_down.then_some(Command::CrashPlacement));
+        let slow = nodes(&view).into_iter().filter(|_| self.slow_storage);
+        commands
+            .extend(slow.map(|node| Command::SlowDisk { node, flush_latency_ns: SLOW_STORAGE_NS }));
+        commands.extend(
+            self.lasting.iter().flat_map(|(node, fault)| fault.begin(*node, self, &view, options)),
+        );
         commands
     }
-}
 
-/// Ends all faults of a node, except those of its links.
-fn heal_node(commands: &mut Vec<Command>, node: &NodeView, view: &View, options: &Options) {
-    let id = NodeId(node.id);
-    match node.status {
-        NodeStatus::Paused => commands.push(Command::Resume { node: id }),
-        NodeStatus::Down => commands.push(Command::Restart { node: id }),
-        NodeStatus::Up => {}
-    }
-    if node.disk_held {
-        commands.push(Command::ReleaseDisk { node: id });
-    }
-    if node.disk_full {
-        commands.push(Command::FreeDisk { node: id });
-    }
-    if node.flush_latency_ns != options.flush_latency_ns {
-        let flush_latency_ns = options.flush_latency_ns;
-        commands.push(Command::SlowDisk { node: id, flush_latency_ns });
-    }
-    commands.push(Command::SetClock { node: id, offset_ns: 0, drift_ppm: 0 });
-    for replica in view.replicas.iter().filter(|r| r.apply_held && r.node == node.id) {
-        let shard = ShardId(replica.shard);
-        commands.push(Command::ReleaseApply { node: id, shard });
+    /// Heals further nodes, until placement has the majority that it needs for new ids.
+    pub(super) fn with_ledger_majority(mut self, simulation: &Simulation) -> Self {
+        while !simulation.has_ledger_majority(&self.healthy)
+            && let Some((node, _)) = self.lasting.pop()
+        {
+            self.healthy.push(node);
+        }
+        self
     }
 }
 

@@ -106,71 +106,83 @@ impl FaultKind {
     /// Draws a fault of this kind; `None` if it has no possible target.
     pub(super) fn draw(self, targets: &mut Targets<'_>, options: &Options) -> Option<Action> {
         let node = targets.node();
-        let fault = |begin, end| Some(Action::until(begin, end));
-        let once = |begin| Some(Action::once(begin));
-        match self {
-            Self::Crash => fault(Command::Crash { node }, Command::Restart { node }),
-            Self::Pause => fault(Command::Pause { node }, Command::Resume { node }),
-            Self::Isolate => fault(Command::Isolate { node }, Command::Heal),
-            Self::Separate => fault(separation(targets), Command::Heal),
-            Self::Cut => {
-                let traffic = traffic(targets);
-                fault(Command::Cut(traffic), Command::HealLink(traffic))
-            }
-            Self::Hold => {
-                let traffic = traffic(targets);
-                fault(Command::Hold(traffic), Command::Release(traffic))
-            }
+        let begin = match self {
+            Self::Crash => Command::Crash { node },
+            Self::Pause => Command::Pause { node },
+            Self::Isolate => Command::Isolate { node },
+            Self::Separate => separation(targets),
+            Self::Cut => Command::Cut(traffic(targets)),
+            Self::Hold => Command::Hold(traffic(targets)),
             Self::SlowLink => {
                 let (from, to) = targets.link();
-                let by_ns = targets.rng.log_uniform(1_000_000, 500_000_000);
-                let end = Command::SlowLink { from, to, by_ns: 0 };
-                fault(Command::SlowLink { from, to, by_ns }, end)
+                Command::SlowLink {
+                    from,
+                    to,
+                    by_ns: targets.rng.log_uniform(1_000_000, 500_000_000),
+                }
             }
             Self::LossyLink => lossy(targets),
-            Self::DropMessage => once(Command::DropMessage { id: targets.message()? }),
+            Self::DropMessage => Command::DropMessage { id: targets.message()? },
             Self::DelayMessage => {
                 let by_ns = targets.rng.log_uniform(1_000_000, 2_000_000_000);
-                let delayed = targets.queue();
-                let begin = delayed.iter().map(|id| Command::DelayMessage { id: *id, by_ns });
-                let end = delayed.iter().map(|id| Command::ReleaseMessage { id: *id });
-                Some(Action { begin: begin.collect(), end: end.collect() })
+                let delays =
+                    targets.queue().into_iter().map(|id| Command::DelayMessage { id, by_ns });
+                return Some(Action::fault(delays.collect(), options));
             }
-            Self::DuplicateMessage => once(Command::DuplicateMessage { id: targets.message()? }),
-            Self::Elect => {
-                let (node, shard) = targets.replica()?;
-                once(Command::Elect { shard, node })
-            }
+            Self::DuplicateMessage => Command::DuplicateMessage { id: targets.message()? },
+            Self::Elect => targets.replica().map(|(node, shard)| Command::Elect { shard, node })?,
             Self::HoldApply => {
-                let (node, shard) = targets.replica()?;
-                fault(Command::HoldApply { node, shard }, Command::ReleaseApply { node, shard })
+                targets.replica().map(|(node, shard)| Command::HoldApply { node, shard })?
             }
-            Self::SlowDisk => {
-                let all = targets.rng.chance(1, 4);
-                let of = if all { targets.nodes() } else { vec![node] };
-                let slow_to = |flush_latency_ns| {
-                    let slow = |node: &NodeId| Command::SlowDisk { node: *node, flush_latency_ns };
-                    of.iter().map(slow).collect()
-                };
-                let any_ns = targets.rng.log_uniform(1_000_000, 400_000_000);
-                let slow_ns = if all { SLOW_STORAGE_NS } else { any_ns };
-                Some(Action { begin: slow_to(slow_ns), end: slow_to(options.flush_latency_ns) })
+            Self::SlowDisk if targets.rng.chance(1, 4) => {
+                let slow = |node| Command::SlowDisk { node, flush_latency_ns: SLOW_STORAGE_NS };
+                return Some(Action::fault(
+                    targets.nodes().into_iter().map(slow).collect(),
+                    options,
+                ));
             }
-            Self::HoldDisk => fault(Command::HoldDisk { node }, Command::ReleaseDisk { node }),
-            Self::FillDisk => fault(Command::FillDisk { node }, Command::FreeDisk { node }),
-            Self::LoseDisk => fault(Command::LoseDisk { node }, Command::Restart { node }),
-            Self::SetClock => {
-                let end = Command::SetClock { node, offset_ns: 0, drift_ppm: 0 };
-                fault(clock(targets.rng, node), end)
-            }
-            Self::CrashPlacement => fault(Command::CrashPlacement, Command::RestartPlacement),
+            Self::SlowDisk => Command::SlowDisk {
+                node,
+                flush_latency_ns: targets.rng.log_uniform(1_000_000, 400_000_000),
+            },
+            Self::HoldDisk => Command::HoldDisk { node },
+            Self::FillDisk => Command::FillDisk { node },
+            Self::LoseDisk => Command::LoseDisk { node },
+            Self::SetClock => clock(targets.rng, node),
+            Self::CrashPlacement => Command::CrashPlacement,
             Self::CutOff => {
                 let from = targets.rng.choose(&[ExternalPeer::Clients, ExternalPeer::Placement]);
-                fault(Command::CutOff { node, from }, Command::Reconnect { node, to: from })
+                Command::CutOff { node, from }
             }
-            Self::PauseClients => fault(Command::Load { on: false }, Command::Load { on: true }),
-        }
+            Self::PauseClients => {
+                return Some(Action::until(
+                    Command::Load { on: false },
+                    Command::Load { on: true },
+                ));
+            }
+        };
+        Some(Action::fault(vec![begin], options))
     }
+}
+
+/// The command that ends the fault which `begin` starts; `None` if it starts none that lasts.
+pub(super) fn end_of(begin: &Command, options: &Options) -> Option<Command> {
+    use Command as C;
+    // The listed faults have no exact inverse, so a script cannot give them a duration.
+    let end = match *begin {
+        C::LoseDisk { node } | C::RestoreDisk { node } | C::FlipBit { node, .. } => {
+            C::Restart { node }
+        }
+        C::LosePlacement | C::RestorePlacement => C::RestartPlacement,
+        C::Separate { .. } => C::Heal,
+        C::DelayMessage { id, .. } => C::ReleaseMessage { id },
+        C::SlowDisk { node, .. } => {
+            C::SlowDisk { node, flush_latency_ns: options.flush_latency_ns }
+        }
+        C::SetClock { node, .. } => C::SetClock { node, offset_ns: 0, drift_ppm: 0 },
+        _ => begin.inverse()?,
+    };
+    (end != *begin).then_some(end)
 }
 
 /// Draws the traffic that a link fault affects: all of a link, one shard, one kind of message, or that of a message in
@@ -211,16 +223,13 @@ fn separation(targets: &mut Targets<'_>) -> Command {
     Command::Separate { groups, one_way: rng.chance(1, 3) }
 }
 
-fn lossy(targets: &mut Targets<'_>) -> Option<Action> {
+fn lossy(targets: &mut Targets<'_>) -> Command {
     let (from, to) = targets.link();
     let rng = &mut *targets.rng;
     let mut permille = || u16::try_from(rng.below(400)).unwrap_or(0);
     let (loss_permille, duplicate_permille) = (permille(), permille());
     let reorder_ns = rng.log_uniform(100_000, 100_000_000);
-    let begin = Command::LossyLink { from, to, loss_permille, duplicate_permille, reorder_ns };
-    let (loss_permille, duplicate_permille, reorder_ns) = (0, 0, 0);
-    let end = Command::LossyLink { from, to, loss_permille, duplicate_permille, reorder_ns };
-    Some(Action::until(begin, end))
+    Command::LossyLink { from, to, loss_permille, duplicate_permille, reorder_ns }
 }
 
 fn clock(rng: &mut SwarmRng, node: NodeId) -> Command {

@@ -31,10 +31,13 @@ pub(super) fn unmet_condition(
         return None;
     }
     let is_healthy = |node: u16| ending.healthy.contains(&NodeId(node));
+    // A placement that has restarted changes nothing until most nodes answer, and no empty node can join until then.
+    let has_placement =
+        simulation.has_recovered() || simulation.has_ledger_majority(&ending.healthy);
     let shard = simulation
         .descriptors()
         .into_iter()
-        .find_map(|d| unmet_shard_condition(view, &d, &is_healthy));
+        .find_map(|d| unmet_shard_condition(view, &d, &is_healthy, has_placement));
     shard.or_else(|| {
         let client = view.clients.iter().find(|c| !c.pending.is_empty())?;
         Some(format!("client {} still waits to {}", client.id, client.pending))
@@ -45,9 +48,10 @@ fn unmet_shard_condition(
     view: &View,
     d: &Descriptor,
     is_healthy: &dyn Fn(u16) -> bool,
+    has_placement: bool,
 ) -> Option<String> {
     let name = d.shard;
-    if d.joint {
+    if d.joint && has_placement {
         return Some(format!("{name} is left in a joint configuration"));
     }
     let replicas = || view.replicas.iter().filter(|r| r.shard == d.shard.0 && is_healthy(r.node));
@@ -69,12 +73,13 @@ fn unmet_shard_condition(
         return Some(format!("{name} cannot be written"));
     }
     let member_id = |node: u16| d.member_on(NodeId(node)).map(|m| m.replica.0);
-    if let Some(stray) = live().find(|r| member_id(r.node) != Some(r.id)) {
+    if let Some(stray) = live().find(|r| has_placement && member_id(r.node) != Some(r.id)) {
         return Some(format!(
             "n{} still holds r{} of {name}, but is not a member",
             stray.node, stray.id
         ));
     }
+    let live = || live().filter(|r| member_id(r.node) == Some(r.id));
     let applied = live().find(|r| r.node == leader).map_or(0, |r| r.applied);
     if let Some(behind) = live().find(|r| r.applied != applied || r.range.is_none()) {
         let (node, at) = (behind.node, behind.applied);
@@ -83,7 +88,9 @@ fn unmet_shard_condition(
     let is_on_healthy_node = |m: &&shardscope_sim::Member| is_healthy(m.node.0);
     let absent =
         d.members.iter().filter(is_on_healthy_node).find(|m| !live().any(|r| r.id == m.replica.0));
-    absent.map(|m| format!("{} does not hold its replica of {name}", m.node))
+    absent
+        .filter(|_| has_placement)
+        .map(|m| format!("{} does not hold its replica of {name}", m.node))
 }
 
 /// Writes and reads in every shard, and reads of keys from the whole key space.

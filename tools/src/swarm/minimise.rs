@@ -6,8 +6,9 @@
 use std::collections::BTreeSet;
 
 use shardscope_engine::shrink::remove_parts;
-use shardscope_sim::{Command, Recording, WakeOrder};
+use shardscope_sim::{Command, Options, Recording, WakeOrder};
 
+use super::fault::end_of;
 use super::guard::catch_panics;
 use super::script::RunScript;
 use super::verdict::Verdict;
@@ -94,7 +95,7 @@ impl Search<'_> {
 
     /// Removes commands, in smaller and smaller groups.
     fn cut_commands(&mut self) {
-        let mut grouped = groups(&self.best.commands);
+        let mut grouped = groups(&self.best.commands, &self.best.options);
         remove_parts(grouped.len(), |part| {
             if self.runs == 0 {
                 return None;
@@ -104,7 +105,7 @@ impl Search<'_> {
             let kept = kept.filter(|(i, _)| !removed.contains(i)).map(|(_, c)| c.clone());
             let fewer = RunScript { commands: kept.collect(), ..self.best.clone() };
             self.fails(fewer).then(|| {
-                grouped = groups(&self.best.commands);
+                grouped = groups(&self.best.commands, &self.best.options);
                 grouped.len()
             })
         });
@@ -157,11 +158,11 @@ impl Search<'_> {
 }
 
 /// The indexes of the commands, grouped so that the start and the end of a fault are together.
-fn groups(commands: &[(u64, Command)]) -> Vec<Vec<usize>> {
+fn groups(commands: &[(u64, Command)], options: &Options) -> Vec<Vec<usize>> {
     let mut groups: Vec<Vec<usize>> = Vec::new();
     for (i, (_, command)) in commands.iter().enumerate() {
         let start = groups.iter_mut().rev().find(|group| {
-            group.len() == 1 && commands.get(group[0]).is_some_and(|(_, c)| ends(c, command))
+            group.len() == 1 && end_of(&commands[group[0]].1, options).as_ref() == Some(command)
         });
         match start {
             Some(group) => group.push(i),
@@ -169,31 +170,6 @@ fn groups(commands: &[(u64, Command)]) -> Vec<Vec<usize>> {
         }
     }
     groups
-}
-
-/// Whether `end` ends the fault that `begin` started.
-fn ends(begin: &Command, end: &Command) -> bool {
-    use Command as C;
-    match (begin, end) {
-        (C::Crash { node } | C::LoseDisk { node }, C::Restart { node: of })
-        | (C::Pause { node }, C::Resume { node: of })
-        | (C::HoldDisk { node }, C::ReleaseDisk { node: of })
-        | (C::FillDisk { node }, C::FreeDisk { node: of })
-        | (C::SlowDisk { node, .. }, C::SlowDisk { node: of, .. })
-        | (C::SetClock { node, .. }, C::SetClock { node: of, .. }) => node == of,
-        (C::Hold(traffic), C::Release(of)) | (C::Cut(traffic), C::HealLink(of)) => traffic == of,
-        (C::HoldApply { node, shard }, C::ReleaseApply { node: of, shard: by }) => {
-            (node, shard) == (of, by)
-        }
-        (C::SlowLink { from, to, .. }, C::SlowLink { from: a, to: b, .. })
-        | (C::LossyLink { from, to, .. }, C::LossyLink { from: a, to: b, .. }) => {
-            (from, to) == (a, b)
-        }
-        (C::Isolate { .. } | C::Separate { .. }, C::Heal)
-        | (C::CrashPlacement, C::RestartPlacement) => true,
-        (C::CutOff { node, from }, C::Reconnect { node: of, to }) => (node, from) == (of, to),
-        _ => false,
-    }
 }
 
 #[cfg(test)]
@@ -209,12 +185,12 @@ mod tests {
             Command::Isolate { node: two },
             Command::Crash { node: two },
             Command::Restart { node: one },
-            Command::Heal,
+            Command::HealNode { node: two },
             Command::Heal,
             Command::Crash { node: one },
         ];
         let commands: Vec<(u64, Command)> = (0..).zip(commands).collect();
         let expected: [&[usize]; 5] = [&[0, 3], &[1, 4], &[2], &[5], &[6]];
-        assert_eq!(groups(&commands), expected);
+        assert_eq!(groups(&commands, &Options::default()), expected);
     }
 }

@@ -5,7 +5,7 @@
 //! failing run is also kept as a recording, and reduced to the commands that cause the failure.
 //!
 //! ```text
-//! plan                  draws what a seed determines before the run
+//! plan, modes           draw what a seed determines before the run
 //! run                   draws and carries out the commands of a run
 //! fault, change, race   the commands that it draws
 //! ending                the faults that stay forever
@@ -35,6 +35,7 @@ mod guard;
 mod liveness;
 mod merge;
 mod minimise;
+mod modes;
 mod operator;
 mod plan;
 mod race;

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use shardscope_core::checker::names;
 use shardscope_sim::{
     Command, Descriptor, EventKind, Key, NodeId, PlacementStep, ShardId, Simulation,
 };
@@ -24,9 +25,7 @@ pub(super) fn rearrange(
     let shards: Vec<ShardId> = simulation.descriptors().iter().map(|d| d.shard).collect();
     let mut rearranged = Vec::new();
     for shard in shards.into_iter().take(SHARDS_MAX) {
-        let now = descriptor(simulation, shard)?;
-        let voters_left = now.members.iter().filter(|m| m.voter && healthy.contains(&m.node));
-        let voters_left: Vec<NodeId> = voters_left.map(|m| m.node).collect();
+        let voters_left = healthy_voters(&descriptor(simulation, shard)?, healthy);
         // First removes the replicas on unhealthy nodes, so that later steps need not wait for them.
         let found =
             submit_until_accepted(simulation, shard, &move_shard(shard, &voters_left), limit)
@@ -57,6 +56,33 @@ pub(super) fn rearrange(
     check_idle_after_restart(simulation, &rearranged)
 }
 
+/// Removes the first shard from all other nodes. That needs no new id, and so no majority of the cluster.
+pub(super) fn shrink(
+    simulation: &mut Simulation,
+    healthy: &[NodeId],
+    limit: Duration,
+) -> Option<Verdict> {
+    let first = simulation.descriptors().into_iter().next()?;
+    let (shard, voters) = (first.shard, healthy_voters(&first, healthy));
+    submit_until_accepted(simulation, shard, &move_shard(shard, &voters), limit).or_else(|| {
+        retry(simulation, limit, |simulation| {
+            let members = descriptor(simulation, shard).map(|it| it.members).unwrap_or_default();
+            let Some(extra) = members.iter().find(|it| !voters.contains(&it.node)) else {
+                return Ok(());
+            };
+            Err(format!(
+                "{shard} has not left {}: {}",
+                extra.node,
+                simulation.view().placement_note
+            ))
+        })
+    })
+}
+
+fn healthy_voters(shard: &Descriptor, healthy: &[NodeId]) -> Vec<NodeId> {
+    shard.members.iter().filter(|m| m.voter && healthy.contains(&m.node)).map(|m| m.node).collect()
+}
+
 fn move_shard(shard: ShardId, voters: &[NodeId]) -> Command {
     Command::Move { shard, voters: voters.to_vec(), learners: Vec::new() }
 }
@@ -70,7 +96,7 @@ fn submit_until_accepted(
 ) -> Option<Verdict> {
     retry(simulation, limit, |simulation| {
         let result = simulation.submit(command.clone());
-        result.map_err(|refused| format!("{shard}: {command:?}: {refused}"))
+        result.map_err(|refused| format!("a change of {shard} is still refused: {refused}"))
     })
 }
 
@@ -91,7 +117,14 @@ fn wait_until_settled(
             return Ok(());
         }
         let note = simulation.view().placement_note;
-        Err(format!("{shard} should be on {wanted:?} but is on {on:?}: {note}"))
+        Err(match on == wanted {
+            true => {
+                format!("{shard} is on {}, but placement is still changing it: {note}", names(&on))
+            }
+            false => {
+                format!("{shard} should be on {} but is on {}: {note}", names(&wanted), names(&on))
+            }
+        })
     })
 }
 

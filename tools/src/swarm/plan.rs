@@ -6,7 +6,9 @@ use std::time::Duration;
 use shardscope_sim::{AutoSplit, Key, NodeId, Options, Plant, ReadFrom, ReadPolicy, WakeOrder};
 
 use super::fault::FaultKind;
+use super::modes;
 use super::rng::SwarmRng;
+use super::settings::RunSettings;
 use super::targets::{self, Focus};
 
 /// Faults that make lease reads unsafe. A drifting clock shortens a lease. A follower that is forced to campaign
@@ -20,46 +22,15 @@ const FAR_MAX_MS: u64 = 100;
 /// beginning of a longer one.
 const LASTING_FAULTS_UNTIL_NS: u64 = 2_000_000_000;
 
-/// From this seed on, shards sleep in one of [`SLEEP_IN`] runs, and there are races in one of [`RACES_IN`]. Smaller
-/// seeds draw neither, so that their runs stay the same.
-const SLEEP_AND_RACES_FROM: u64 = 1_001;
-const SLEEP_IN: u64 = 4;
-const RACES_IN: u64 = 4;
-/// From this seed on, machines are sick in one of [`SICK_IN`] runs.
-const SICK_FROM: u64 = 5_001;
-const SICK_IN: u64 = 4;
-/// From this seed on, the cluster is left to settle in one of [`REST_IN`] runs.
-const REST_FROM: u64 = 9_001;
-const REST_IN: u64 = 4;
-/// From this seed on, some runs use a different heartbeat interval and election timeout, given in milliseconds.
-const TIMEOUTS_FROM: u64 = 13_001;
-const TIMEOUTS_IN: u64 = 4;
+/// Other heartbeat intervals and election timeouts, which one of four runs uses.
 const TIMEOUTS_MS: [(u64, (u64, u64)); 4] =
     [(50, (150, 300)), (50, (150, 1_500)), (100, (300, 600)), (100, (1_000, 1_200))];
-/// Shards merge in one of this many runs.
-const MERGES_IN: u64 = 3;
-/// From this seed on, nodes are overloaded in one of [`OVERLOAD_IN`] runs without sleep, sick machines or rest.
-const OVERLOAD_FROM: u64 = 9_001;
-const OVERLOAD_IN: u64 = 5;
-/// From this seed on, there are wrong disks in one of [`WRONG_DISKS_IN`] runs without sick machines or rest.
-const WRONG_DISKS_FROM: u64 = 20_001;
-const WRONG_DISKS_IN: u64 = 4;
-
-/// Separate random streams, so that these draws do not change others.
-const SLEEP_SALT: u64 = 0x51ee_9000_0000_0000;
-const RACES_SALT: u64 = 0x4ace_5000_0000_0000;
-const SICK_SALT: u64 = 0x51c4_0000_0000_0000;
-const MERGES_SALT: u64 = 0x3e49_e000_0000_0000;
-const REST_SALT: u64 = 0x4e57_0000_0000_0000;
-const OVERLOAD_SALT: u64 = 0x10ad_0000_0000_0000;
-const WRONG_DISKS_SALT: u64 = 0xd15c_0000_0000_0000;
-const TIMEOUTS_SALT: u64 = 0x713e_0000_0000_0000;
 
 /// The maximum flush latency.
 const FLUSH_MAX_MS: u64 = 400;
 
 /// The options and the faults of a run.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct RunPlan {
     /// The options of the simulation.
     pub options: Options,
@@ -102,7 +73,29 @@ impl RunPlan {
     /// The plan for a seed.
     #[must_use]
     pub fn of(seed: u64, length: Duration, plant: Option<Plant>) -> Self {
-        let mut rng = SwarmRng::new(seed);
+        Self::draw(seed, &RunSettings { plant, ..RunSettings::of(length) })
+    }
+
+    pub(super) fn draw(seed: u64, settings: &RunSettings) -> Self {
+        let rng = &mut SwarmRng::new(seed);
+        let mut plan = Self::draw_without_modes(seed, settings, rng);
+        if settings.all_faults {
+            plan.use_all_faults();
+        }
+        modes::draw(seed, settings).for_each(|mode| (mode.apply)(&mut plan, rng));
+        // The four phases would give each client only half of the keys.
+        if plan.phases {
+            let Options { first_key, last_key, clients, .. } = plan.options;
+            plan.options.client_keys = vec![(Key(first_key), Key(last_key)); clients.into()];
+        }
+        plan
+    }
+
+    fn draw_without_modes(
+        seed: u64,
+        &RunSettings { length, plant, .. }: &RunSettings,
+        rng: &mut SwarmRng,
+    ) -> Self {
         let phases = rng.chance(1, 4);
         let voters = if phases { 3 } else { rng.choose(&[1, 3, 3, 3, 3, 5]) };
         let options = Options {
@@ -113,8 +106,9 @@ impl RunPlan {
             link_latency_ns: rng.choose(&[(200_000, 400_000), (1_500_000, 3_500_000)]),
             link_jitter_ns: rng.choose(&[0, 400_000, 2_000_000]),
             flush_latency_ns: rng.choose(&[20_000, 200_000, 2_000_000]),
-            snapshot_every: rng.choose(&[4, 8, 16, 64]),
-            log_kept: rng.choose(&[0, 1, 4, 16]),
+            // The last values are those of real processes.
+            snapshot_every: rng.choose(&[4, 4, 8, 8, 16, 16, 64, 8_192]),
+            log_kept: rng.choose(&[0, 0, 1, 1, 4, 4, 16, 1_024]),
             think_ns: rng.choose(&[1_000_000, 4_000_000, 8_000_000, 30_000_000]),
             write_percent: rng.choose(&[30, 60, 90]),
             wake_order: rng.choose(&[WakeOrder::Fifo, WakeOrder::Seeded]),
@@ -123,97 +117,57 @@ impl RunPlan {
         };
         let mut plan = Self {
             options,
-            faults: draw_faults(&mut rng),
+            faults: draw_faults(rng),
             phases,
-            focus: None,
-            lasting_faults_ns: Vec::new(),
             length,
             pause_us: rng.choose(&[(500, 50_000), (1_000, 200_000), (5_000, 600_000)]),
             fault_percent: rng.choose(&[40, 60, 80]),
             healed_first: rng.chance(1, 2),
-            faults_stay: false,
-            shards_max: 0,
-            races: false,
-            merges: false,
-            sick: false,
-            rests: false,
-            wrong_disks: false,
-            drains: false,
+            faults_stay: rng.chance(1, 2),
+            shards_max: rng.choose(&[5, 8, 16, 48]),
+            ..Self::default()
         };
         let breaks = plan.faults.iter().any(|fault| LEASE_BREAKING_FAULTS.contains(fault));
         if rng.chance(1, 2) && !breaks {
             plan.options.read_policy = ReadPolicy::Lease;
         }
-        plan.draw_timeouts(seed);
-        plan.draw_load(&mut rng);
-        plan.draw_operations(&mut rng);
-        plan.shards_max = rng.choose(&[5, 8, 16, 48]);
-        plan.faults_stay = rng.chance(1, 2);
-        plan.draw_places(&mut rng);
-        plan.draw_disks(&mut rng);
-        plan.focus = targets::draw_focus(&mut rng, &plan.options);
+        // The timeouts limit the latencies, so they come first.
+        if rng.chance(1, 4) {
+            (plan.options.heartbeat_ms, plan.options.election_timeout_ms) =
+                rng.choose(&TIMEOUTS_MS);
+        }
+        plan.draw_load(rng);
+        plan.draw_operations(rng);
+        plan.draw_places(rng);
+        plan.draw_disks(rng);
+        plan.focus = targets::draw_focus(rng, &plan.options);
         let lasting_count = rng.choose(&[0, 0, 1, 2]);
         plan.lasting_faults_ns =
             (0..lasting_count).map(|_| rng.below(LASTING_FAULTS_UNTIL_NS + 1)).collect();
         plan.lasting_faults_ns.sort_unstable_by_key(|at| Reverse(*at));
-        if seed >= SLEEP_AND_RACES_FROM {
-            plan.races = SwarmRng::new(seed ^ RACES_SALT).chance(1, RACES_IN);
-            if SwarmRng::new(seed ^ SLEEP_SALT).chance(1, SLEEP_IN) {
-                plan.let_shards_sleep(seed);
-            }
-        }
-        if seed >= SICK_FROM && SwarmRng::new(seed ^ SICK_SALT).chance(1, SICK_IN) {
-            plan.use_sick_machines(seed);
-        }
-        if seed >= REST_FROM && SwarmRng::new(seed ^ REST_SALT).chance(1, REST_IN) {
-            plan.come_to_rest(seed);
-        }
-        if SwarmRng::new(seed ^ MERGES_SALT).chance(1, MERGES_IN) {
-            plan.merge_shards(seed);
-        }
-        plan.draw_overload(seed);
-        let is_drawn = SwarmRng::new(seed ^ WRONG_DISKS_SALT).chance(1, WRONG_DISKS_IN);
-        if seed >= WRONG_DISKS_FROM && is_drawn && !plan.sick && !plan.rests {
-            plan.use_wrong_disks();
-        }
-        plan.draw_drains(seed);
         plan
     }
 
-    /// Lets every client use all keys. The four phases would give each one half of them.
-    pub(super) fn with_competing_clients(mut self) -> Self {
-        let Options { first_key, last_key, clients, .. } = self.options;
-        if self.phases {
-            self.options.client_keys = vec![(Key(first_key), Key(last_key)); clients.into()];
-        }
-        self
-    }
-
-    /// Sometimes gives the run many more clients than a node can queue.
-    fn draw_overload(&mut self, seed: u64) {
-        let mut rng = SwarmRng::new(seed ^ OVERLOAD_SALT);
-        let has_own_load = self.sick || self.rests || self.options.sleep_after_ms > 0;
-        if seed >= OVERLOAD_FROM && !has_own_load && rng.chance(1, OVERLOAD_IN) {
-            (self.options.clients, self.options.node_capacity) =
-                rng.choose(&[(16, 10), (30, 20), (40, 40), (60, 150)]);
-            self.options.last_key = 200;
-        }
+    /// Gives the run many more clients than a node can queue.
+    pub(super) fn overload(&mut self, rng: &mut SwarmRng) {
+        (self.options.clients, self.options.node_capacity) =
+            rng.choose(&[(16, 10), (30, 20), (40, 40), (60, 150)]);
+        self.options.last_key = 200;
     }
 
     /// The phases need the names that placement gives to shards if it never restarts.
-    pub(super) fn use_wrong_disks(&mut self) {
-        (self.wrong_disks, self.phases, self.sick, self.rests) = (true, false, false, false);
+    pub(super) fn use_wrong_disks(&mut self, _: &mut SwarmRng) {
+        (self.wrong_disks, self.phases) = (true, false);
     }
 
     /// Lets the operator merge shards, and sometimes placement too.
-    pub(super) fn merge_shards(&mut self, seed: u64) {
+    pub(super) fn merge_shards(&mut self, rng: &mut SwarmRng) {
         self.merges = true;
-        self.options.auto_merge = !self.phases && SwarmRng::new(!seed ^ MERGES_SALT).chance(1, 3);
+        self.options.auto_merge = !self.phases && rng.chance(1, 3);
     }
 
     /// Lets shards sleep as early as possible. Few clients with long pauses leave them time for it.
-    pub(super) fn let_shards_sleep(&mut self, seed: u64) {
-        let mut rng = SwarmRng::new(!seed ^ SLEEP_SALT);
+    pub(super) fn let_shards_sleep(&mut self, rng: &mut SwarmRng) {
         self.phases = false;
         let longest_timeout = self.options.election_timeout_ms.1;
         self.options.sleep_after_ms = rng.choose(&[1_200, 1_200, 2_000]).max(longest_timeout);
@@ -232,15 +186,6 @@ impl RunPlan {
             (self.options.clients, self.options.think_ns) = (few, for_long);
         }
         self.faults.extend([FaultKind::PauseClients; 2]);
-    }
-
-    /// Must come before latencies are drawn, because the timeouts limit them.
-    fn draw_timeouts(&mut self, seed: u64) {
-        let mut rng = SwarmRng::new(seed ^ TIMEOUTS_SALT);
-        if seed >= TIMEOUTS_FROM && rng.chance(1, TIMEOUTS_IN) {
-            (self.options.heartbeat_ms, self.options.election_timeout_ms) =
-                rng.choose(&TIMEOUTS_MS);
-        }
     }
 
     /// Moves some nodes far away in one of four runs, as far as the options allow.
@@ -287,7 +232,7 @@ impl RunPlan {
 
     /// Answers reads from leases, under the faults that would make them stale if a lease were forgotten: isolated
     /// leaders and restarts.
-    pub(super) fn read_on_leases(&mut self) {
+    pub(super) fn read_on_leases(&mut self, _: &mut SwarmRng) {
         self.options.read_policy = ReadPolicy::Lease;
         self.options.read_from = ReadFrom::Leader;
         // With three nodes and one shard, crashes often hit exactly the nodes that granted the lease.
@@ -295,7 +240,6 @@ impl RunPlan {
         (self.options.far_nodes, self.options.far_latency_ns) = (Vec::new(), 0);
         (self.options.auto_split, self.options.balance) = (AutoSplit::Off, false);
         (self.options.node_capacity, self.phases) = (0, false);
-        (self.merges, self.options.auto_merge) = (false, false);
         (self.focus, self.lasting_faults_ns) = (None, Vec::new());
         // A client that writes to an isolated leader soon looks for another one. With many clients that rarely write,
         // and few keys, some clients still read from the old leader what others write to the new one.
@@ -311,11 +255,10 @@ impl RunPlan {
     }
 
     /// Uses exactly five shards and every kind of fault.
-    pub(super) fn use_all_faults(&mut self) {
+    fn use_all_faults(&mut self) {
         self.faults = FaultKind::ALL.to_vec();
         (self.fault_percent, self.phases) = (80, false);
         (self.options.initial_shards, self.shards_max) = (5, 5);
-        (self.merges, self.options.auto_merge) = (false, false);
         self.options.read_policy = ReadPolicy::ReadIndex;
     }
 
@@ -349,17 +292,4 @@ fn draw_faults(rng: &mut SwarmRng) -> Vec<FaultKind> {
         faults.extend([FaultKind::DelayMessage; 6]);
     }
     faults
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn plans_with_other_timeouts_have_valid_options() {
-        for seed in TIMEOUTS_FROM..TIMEOUTS_FROM + 1_000 {
-            let options = RunPlan::of(seed, Duration::ZERO, None).options;
-            options.validate().unwrap_or_else(|error| panic!("seed {seed}: {error}"));
-        }
-    }
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 use shardscope_sim::view::RoleView;
 use shardscope_sim::{AutoSplit, Command, Key, NodeId, ReadFrom, ShardId};
 
+use super::fault::end_of;
 use super::plan::RunPlan;
 use super::rng::SwarmRng;
 use super::run::Runner;
@@ -27,9 +28,8 @@ const FAR_NS: u64 = 40_000_000;
 
 impl RunPlan {
     /// Replaces the plan's faults with a few that end early, and lets shards sleep.
-    pub(super) fn come_to_rest(&mut self, seed: u64) {
-        let mut rng = SwarmRng::new(seed ^ 0x4e57);
-        (self.rests, self.sick, self.phases, self.races) = (true, false, false, false);
+    pub(super) fn come_to_rest(&mut self, rng: &mut SwarmRng) {
+        (self.rests, self.phases) = (true, false);
         (self.focus, self.length) = (None, LENGTH);
         let options = &mut self.options;
         (options.voters, options.last_key, options.node_capacity) = (3, 200, 0);
@@ -38,7 +38,7 @@ impl RunPlan {
         options.write_percent = rng.choose(&[5, 60]);
         options.auto_split = rng.choose(&[AutoSplit::Off, AutoSplit::Split]);
         (options.balance, options.flush_latency_ns) = (false, 200_000);
-        options.sleep_after_ms = rng.choose(&[0, 1_500, 1_500]);
+        options.sleep_after_ms = rng.choose(&[options.sleep_after_ms, 1_500, 1_500]);
         (options.far_nodes, options.far_latency_ns) = (Vec::new(), 0);
         if rng.chance(1, 3) {
             options.read_from = ReadFrom::Nearest;
@@ -51,15 +51,16 @@ impl Runner {
     /// Runs instead of the safety phase.
     pub(super) fn rest_phase(&mut self) -> Option<Verdict> {
         self.submit(Command::Load { on: true });
-        let mut found = self.advance(BEGIN_NS);
+        let mut found = self.advance(BEGIN_NS).or_else(|| self.back_up());
         for _ in 0..FAULTS {
             let nodes: Vec<NodeId> = (1..=self.plan.options.nodes).map(NodeId).collect();
             let node = self.rng.choose(&nodes);
-            let (begin, end) = self.rng.choose(&[
-                (Command::Crash { node }, Command::Restart { node }),
-                (Command::Pause { node }, Command::Resume { node }),
-                (Command::Isolate { node }, Command::Heal),
+            let begin = self.rng.choose(&[
+                Command::Crash { node },
+                Command::Pause { node },
+                Command::Isolate { node },
             ]);
+            let end = end_of(&begin, &self.plan.options);
             let order = self.draw_rest_order();
             let mut commands = vec![order, begin, self.draw_rest_order()];
             if self.rng.chance(1, 2) {
@@ -67,8 +68,9 @@ impl Runner {
                 commands.push(Command::Load { on: false });
                 commands.push(self.draw_rest_order());
             }
-            commands.push(end);
+            commands.extend(end);
             for command in commands {
+                self.swap_disk();
                 // Refused if it does not apply now.
                 self.submit(command);
                 let (low, high) = PAUSE_US;
@@ -114,7 +116,7 @@ impl Runner {
         }
         let mut voters: Vec<NodeId> = (1..=self.plan.options.nodes).map(NodeId).collect();
         rng.shuffle(&mut voters);
-        voters.truncate(3);
+        voters.truncate(rng.choose(&[3, 3, 4]));
         Command::Move { shard: id, voters, learners: Vec::new() }
     }
 }

@@ -11,6 +11,7 @@ use super::coverage::Coverage;
 use super::ending::Ending;
 use super::fault::FaultKind;
 use super::guard::{SharedRecording, catch_panics};
+use super::modes;
 use super::plan::RunPlan;
 use super::race::{Race, RaceStep};
 use super::rng::SwarmRng;
@@ -55,33 +56,7 @@ pub fn run_seed(seed: u64, length: Duration) -> SwarmRun {
 /// Runs `seed` with these settings.
 #[must_use]
 pub fn run(seed: u64, settings: &RunSettings) -> SwarmRun {
-    let mut plan = RunPlan::of(seed, settings.length, settings.plant);
-    if settings.mode.lease_reads {
-        plan.read_on_leases();
-    }
-    if settings.all_faults {
-        plan.use_all_faults();
-    }
-    if settings.mode.sleep {
-        plan.let_shards_sleep(seed);
-    }
-    plan.races |= settings.mode.races;
-    if settings.mode.sick {
-        plan.use_sick_machines(seed);
-    }
-    if settings.mode.rest {
-        plan.come_to_rest(seed);
-    }
-    if settings.mode.merges {
-        plan.merge_shards(seed);
-    }
-    if settings.mode.wrong_disks {
-        plan.use_wrong_disks();
-    }
-    if settings.mode.drains {
-        plan.drain_nodes(seed);
-    }
-    let plan = plan.with_competing_clients();
+    let plan = RunPlan::draw(seed, settings);
     let options = plan.options.clone();
     let (sender, report) = std::sync::mpsc::channel();
     let (verdict, recording) = catch_panics(move |recording| {
@@ -94,7 +69,8 @@ pub fn run(seed: u64, settings: &RunSettings) -> SwarmRun {
         verdict
     });
     // After a panic there is no report.
-    let (coverage, ending, violated) = report.try_recv().unwrap_or_default();
+    let (mut coverage, ending, violated): (Coverage, _, _) = report.try_recv().unwrap_or_default();
+    modes::draw(seed, settings).for_each(|mode| coverage.record_mode(mode));
     // A violation during the faults has no liveness phase.
     let ending = ending.filter(|_| !matches!(verdict, Verdict::Passed | Verdict::Crash { .. }));
     let end_ns = ending.as_ref().map_or(recording.end.time_ns, |(started_ns, _)| *started_ns);
@@ -298,7 +274,7 @@ impl Runner {
     fn safety_phase(&mut self) -> Option<Verdict> {
         let first = if self.plan.phases { Command::NextPhase } else { Command::Load { on: true } };
         self.submit(first);
-        if let Some(found) = self.plan.wrong_disks.then(|| self.back_up()).flatten() {
+        if let Some(found) = self.back_up() {
             return Some(found);
         }
         let end_ns = self
@@ -360,12 +336,14 @@ impl Runner {
             return None;
         }
         if self.plan.wrong_disks && self.rng.chance(1, 12) {
-            return self.use_wrong_disk();
+            let restart = self.use_wrong_disk();
+            self.schedule(restart, Vec::new(), 0);
+            return None;
         }
         if self.plan.merges && self.rng.chance(1, 3) {
             return self.merge_shards();
         }
-        let view = self.simulation.view_with(false);
+        let view = self.simulation.view_of_all_messages();
         if self.plan.races && self.rng.chance(3, 4) {
             let mut targets = Targets { rng: &mut self.rng, view: &view, focus: self.plan.focus };
             return Race::draw(&mut targets).and_then(|race| self.carry_out_race(race));
@@ -440,7 +418,8 @@ impl Runner {
         if self.plan.faults.is_empty() {
             return;
         }
-        let (view, kind) = (self.simulation.view_with(false), self.rng.choose(&self.plan.faults));
+        let (view, kind) =
+            (self.simulation.view_of_all_messages(), self.rng.choose(&self.plan.faults));
         let mut targets = Targets { rng: &mut self.rng, view: &view, focus };
         let Some(fault) = kind.draw(&mut targets, &self.plan.options) else { return };
         let end = ScheduledCommands {
@@ -485,10 +464,7 @@ impl Runner {
                 return found;
             }
         }
-        // With guarded disks, placement needs a majority of the nodes.
-        let unhealthy_max = if self.plan.wrong_disks { self.spare_nodes() } else { usize::MAX };
-        let ending =
-            Ending::draw(&mut self.rng, &self.simulation, unhealthy_max, self.plan.faults_stay);
+        let ending = Ending::draw(&mut self.rng, &self.simulation, self.plan.faults_stay);
         self.ending = Some((self.now_ns(), ending.clone()));
         let options = &self.plan.options;
         let found = script::check_progress(&mut self.simulation, &ending, options, &self.recording);
@@ -497,10 +473,8 @@ impl Runner {
     }
 
     pub(super) fn end_faults(&mut self) {
-        let view = self.simulation.view();
-        let all_healthy = Ending { healthy: nodes(&view), ..Ending::default() };
         self.submit(Command::Load { on: false });
-        for command in all_healthy.commands(&view, &self.plan.options) {
+        for command in Ending::default().commands(&self.simulation) {
             self.submit(command);
         }
     }

@@ -85,7 +85,8 @@ pub(super) fn wait_for_liveness(
 }
 
 /// The liveness phase. Ends all faults except those that stay, and checks that the cluster makes progress: by itself,
-/// after reads and writes in every shard, and after an operator's changes.
+/// after reads and writes in every shard, and after an operator's changes. If most nodes have failed, it checks what
+/// needs no new id, and heals further nodes for the rest.
 pub(super) fn check_progress(
     simulation: &mut Simulation,
     ending: &Ending,
@@ -100,7 +101,7 @@ pub(super) fn check_progress(
         recording.update(simulation);
     };
     let limit = liveness::time_limit(options);
-    let commands = ending.commands(&simulation.view(), options);
+    let commands = ending.commands(simulation);
     submit(simulation, commands);
     if !ending.can_settle() {
         submit(simulation, vec![Command::Load { on: true }]);
@@ -120,7 +121,21 @@ pub(super) fn check_progress(
         // Placement must not change shards by itself, or they would differ from what the operator requested.
         let changes_shards = options.changes_shards_automatically();
         let can_rearrange = !ending.placement_down && !ending.slow_storage && !changes_shards;
-        can_rearrange.then(|| operator::rearrange(simulation, &ending.healthy, limit))?
+        let wider = ending.clone().with_ledger_majority(simulation);
+        let mut found = None;
+        if wider != *ending && (can_rearrange || ending.can_settle()) {
+            if can_rearrange && simulation.has_recovered() {
+                found = operator::shrink(simulation, &ending.healthy, limit);
+            }
+            found = found.or_else(|| {
+                let commands = wider.commands(simulation);
+                submit(simulation, commands);
+                wait_for_liveness(simulation, &wider, limit)
+            });
+        }
+        found.or_else(|| {
+            can_rearrange.then(|| operator::rearrange(simulation, &wider.healthy, limit))?
+        })
     });
     recording.update(simulation);
     found

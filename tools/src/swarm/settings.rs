@@ -18,25 +18,34 @@ pub struct RunSettings {
     pub all_faults: bool,
 }
 
-/// Special conditions of a run, which replace what its seed would draw. As text, they are the options of `cargo xtask
-/// swarm`.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+/// Special conditions of a run. Those in its settings are added to what its seed draws. As text, they are the options of
+/// `cargo xtask swarm`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::Args)]
+#[command(about = None, long_about = None, next_help_heading = "Modes, which by default each seed draws")]
 pub struct RunMode {
-    /// Whether leaders answer reads from their leases.
+    /// Answer reads from leases, on three nodes that crash and are isolated
+    #[arg(long)]
     pub lease_reads: bool,
-    /// Whether shards sleep.
+    /// Let shards sleep
+    #[arg(long)]
     pub sleep: bool,
-    /// Whether shards change and change back while messages wait.
+    /// Change shards and change them back while messages wait
+    #[arg(long)]
     pub races: bool,
-    /// Whether some machines are sick for most of a minute, while placement and an operator keep changing shards.
+    /// Let some machines be alive and useless for most of a minute, while placement and an operator keep changing shards
+    #[arg(long)]
     pub sick: bool,
-    /// Whether the faults end early, and then nothing changes for most of a minute.
+    /// End the faults early, and then change nothing for most of a minute
+    #[arg(long)]
     pub rest: bool,
-    /// Whether shards are merged.
+    /// Merge shards, with faults between the steps
+    #[arg(long)]
     pub merges: bool,
-    /// Whether disks are replaced by old or empty ones, and bits flip.
+    /// Replace disks by old or empty ones, and flip bits
+    #[arg(long)]
     pub wrong_disks: bool,
-    /// Whether nodes are drained.
+    /// Drain nodes, and often split shards by size
+    #[arg(long)]
     pub drains: bool,
 }
 

@@ -48,12 +48,11 @@ impl Theme {
 
 impl RunPlan {
     /// Replaces the plan's faults with sick machines, and draws which changes placement makes by itself.
-    pub(super) fn use_sick_machines(&mut self, seed: u64) {
-        let mut rng = SwarmRng::new(seed ^ 0x0051_c4ed);
-        (self.sick, self.phases, self.races) = (true, false, false);
+    pub(super) fn use_sick_machines(&mut self, rng: &mut SwarmRng) {
+        (self.sick, self.phases) = (true, false);
         (self.focus, self.length) = (None, LENGTH);
         let options = &mut self.options;
-        (options.voters, options.last_key, options.sleep_after_ms) = (3, 200, 0);
+        (options.voters, options.last_key) = (3, 200);
         (options.clients, options.think_ns) = (rng.choose(&[1, 3, 8]), 8_000_000);
         options.initial_shards = rng.choose(&[1, 3, 5]);
         options.write_percent = rng.choose(&[5, 60, 100]);
@@ -61,7 +60,7 @@ impl RunPlan {
         options.auto_split = rng.choose(&[AutoSplit::Off, AutoSplit::Split]);
         options.balance = rng.chance(1, 2);
         options.replace_after_ms = rng.choose(&[3_000, 10_000]);
-        match Theme::of(seed) {
+        match Theme::of(options.seed) {
             Theme::FarMoves => {
                 (options.initial_shards, options.clients, options.write_percent) = (1, 8, 100);
                 (options.node_capacity, options.auto_split) = (1_000, AutoSplit::Off);
@@ -89,13 +88,13 @@ impl Runner {
         let is_mixed = Theme::of(self.seed) == Theme::Mixed;
         let found = is_mixed.then(|| self.stall_membership_change()).flatten();
         self.submit(Command::Load { on: true });
-        let found = found.or_else(|| self.advance(BEGIN_NS));
+        let found = found.or_else(|| self.advance(BEGIN_NS)).or_else(|| self.back_up());
         if found.is_some() {
             return found;
         }
         let count = self.rng.choose(&[1, 1, 2]);
         let sick = Ending::draw_nodes(&mut self.rng, &self.simulation, count, true);
-        for command in sick.commands(&self.simulation.view(), &self.plan.options) {
+        for command in sick.commands(&self.simulation) {
             self.submit(command);
         }
         self.submit_first_order(&sick);
@@ -103,6 +102,7 @@ impl Runner {
         let operator_time = if is_balanced { Duration::ZERO } else { OPERATOR_TIME };
         let operator_until_ns = BEGIN_NS + nanoseconds(operator_time);
         while self.now_ns() < operator_until_ns {
+            self.swap_disk();
             let order = self.draw_order(&sick);
             self.submit(order);
             let (low, high) = PAUSE_US;

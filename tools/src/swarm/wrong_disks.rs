@@ -13,10 +13,15 @@ use super::verdict::Verdict;
 
 /// Enough for a node to announce its progress, and for its witnesses to store that, with the slowest disks.
 const ANNOUNCED_NS: u64 = 2_500_000_000;
+/// A copy that is this many starts old halts its node, until an operator gives it an empty disk (`docs/recovery.md`).
+const STARTS_REMEMBERED: usize = 15;
 
 impl Runner {
-    /// Makes the first backup, during a change of a shard.
+    /// Makes the first backup, during a change of a shard, if the plan has wrong disks.
     pub(super) fn back_up(&mut self) -> Option<Verdict> {
+        if !self.plan.wrong_disks {
+            return None;
+        }
         for _ in 0..2 {
             let view = self.simulation.view_with(false);
             let mut targets = Targets { rng: &mut self.rng, view: &view, focus: self.plan.focus };
@@ -32,27 +37,29 @@ impl Runner {
         self.advance(self.now_ns() + ANNOUNCED_NS)
     }
 
-    pub(super) fn use_wrong_disk(&mut self) -> Option<Verdict> {
+    /// Gives a node or placement a wrong disk. Returns the commands that restart it.
+    pub(super) fn use_wrong_disk(&mut self) -> Vec<Command> {
         let view = self.simulation.view_with(false);
-        let (node, shard) =
-            Targets { rng: &mut self.rng, view: &view, focus: self.plan.focus }.replica()?;
-        let restart = Command::Restart { node };
-        let fault = match self.rng.below(6) {
-            0 => Action::until(Command::LosePlacement, Command::RestartPlacement),
-            1 => Action::until(Command::RestorePlacement, Command::RestartPlacement),
+        let mut targets = Targets { rng: &mut self.rng, view: &view, focus: self.plan.focus };
+        let Some((node, shard)) = targets.replica() else { return Vec::new() };
+        let commands = self.simulation.recording().commands;
+        let starts = commands.iter().filter(|it| it.command == Command::Restart { node }).count();
+        let begin = match self.rng.below(6) {
+            0 => Command::LosePlacement,
+            1 => Command::RestorePlacement,
             // No further node loses its data, so later backups are only for placement.
-            _ if self.disk_lost => Action::once(Command::BackUp),
-            2 | 3 => Action::until(Command::RestoreDisk { node }, restart),
-            _ => Action::until(Command::FlipBit { node, shard }, restart),
+            _ if self.disk_lost => Command::BackUp,
+            2 | 3 if starts < STARTS_REMEMBERED => Command::RestoreDisk { node },
+            _ => Command::FlipBit { node, shard },
         };
-        if self.may_happen(&fault) && self.submit(fault.begin[0].clone()) {
-            self.schedule(fault.end, Vec::new(), 0);
-        }
-        None
+        let fault = Action::fault(vec![begin.clone()], &self.plan.options);
+        if self.may_happen(&fault) && self.submit(begin) { fault.end } else { Vec::new() }
     }
 
-    /// How many nodes placement can do without. One that has lost its disk does not count towards its majority.
-    pub(super) fn spare_nodes(&self) -> usize {
-        usize::from((self.plan.options.nodes - 1) / 2).saturating_sub(self.disk_lost.into())
+    /// Sometimes restarts a process with a wrong disk, if the plan has them.
+    pub(super) fn swap_disk(&mut self) {
+        if self.plan.wrong_disks && self.rng.chance(1, 4) {
+            self.use_wrong_disk().into_iter().for_each(|restart| _ = self.submit(restart));
+        }
     }
 }

@@ -215,7 +215,7 @@ pub(super) fn torture(&Context { project, .. }: &Context<'_>) -> Result<Tally> {
 
 /// From seed 20001 on, each seed draws from all modes.
 pub(super) fn long_swarm(context: &Context<'_>) -> Result<Tally> {
-    run_program(context.project, "swarm", &["--seeds=20001..20501"])
+    run_program(context.project, "swarm", &["--seeds=1..501"])
 }
 
 pub(super) fn verify(context: &Context<'_>) -> Result<Tally> {
