@@ -7,6 +7,7 @@ use super::faults::not_now;
 use crate::error::CommandError;
 use shardscope_core::event::EventKind;
 use shardscope_core::id::{NodeId, ReplicaId, ShardId};
+use shardscope_core::key::{Descriptor, Member};
 use shardscope_core::node::Node;
 use shardscope_core::placement::PlacementDisk;
 use shardscope_core::raft::types::{NodeBatch, NodeDisk, Part, ReplicaRows, Row};
@@ -72,6 +73,19 @@ impl Cluster {
             .borrow()
             .iter()
             .any(|(id, before)| *id == node.id() && joined_with <= *before)
+    }
+
+    /// Whether half or more of a shard's voters have lost their data. `S28` checks that faults have caused that.
+    pub(crate) fn has_lost_majority(&self, shard: &Descriptor) -> bool {
+        let is_lost = |member: &&Member| {
+            self.node(member.node).is_ok_and(|node| {
+                self.has_wrong_disk(node)
+                    || rows::is_damaged(node.disk(), member.replica)
+                    || Some(member.replica) < rows::min_replica_id(node.disk())
+            })
+        };
+        let voters = shard.members.iter().filter(|member| member.voter);
+        voters.clone().filter(is_lost).count() * 2 >= voters.count()
     }
 
     /// Erases the disk of a node that is down.

@@ -80,16 +80,17 @@ impl StateReporter {
         };
         let trusted = healthy.iter().filter(is_trusted).copied().collect();
         self.expected.update(&shards, &trusted);
-        let shards = shards.into_iter().map(|d| ShardFact {
-            shard: d.shard,
-            range: d.range,
-            target: cluster
-                .placement
-                .unreached_target(d.shard)
-                .or_else(|| self.expected.target(d.shard)),
-            misplaced: cluster.misplaced(&d, &replicas),
-            members: d.members,
-        });
+        let shards =
+            shards.into_iter().filter(|d| !cluster.has_lost_majority(d)).map(|d| ShardFact {
+                shard: d.shard,
+                range: d.range,
+                target: cluster
+                    .placement
+                    .unreached_target(d.shard)
+                    .or_else(|| self.expected.target(d.shard)),
+                misplaced: cluster.misplaced(&d, &replicas),
+                members: d.members,
+            });
         ClusterState {
             at,
             trusted,

@@ -161,3 +161,13 @@ fn nodes_halt_when_two_histories_meet() {
     assert_eq!(world.sim.scene_details().halted, [1, 2, 3]);
     assert!(world.sim.view().placement_note.starts_with("two histories"));
 }
+
+#[test]
+fn no_checker_expects_a_repair_of_a_shard_that_has_lost_most_disks() {
+    let mut world = World::idle();
+    [N1, N2].into_iter().for_each(|node| world.submit(Command::LoseDisk { node }));
+    [N1, N2].into_iter().for_each(|node| world.restart(node));
+    world.advance_ms(40_000);
+    assert_eq!(world.leader(A), None);
+    world.assert_safe();
+}
