@@ -424,7 +424,7 @@ impl Simulation {
     #[must_use]
     #[doc(hidden)]
     pub fn has_ledger_majority(&self, up: &[NodeId]) -> bool {
-        self.cluster.has_ledger_majority(&|node| up.contains(&node))
+        self.cluster.has_ledger_majority(&|node| up.contains(&node), &[])
     }
 
     /// Whether placement has learned which ids are in use, and every running node has joined.

@@ -106,7 +106,7 @@ impl Cluster {
     /// Whether a refusal is no mistake of the operator.
     fn may_pass(&self, refusal: &Refusal) -> bool {
         match *refusal {
-            Refusal::Starting => self.has_ledger_majority(&|node| self.is_up(node)),
+            Refusal::Starting => self.has_ledger_majority(&|node| self.is_up(node), &[]),
             Refusal::Unavailable(_) => true,
             Refusal::NoSuchShard(shard) => self.shard(shard).is_ok(),
             Refusal::NotLive(_, node) => self.is_up(node),

@@ -57,10 +57,16 @@ impl Cluster {
 
     /// Whether placement can give out ids with only these nodes, by the rule in `docs/recovery.md`: it needs a majority of
     /// the nodes that are not drained, and a node that has lost its disk counts only if all answer.
-    pub(crate) fn has_ledger_majority(&self, is_up: &dyn Fn(NodeId) -> bool) -> bool {
+    pub(crate) fn has_ledger_majority(
+        &self,
+        is_up: &dyn Fn(NodeId) -> bool,
+        drained: &[NodeId],
+    ) -> bool {
         let (answering, silent): (Vec<_>, Vec<_>) =
             self.nodes.iter().partition(|node| is_up(node.id()));
-        let in_service = answering.iter().filter(|node| !self.placement.is_draining(node.id()));
+        let in_service = answering
+            .iter()
+            .filter(|node| !self.placement.is_draining(node.id()) && !drained.contains(&node.id()));
         let remembering = in_service.clone().filter(|node| !self.has_wrong_disk(node));
         silent.is_empty() || remembering.count() * 2 > in_service.count() + silent.len()
     }

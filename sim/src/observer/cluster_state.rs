@@ -11,6 +11,7 @@ use litemap::LiteMap;
 
 use super::expected_changes::ExpectedChanges;
 use crate::cluster::Cluster;
+use shardscope_core::event::{Event, EventKind};
 use shardscope_core::id::NodeId;
 use shardscope_core::node::{Node, NodeStatus, status};
 use shardscope_core::probe::{ClusterState, Fact, ShardFact};
@@ -29,6 +30,8 @@ const AVOIDED_FOR: Duration = Duration::from_secs(75);
 #[derive(Default)]
 pub(super) struct StateReporter {
     pub(super) expected: ExpectedChanges,
+    /// The nodes that were drained. After its return, such a node counts only once a majority of the others knows.
+    drained: Vec<NodeId>,
     next_at: Time,
     last_at: Time,
     /// Whether all nodes ran and placement had nothing to do at the last report.
@@ -40,6 +43,13 @@ pub(super) struct StateReporter {
 }
 
 impl StateReporter {
+    pub(super) fn note(&mut self, event: &Event) {
+        self.expected.note(event);
+        if let EventKind::NodeDrained { node } = event.kind {
+            self.drained.push(node);
+        }
+    }
+
     /// Reports the state if a report is due. Must be called after each step.
     pub(super) fn update(&mut self, cluster: &Cluster) {
         let now = cluster.runtime.now();
@@ -79,6 +89,9 @@ impl StateReporter {
                 && self.sick_at.get(*node).is_none_or(|sick_at| at.since(*sick_at) > AVOIDED_FOR)
         };
         let trusted = healthy.iter().filter(is_trusted).copied().collect();
+        let has_placement = cluster.placement.is_up()
+            && cluster.has_ledger_majority(&|node| healthy.contains(&node), &self.drained);
+        self.drained.retain(|node| !has_placement || cluster.placement.is_draining(*node));
         self.expected.update(&shards, &trusted);
         let shards =
             shards.into_iter().filter(|d| !cluster.has_lost_majority(d)).map(|d| ShardFact {
@@ -96,8 +109,7 @@ impl StateReporter {
             trusted,
             sick,
             down: down.map(Node::id).collect(),
-            has_placement: cluster.placement.is_up()
-                && cluster.has_ledger_majority(&|node| healthy.contains(&node)),
+            has_placement,
             shards: shards.collect(),
             healthy,
         }
