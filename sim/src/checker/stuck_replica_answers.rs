@@ -132,9 +132,9 @@ impl Property for StuckReplicaAnswers {
             E::ApplyReleased { node, shard, .. }
             | E::ReplicaStarted { node, shard, .. }
             | E::ReplicaDestroyed { node, shard, .. } => _ = self.stuck.remove(&(node, shard)),
-            E::NodeCrashed { node, .. } | E::NodePaused { node } => {
-                self.set_sick(node, Sickness::Stopped, true);
-            }
+            // A crash ends the fault, and the node checks its disk before its replicas answer again.
+            E::NodeCrashed { node, .. } => self.stuck.retain(|(at, _), _| *at != node),
+            E::NodePaused { node } => self.set_sick(node, Sickness::Stopped, true),
             E::NodeStarted { node, .. } | E::NodeResumed { node } => {
                 self.set_sick(node, Sickness::Stopped, false);
             }
