@@ -25,7 +25,7 @@ impl RunPlan {
 impl Runner {
     /// With a probability of one in `one_in`, draws a drain or its end. At most two nodes are out of service.
     pub(super) fn draw_drain(&mut self, one_in: u64) -> Option<Command> {
-        if !self.plan.drains || !self.rng.chance(1, one_in) {
+        if !self.plan.drains || !self.simulation.has_recovered() || !self.rng.chance(1, one_in) {
             return None;
         }
         let draining = self.draining();
@@ -70,6 +70,9 @@ impl Runner {
 
     /// Judges by the replicas on the nodes, not by placement's records.
     fn unfinished_drain(&self) -> Option<String> {
+        if !self.simulation.has_recovered() {
+            return Some("placement or a node is still starting".into());
+        }
         let (view, details) = (self.simulation.view_with(false), self.simulation.scene_details());
         let serves = |node: &u16| !details.draining.contains(node);
         let problem = |node: &u16| {

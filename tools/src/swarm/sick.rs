@@ -75,7 +75,8 @@ impl RunPlan {
             }
             Theme::Balance => {
                 (options.initial_shards, options.balance) = (5, true);
-                options.auto_split = AutoSplit::Off;
+                // A repair would redirect the move that is to be stuck.
+                (options.auto_split, options.replace_after_ms) = (AutoSplit::Off, 0);
             }
             Theme::Mixed => {}
         }
