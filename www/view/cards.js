@@ -7,11 +7,11 @@ import { shardName } from '../selection.js';
 import { nothing, svg } from '../vendor/lit-html.js';
 import { fits } from './queues.js';
 
-/** The labels of nodes that run but do not serve. The first one that applies is shown. */
-const SERVICE_STATES = /** @type {const} */ (['halted', 'starting', 'drained', 'draining']);
-
 /** @import { Node, SceneDetails, Selection, View } from '../types.d.ts' */
 /** @import { Box, Geometry } from './geometry.js' */
+
+/** The labels of nodes that run but do not serve. The first one that applies is shown. */
+const SERVICE_STATES = /** @type {const} */ (['halted', 'starting', 'drained', 'draining']);
 
 /** The minimum room above the first replica for the line about sleeping replicas. */
 const ASLEEP_HEIGHT = 20;

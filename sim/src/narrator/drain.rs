@@ -12,28 +12,45 @@ use shardscope_core::runtime::Time;
 const STUCK_AFTER: Duration = Duration::from_secs(5);
 
 #[derive(Default)]
-pub(super) struct Drain(Option<NodeId>);
+pub(super) struct Drain {
+    followed: Option<NodeId>,
+    /// The nodes that are empty, but must not be switched off until a majority has recorded that.
+    emptied: Vec<NodeId>,
+}
 
 impl Drain {
     pub(super) fn owes_answer(&self) -> bool {
-        self.0.is_some()
+        self.followed.is_some()
     }
 
     pub(super) fn note(&mut self, event: &EventKind) -> Option<Step> {
-        let (node, step) = match *event {
+        match *event {
             EventKind::DrainStarted { node } => {
-                return Some(Step::Drain(*self.0.insert(node), DrainStep::Started));
+                Some(Step::Drain(*self.followed.insert(node), DrainStep::Started))
             }
-            EventKind::NodeDrained { node } => (node, DrainStep::Complete),
-            EventKind::DrainEnded { node } => (node, DrainStep::Ended),
-            _ => return None,
-        };
-        self.0.take_if(|followed| *followed == node);
-        Some(Step::Drain(node, step))
+            EventKind::NodeDrained { node } => {
+                self.emptied.push(node);
+                None
+            }
+            EventKind::DrainEnded { node } => Some(self.end(node, DrainStep::Ended)),
+            _ => None,
+        }
     }
 
     pub(super) fn update(&mut self, cluster: &Cluster, last_told: Time) -> Option<Step> {
-        let node = self.0.take_if(|_| cluster.runtime.now() >= last_told + STUCK_AFTER)?;
-        Some(Step::Drain(node, DrainStep::Stuck(cluster.placement.note())))
+        let is_complete = |node: &NodeId| {
+            cluster.placement.drains().iter().any(|it| it.node == *node && it.is_complete)
+        };
+        if let Some(node) = self.emptied.iter().copied().find(is_complete) {
+            return Some(self.end(node, DrainStep::Complete));
+        }
+        let node = self.followed.take_if(|_| cluster.runtime.now() >= last_told + STUCK_AFTER)?;
+        Some(Step::Drain(node, DrainStep::Stuck(cluster.placement_note())))
+    }
+
+    fn end(&mut self, node: NodeId, step: DrainStep) -> Step {
+        self.followed.take_if(|followed| *followed == node);
+        self.emptied.retain(|other| *other != node);
+        Step::Drain(node, step)
     }
 }
