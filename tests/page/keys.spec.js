@@ -132,7 +132,7 @@ test('a snapshot in flight carries the keys that its learner still lacks', async
 test('in a merge, nodes keep the keys of the right shard until they absorb them', async ({
   page,
 }) => {
-  await open(page, '#scenario=merge&at=159.83183ms');
+  await open(page, '#scenario=merge&at=173.43183ms');
   expect(await drawnKeys(page)).toEqual([
     'n1 shard_a 1–200',
     'n2 shard_a 1–100',
