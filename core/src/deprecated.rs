@@ -389,6 +389,15 @@ pub(crate) mod hot {
 #[cfg(not(feature = "plants"))]
 pub(crate) mod plant {
     use crate::id::ReplicaId;
+    use crate::plant::Plant;
+
+    #[deprecated(note = "only for builds with the feature `plants`")]
+    pub const fn is(_: Plant) -> bool {
+        false
+    }
+    // Programs call it in constants.
+    #[allow(deprecated)]
+    const _: bool = is(Plant::NoTombstone);
 
     #[deprecated(note = "does nothing: this build has no planted bugs")]
     pub fn keep_lease(_: ReplicaId, _: impl FnOnce() -> u64) {}

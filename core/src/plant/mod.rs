@@ -3,8 +3,8 @@
 //! The options of a run switch on one bug. In the code that it breaks, each bug is a `plant!` statement, and
 //! all other lines are as they would be without it. A bug that needs more code has it in `in_raft.rs`,
 //! `in_replica.rs` or `in_node.rs`. These files are submodules of `raft`, `replica` and `node`. Most bugs exist
-//! only in builds with the cargo feature `plants`. Those of the page's lessons are `lesson_plant!` statements, and every
-//! build has them. No bug can be switched on in a runtime with a real clock.
+//! only in builds with the cargo feature `plants`. Those of the page's lessons are `lesson_plant!` statements, and
+//! every build has them. No bug can be switched on in a runtime with a real clock.
 
 mod list;
 mod planted;
@@ -14,8 +14,8 @@ use std::str::FromStr;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 pub use list::Plant;
-pub(crate) use planted::is_any;
-pub use planted::{Planted, is};
+pub use planted::Planted;
+pub(crate) use planted::{is_any, is_on};
 
 #[cfg(not(feature = "plants"))]
 #[doc(hidden)]
@@ -40,14 +40,14 @@ macro_rules! plant {
 /// Like `plant!`, for the bugs of [`Plant::OF_LESSONS`]. Every build contains it.
 macro_rules! lesson_plant {
     ($bug:ident $(if $when:expr)? => let $name:ident = $wrong:expr) => {
-        let $name = if $crate::plant::is($crate::plant::Plant::$bug) $(&& $when)? {
+        let $name = if $crate::plant::is_on($crate::plant::Plant::$bug) $(&& $when)? {
             $wrong
         } else {
             $name
         };
     };
     ($bug:ident $(if $when:expr)? => $wrong:expr) => {
-        if $crate::plant::is($crate::plant::Plant::$bug) $(&& $when)? {
+        if $crate::plant::is_on($crate::plant::Plant::$bug) $(&& $when)? {
             $wrong;
         }
     };
@@ -92,6 +92,12 @@ pub enum PlantError {
     /// No planted bug has that name.
     #[error("there is no planted bug {0}: `cargo xtask swarm --list-plants` names them")]
     Unknown(String),
+}
+
+/// Whether the current run has that bug.
+#[cfg(feature = "plants")]
+pub fn is(plant: Plant) -> bool {
+    is_on(plant)
 }
 
 /// Checks that this build has the bug, if one is chosen.

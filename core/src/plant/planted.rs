@@ -15,8 +15,7 @@ impl Planted {
     }
 }
 
-/// Whether the current run has that bug.
-pub fn is(plant: Plant) -> bool {
+pub(crate) fn is_on(plant: Plant) -> bool {
     current() == Some(plant)
 }
 
@@ -47,7 +46,7 @@ mod tests {
     fn only_a_simulated_run_can_have_a_bug() {
         let has_bug = |runtime: Runtime| {
             runtime.set_extension(Rc::new(Planted::new(Some(Plant::RetryAppliedAgain))));
-            runtime.enter(Owner::WORLD, || is(Plant::RetryAppliedAgain))
+            runtime.enter(Owner::WORLD, || is_on(Plant::RetryAppliedAgain))
         };
         assert!(has_bug(Runtime::new(1, WakeOrder::Fifo)));
         assert!(!has_bug(Runtime::with_clock(Box::new(HostClock), 1)));
