@@ -41,6 +41,8 @@ const COLOURS = { fill: 'fill-opacity', stroke: 'stroke-opacity', 'stop-color': 
 const ONLY_ON_PAGE = /^(aria-.*|data-.*|class|role|style|tabindex)$/;
 /** Free space around a picture, in pixels of the page. */
 const MARGIN = 16;
+/** The number of straight lines that stand for the curve of a message. */
+const CURVE_SEGMENTS = 24;
 /** PNG pixels per page pixel: enough to look sharp on paper and on a projector. */
 const SCALE = 2;
 
@@ -144,6 +146,22 @@ function traceHtml(frame) {
       );
       if (filled > 0)
         shapes.push(createSvg('rect', { ...box, width: filled, rx: 5, fill, opacity: 0.15 }));
+    }
+    if (element.matches('.has-wall')) {
+      const { left, borderLeftColor } = getComputedStyle(element, '::before');
+      const d = `M${box.x + Number.parseFloat(left) + 2.5} ${box.y}v${box.height}`;
+      const stroke = paint(borderLeftColor);
+      shapes.push(createSvg('path', { d, stroke, 'stroke-width': 3, 'stroke-dasharray': '7 5' }));
+    }
+    if (element instanceof SVGPathElement && element.closest('.lane')) {
+      // The lane is stretched, and other programs would stretch its strokes too.
+      const points = Array.from({ length: CURVE_SEGMENTS + 1 }, (_, i) => {
+        const point = element.getPointAtLength((element.getTotalLength() * i) / CURVE_SEGMENTS);
+        const { x, y } = point.matrixTransform(element.getScreenCTM() ?? undefined);
+        return [x - origin.x + MARGIN, y - origin.y + MARGIN].map(Math.round);
+      });
+      const line = { fill: 'none', stroke: paint(style.stroke), 'stroke-width': 1.5 };
+      shapes.push(createSvg('polyline', { ...line, points: points.join(' ') }));
     }
     if (element.matches('.bracket')) {
       const bar = {

@@ -115,10 +115,11 @@ export class Board {
    * @param {State} state
    */
   #drawNode(
-    { id, faults, hasRestarted, lostInCrash, remarks, replicas, lostKeys },
+    { id, faults, hasRestarted, lostInCrash, remarks, replicas },
     hasWall,
-    { view },
+    { view, commentary },
   ) {
+    const lostKeys = commentary?.board?.lostKeys ?? [];
     const isDown = view?.nodes[id - 1]?.status === 'down';
     const label = `${isDown ? 'Restart' : 'Crash'} n${id}`;
     const toggle = () =>

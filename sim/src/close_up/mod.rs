@@ -115,10 +115,7 @@ impl Subject {
         let is_to = |node| message.to == Endpoint::Node(node);
         let rpc = match (self, &message.payload) {
             (_, Message::Raft(RaftMessage { rpc, .. })) => rpc,
-            (Self::Votes(_, node), Message::RaftReply(RaftReply::Vote { response, .. })) => {
-                return is_to(node)
-                    .then(|| if response.vote_granted { "yes" } else { "no" }.into());
-            }
+            (Self::Votes(_, node), reply) if is_to(node) => return election_label(reply),
             _ => return None,
         };
         match (self, rpc) {
@@ -128,8 +125,9 @@ impl Subject {
             }
             // The scene draws a snapshot with its keys.
             (Self::Data(_), Rpc::Snapshot { .. }) => Some(String::new()),
-            (Self::Timeouts(_), Rpc::PreVote(_)) => Some("would you elect me?".into()),
-            (Self::Votes(..), Rpc::Vote(_)) => Some("vote for me".into()),
+            (Self::Timeouts(_), Rpc::PreVote(_)) | (Self::Votes(..), Rpc::Vote(_)) => {
+                election_label(&message.payload)
+            }
             (Self::Handover { to, .. }, Rpc::Transfer(_)) if is_to(to) => Some("take over".into()),
             _ => None,
         }
@@ -203,4 +201,16 @@ impl Source<'_> {
 
 fn holds(replica: &ReplicaView, key: u64) -> bool {
     replica.range.is_some_and(|(first, last)| (first..=last).contains(&key))
+}
+
+/// The words on a request for a vote, or on its reply.
+fn election_label(message: &Message) -> Option<String> {
+    let label = match message {
+        Message::Raft(RaftMessage { rpc: Rpc::PreVote(_), .. }) => "would you elect me?",
+        Message::Raft(RaftMessage { rpc: Rpc::Vote(_), .. }) => "vote for me",
+        Message::RaftReply(RaftReply::Vote { response, .. }) if response.vote_granted => "yes",
+        Message::RaftReply(RaftReply::Vote { .. }) => "no",
+        _ => return None,
+    };
+    Some(label.into())
 }

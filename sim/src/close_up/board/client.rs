@@ -3,7 +3,7 @@
 use super::BoardItem;
 use crate::checker::display_value;
 use crate::close_up::picture::CellLook;
-use crate::close_up::{Exchange, Source, log_of};
+use crate::close_up::{Exchange, Source, election_label, log_of};
 use crate::view::OUTAGE_MIN_NS;
 use shardscope_core::id::ShardId;
 use shardscope_core::message::{Message, Reply, Request, Retry};
@@ -83,18 +83,11 @@ impl Source<'_> {
                 _ if reply.is_done() => "done",
                 _ => "try again",
             },
-            Message::Raft(RaftMessage { rpc, .. }) => match rpc {
-                Rpc::Append(request) => return self.entry_name(request.entries.last()?),
-                Rpc::PreVote(_) => "would you elect me?",
-                Rpc::Vote(_) => "vote for me",
-                _ => return None,
-            },
-            Message::RaftReply(RaftReply::Vote { response, .. }) => {
-                if response.vote_granted {
-                    "yes"
-                } else {
-                    "no"
-                }
+            Message::Raft(RaftMessage { rpc: Rpc::Append(request), .. }) => {
+                return self.entry_name(request.entries.last()?);
+            }
+            Message::RaftReply(RaftReply::Vote { .. }) | Message::Raft(_) => {
+                return election_label(&message.payload);
             }
             Message::RaftReply(_) if self.confirms_entries(message) == Some(true) => "stored",
             _ => return None,

@@ -25,6 +25,8 @@ const SHARDS_MAX: usize = 2;
 pub struct Board {
     /// The nodes, by id.
     pub nodes: Vec<BoardNode>,
+    /// The keys that are in no replica of any node.
+    pub lost_keys: Vec<u64>,
     /// The client's latest requests, each with its result.
     pub requests: Vec<BoardItem>,
     /// The key and the value that the page offers for a request by hand.
@@ -53,8 +55,6 @@ pub struct BoardNode {
     pub remarks: Vec<String>,
     /// Its replicas that have keys.
     pub replicas: Vec<BoardReplica>,
-    /// The keys that are in no replica of any node.
-    pub lost_keys: Vec<u64>,
 }
 
 /// A replica with its values and its log.
@@ -103,6 +103,7 @@ impl Board {
         let source = Source { cluster, view, carriers: &[] };
         fits.then(|| Self {
             nodes: view.nodes.iter().map(|node| source.board_node(node, past)).collect(),
+            lost_keys: source.lost_keys(),
             requests: source.requests(requests),
             next_write: (
                 requests.last().map_or(cluster.options.first_key, |it| it.key.0),

@@ -49,11 +49,11 @@ impl Source<'_> {
             lost_in_crash: own_past.lost.as_ref().map(|it| it.name.clone()),
             remarks: remarks.into_iter().flatten().collect(),
             replicas: replicas.collect(),
-            lost_keys: self
-                .all_keys()
-                .filter(|key| !self.view.replicas.iter().any(|r| holds(r, *key)))
-                .collect(),
         }
+    }
+
+    pub(super) fn lost_keys(&self) -> Vec<u64> {
+        self.all_keys().filter(|key| !self.view.replicas.iter().any(|r| holds(r, *key))).collect()
     }
 
     fn all_keys(&self) -> impl Iterator<Item = u64> {
