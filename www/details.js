@@ -6,6 +6,7 @@ import { wireEmbedding } from './controls/embedding.js';
 import { wireFiles } from './controls/files.js';
 import { createGallery } from './controls/gallery.js';
 import { LessonLine } from './controls/lesson-line.js';
+import { wireLoad } from './controls/load.js';
 import { wireScriptActions } from './controls/script-actions.js';
 import { createShareSheet } from './controls/share.js';
 import { isOwnApplication } from './engine/embedded.js';
@@ -19,6 +20,7 @@ import { Exhibit } from './view/exhibit.js';
 import { Explanation } from './view/explanation.js';
 import { Futures } from './view/futures.js';
 import { About, fillGlossary } from './view/glossary.js';
+import { Goal } from './view/goal.js';
 import { wireHints } from './view/hints.js';
 import { Inspector } from './view/inspector.js';
 import { fillLegend } from './view/legend.js';
@@ -50,6 +52,7 @@ export function createDetails(store, session, address, captions) {
     explanation,
     new LessonLine(store, session, address),
     new Board(session),
+    new Goal(session),
   ];
   /** @type {Part[]} */
   const parts = [
@@ -69,6 +72,7 @@ export function createDetails(store, session, address, captions) {
     new ReportPanel(store, session),
     new Branches(session),
   );
+  wireLoad(session);
   wireEmbedding(store, address);
   wireScriptActions(store, session);
   const dialogs = {

@@ -25,8 +25,8 @@ export function awaitsRecovery({ atNs, affectedKeys, recoveredAfterNs }, state) 
  */
 export function hasShownEffect(state, fromNs) {
   const { timeNs = 0, incidents = [], shards = [] } = state.view ?? {};
-  const { owesAnswer, awaitedNode, moveBack } = state.commentary ?? {};
-  const isInPhase = state.view?.phase.running && awaitedNode === null && !moveBack;
+  const { owesAnswer, awaitedNode } = state.commentary ?? {};
+  const isInPhase = state.view?.phase.running && awaitedNode === null;
   const isBusy = owesAnswer || isInPhase || isCatchingUp(state);
   const isShown = (/** @type {Incident} */ fault) =>
     !awaitsRecovery(fault, state) &&

@@ -2,8 +2,10 @@
 
 import { Address, SEED } from './controls/address.js';
 import { CaptionSteps } from './controls/captions.js';
+import { CutHandle } from './controls/cut-handle.js';
 import { Dialogs } from './controls/dialogs.js';
 import { wireDock } from './controls/dock.js';
+import { Dragging } from './controls/dragging.js';
 import { wireKeyboard, wireRoving } from './controls/keyboard.js';
 import { wireLecture } from './controls/lecture.js';
 import { readAddress } from './controls/links.js';
@@ -209,7 +211,17 @@ async function main() {
   const tools = new Tools(store, session, scene);
   const found = new ViolationAlert(store, session, () => dock.open('events'));
   /** @type {Part[]} */
-  const drawn = [captions, new Story(captions), found, scene, wireRoving(root), tools, notices];
+  const drawn = [
+    captions,
+    new Story(captions),
+    found,
+    scene,
+    wireRoving(root),
+    new CutHandle(store, session, scene),
+    new Dragging(store, session, scene),
+    tools,
+    notices,
+  ];
   /** @type {Part[]} */
   const read = [new Placement(store), dock, new Transport(), new Timeline(store, session)];
   if (!live && !hasFilm()) read.push(wireScript(session));

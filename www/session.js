@@ -5,14 +5,26 @@
 import { hasShownEffect } from './effect.js';
 import { FIGURES_NS } from './engine/stops.js';
 import { clock, sentenceOf } from './format.js';
+import { selectionFor } from './selection.js';
 import { NEWEST_CAPTION } from './state.js';
+import { runTest } from './verdict.js';
+import { ownCutOf } from './view/cut.js';
 
 /** @import { Caller } from './engine/client.js' */
 /** @import { Store } from './state.js' */
-/** @import { Answer, Call, Calls, Command, PlaybackEnd, SeekTarget, Report, State } from './types.d.ts' */
+/** @import { Answer, Call, Calls, Command, Load, PlaybackEnd, SeekTarget, Report, State } from './types.d.ts' */
 
-/** The run plays until the user pauses it. */
-const ENDLESS = Number.POSITIVE_INFINITY;
+/**
+ * What ends playback. The worker knows all but `effect`: the effect of all commands since that time has been shown.
+ * @typedef {{ until: PlaybackEnd } | { until: 'effect', fromNs: number }} Goal
+ */
+
+/** @type {[Goal, Goal, Goal]} */
+const [ENDLESS, TO_PHASE_END, TO_ANSWER] = [
+  { until: 'pause' },
+  { until: 'phaseEnd' },
+  { until: 'answer' },
+];
 
 /** The commands whose result the narrator tells. */
 /** @type {Command['type'][]} */
@@ -48,11 +60,8 @@ export class Session {
     this.lastAction = Promise.resolve();
     /** The run plays to the end of this phase; 0 for no phase. */
     this.targetPhase = 0;
-    /**
-     * The run pauses once the effect of all commands since this time has been shown: `ENDLESS` if the user has pressed Play, -1 if the run
-     * plays to the end of a phase or to an answer.
-     */
-    this.effectFromNs = -1;
+    /** @type {Goal | null} `null` after a pause */
+    this.goal = null;
     this.isPolling = false;
     /** The serial number of the latest seek request. Only that one takes effect. */
     this.lastSeek = 0;
@@ -70,6 +79,11 @@ export class Session {
   start(seed, shards = 0, at = null) {
     const startOptions = { scenario: '', shards, script: '' };
     return this.#replaceRun({ startOptions }, 'start', seed, null, shards || null, at);
+  }
+
+  /** @param {Load} load */
+  startWithLoad(load) {
+    return this.#orShowProblem(this.#replaceRun({}, 'startWithLoad', load));
   }
 
   /** Starts the same run again: same seed, same options, same scenario. */
@@ -209,9 +223,8 @@ export class Session {
   submitAndShow(command) {
     return this.#inThisRun(async () => {
       if (!(await this.#submit(command))) return;
-      const { view, playing } = this.store.state;
-      const willStop = !playing || (this.targetPhase === 0 && this.effectFromNs < 0);
-      if (willStop) await this.#play(view?.timeNs ?? 0);
+      const goesOn = this.targetPhase > 0 || this.goal === ENDLESS || this.goal?.until === 'effect';
+      if (!this.store.state.playing || !goesOn) await this.#play(this.#toEffect());
     });
   }
 
@@ -222,26 +235,26 @@ export class Session {
   submitAndAnswer(command) {
     return this.#inThisRun(async () => {
       if (!(await this.#submit(command))) return;
-      const { view, commentary, playing } = this.store.state;
-      if (playing || ON_MESSAGES.includes(command.type)) return;
+      const { commentary, playing } = this.store.state;
+      if ((playing && this.goal !== TO_ANSWER) || ON_MESSAGES.includes(command.type)) return;
       const hasAnswer = commentary && REQUESTS.includes(command.type);
-      await (hasAnswer ? this.#play(-1, 'answer') : this.#play(view?.timeNs ?? 0));
+      await this.#play(hasAnswer ? TO_ANSWER : this.#toEffect());
     });
   }
 
   /** Plays until the effect of the earlier commands has been shown. */
   playEffect() {
-    return this.#inTurn(() => this.#play(this.store.state.view?.timeNs ?? 0));
+    return this.#inTurn(() => this.#play(this.#toEffect()));
   }
 
   /** Plays until the narrator has told the result of the earlier commands. */
   playToAnswer() {
-    return this.#inTurn(() => this.#play(-1, 'answer'));
+    return this.#inTurn(() => this.#play(TO_ANSWER));
   }
 
   /** Whether playback ends by itself. */
   get willPause() {
-    return this.effectFromNs !== ENDLESS;
+    return this.goal !== ENDLESS;
   }
 
   /**
@@ -251,10 +264,12 @@ export class Session {
   playToSentence(what) {
     return this.#inTurn(async () => {
       await this.#pause();
-      const { phase, timeNs = 0 } = this.store.state.view ?? {};
+      const { phase } = this.store.state.view ?? {};
       if (what === 'phase' && phase?.running === 0 && !(await this.#startPhase())) return;
-      const effectFromNs = { phase: -1, script: ENDLESS, effect: timeNs }[what];
-      await this.#play(effectFromNs, undefined, true);
+      await this.#play(
+        { phase: TO_PHASE_END, script: ENDLESS, effect: this.#toEffect() }[what],
+        true,
+      );
     });
   }
 
@@ -360,6 +375,22 @@ export class Session {
     if (runId === this.store.state.runId) this.store.set({ difference });
   }
 
+  /** Tests the end of this branch against the goal of its challenge. */
+  testChallenge() {
+    return this.#inThisRun(async () => {
+      await this.#pause();
+      await this.#orShowProblem(runTest(this.store, this.query));
+    });
+  }
+
+  /** Leaves the branch on which a test has crashed a node, and deletes it. */
+  leaveTest() {
+    const { id = 0, parent = null } = this.store.state.branches.find((it) => it.current) ?? {};
+    if (parent === null) return undefined;
+    this.openBranch(parent);
+    return this.removeBranch(id);
+  }
+
   /** Plays the next phase to its end. */
   nextPhase() {
     return this.#inTurn(() => this.#runToPhase((this.store.state.view?.phase.completed ?? 0) + 1));
@@ -375,9 +406,9 @@ export class Session {
 
   /** @param {number} phase */
   async #runToPhase(phase) {
-    const { view, phaseEndNs } = this.store.state;
-    // A scenario has no phases to choose from.
-    if (!view || view.scenario) return;
+    const { view, phaseEndNs, commentary } = this.store.state;
+    // These have no phases to choose from.
+    if (!view || view.scenario || commentary?.challenge) return;
     const end = phaseEndNs[phase];
     if (phase > view.phase.completed) {
       this.targetPhase = phase;
@@ -392,7 +423,7 @@ export class Session {
     const { view } = this.store.state;
     if (!view) return;
     const { completed, running } = view.phase;
-    if (this.effectFromNs >= 0 && hasShownEffect(this.store.state, this.effectFromNs))
+    if (this.goal?.until === 'effect' && hasShownEffect(this.store.state, this.goal.fromNs))
       await this.#pause();
     if (completed >= this.targetPhase) this.targetPhase = 0;
     else if (running === 0) await this.#playToTarget();
@@ -406,7 +437,7 @@ export class Session {
     const { view, playing } = this.store.state;
     const isRunning = view?.phase.running !== 0;
     if (!isRunning && !(await this.#startPhase())) this.targetPhase = 0;
-    else if (!playing || this.effectFromNs !== ENDLESS) await this.#play(-1);
+    else if (!playing || this.goal !== ENDLESS) await this.#play(TO_PHASE_END);
   }
 
   /**
@@ -420,12 +451,29 @@ export class Session {
     const next = marks.find(
       ({ seq, name, rank }) => seq > eventSeq && (rank > 0 || name === 'phase_started'),
     );
-    if (next?.name === 'phase_started')
+    const cut = ownCutOf(this.store.state);
+    if (
+      next?.name === 'phase_started' &&
+      (view?.phase.completed !== 1 || cut === (await this.#recordedCut()))
+    )
       return this.#show(this.client.call('seek', next.timeNs + 1, true));
     const endsAtFirstView = headNs === (phaseEndNs[1] ?? 0) + FIGURES_NS;
     if (!next && endsAtFirstView && timeNs < headNs)
       await this.#show(this.client.call('seek', headNs, false));
+    if (cut !== null && view?.phase.next) {
+      this.store.set({ cutKey: cut, ...selectionFor(view, 'none:0') });
+      if (!(await this.#submit({ type: 'split', shard: view.phase.next.shard, key: cut })))
+        return false;
+    }
     return this.#submit({ type: 'next_phase' });
+  }
+
+  /** The key of the branch's next command, if that is a split. */
+  async #recordedCut() {
+    /** @type {{ commands: { command: Command }[] }} */
+    const { commands } = JSON.parse(await this.client.call('recording'));
+    const next = commands[this.store.state.commandCount]?.command;
+    return next?.type === 'split' ? next.key : null;
   }
 
   /**
@@ -464,7 +512,7 @@ export class Session {
 
   /**
    * Requests another run. The page shows the old one until the new one is ready.
-   * @template {'start' | 'startScript' | 'restart' | 'reopen' | 'runScript' | 'openReplay' | 'openRecording'} Name
+   * @template {'start' | 'startWithLoad' | 'startScript' | 'restart' | 'reopen' | 'runScript' | 'openReplay' | 'openRecording'} Name
    * @param {{ startOptions?: State['startOptions'], plays?: boolean }} how
    * @param {Name} name
    * @param {Parameters<Calls[Name]>} args
@@ -474,7 +522,7 @@ export class Session {
     this.openings += 1;
     this.store.set({ isOpening: true });
     const replace = async () => {
-      [this.targetPhase, this.effectFromNs] = [0, -1];
+      [this.targetPhase, this.goal] = [0, null];
       const { startOptions: last } = this.store.state;
       // A restart drops the script: the run begins with the hot shard.
       const options = name === 'restart' ? last && { ...last, script: '' } : startOptions;
@@ -482,7 +530,8 @@ export class Session {
         const answer = /** @type {Answer<Name>} */ (await this.client.call(name, ...args));
         this.store.receive('report' in answer ? answer.report : answer);
         this.store.set({ startOptions: options });
-        if (plays) await this.#play(ENDLESS);
+        if (plays && (this.store.state.isRunningScript || !this.store.state.commentary?.challenge))
+          await this.#play(ENDLESS);
         return answer;
       } finally {
         this.openings -= 1;
@@ -492,24 +541,25 @@ export class Session {
     return this.#inTurn(replace);
   }
 
+  /** @returns {Goal} */
+  #toEffect() {
+    return { until: 'effect', fromNs: this.store.state.view?.timeNs ?? 0 };
+  }
+
   /**
-   * @param {number} effectFromNs see the field
-   * @param {PlaybackEnd} [end]
+   * @param {Goal} goal
    * @param {boolean} [stopsAtSentence]
    */
-  async #play(
-    effectFromNs,
-    end = effectFromNs < 0 ? 'phaseEnd' : 'pause',
-    stopsAtSentence = false,
-  ) {
-    this.effectFromNs = effectFromNs;
+  async #play(goal, stopsAtSentence = false) {
+    this.goal = goal;
+    const end = goal.until === 'effect' ? 'pause' : goal.until;
     if (end !== 'phaseEnd') this.targetPhase = 0;
     this.store.set({ caption: NEWEST_CAPTION });
     this.store.receive(await this.client.call('play', end, stopsAtSentence));
   }
 
   async #pause() {
-    [this.targetPhase, this.effectFromNs] = [0, -1];
+    [this.targetPhase, this.goal] = [0, null];
     if (this.store.state.playing) this.store.receive(await this.client.call('pause'));
   }
 

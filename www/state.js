@@ -106,6 +106,10 @@ function emptyRun() {
     headNs: 0,
     drawnNs: 0,
     selection: { kind: 'none', id: 0, node: 0 },
+    requests: [],
+    cutKey: null,
+    dragged: null,
+    verdict: null,
     logShard: 0,
     caption: NEWEST_CAPTION,
     seenCaptions: [],
@@ -180,6 +184,7 @@ export class Store {
     if (view?.safety.violation) this.#markViolation(view.safety.violation);
     if (report.view)
       [state.sceneDetails, state.commentary] = [report.sceneDetails, report.commentary];
+    state.requests = report.requests ?? state.sceneDetails?.requests ?? [];
     state.interruptions = report.interruptions ?? state.interruptions;
     if (report.branches) state.branches = report.branches;
     const { playing, isLagging, headNs, isRunningScript, scriptError, commandCount } = report;

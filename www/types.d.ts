@@ -5,12 +5,15 @@ import type { EngineHost, QUERIES } from './engine/host.js';
 import type {
   Branch,
   Cause,
+  Check,
   Commentary,
   Comparison,
   Engine,
   Interruption,
   MarkedEvent,
   Milestone,
+  PendingRequest,
+  Position,
   ReplayOutcome,
   SceneDetails,
   StepCaption,
@@ -39,23 +42,27 @@ export interface EngineModule {
   };
 }
 
+/** A position in any source. Only a film can end. */
+export type PlaybackPosition = Omit<Position, 'stop'> & { stop: Position['stop'] | 'filmEnd' };
+
 /** The calls that show a run at any of its moments. Every source has them: see engine/source.js. */
 export type Playback = Pick<
   Engine,
   | (typeof QUERIES.playback)[number]
-  | 'advance'
   | 'branches'
   | 'eventsSince'
   | 'head'
   | 'interruptions'
   | 'marks'
   | 'planSeek'
-  | 'position'
   | 'restart'
   | 'start'
   | 'versions'
   | 'view'
->;
+> & {
+  advance(...args: Parameters<Engine['advance']>): PlaybackPosition;
+  position(): PlaybackPosition;
+};
 /** The calls that change a run or replay it. They need its code, which a film lacks. */
 export type Simulator = Pick<
   Engine,
@@ -147,6 +154,8 @@ export interface Report {
   /** These two come with each view of the simulated sharded cluster. */
   sceneDetails: SceneDetails | null;
   commentary: Commentary | null;
+  /** The clients' requests, from real processes. */
+  requests?: PendingRequest[];
   events: MarkedEvent[];
   /** The interruptions of the whole branch; `null` if the view has not changed. */
   interruptions: Interruption[] | null;
@@ -192,6 +201,18 @@ export type Selection = {
   node: number;
   key?: number;
 };
+/** A shard's replica on a node, or its leadership. */
+export interface Piece {
+  kind: 'replica' | 'crown';
+  shard: number;
+  node: number;
+}
+export interface Verdict {
+  result: 'testing' | 'passed' | 'failed';
+  checks: Check[];
+  /** Where the test has left the run. */
+  shownAt: { branch: number; commandCount: number; timeNs: number };
+}
 export interface Mark {
   /** For a violation: what is wrong. */
   problem: string;
@@ -239,6 +260,14 @@ export interface RunState {
   /** The virtual time that is drawn: that of the view, smoothed. */
   drawnNs: number;
   selection: Selection;
+  /** The requests that the clients of a sharded cluster wait for. */
+  requests: PendingRequest[];
+  /** Where the user has left the handle of the cut; `null` before the first drag. */
+  cutKey: number | null;
+  /** What the user is dragging. */
+  dragged: Piece | null;
+  /** The last test of a challenge. */
+  verdict: Verdict | null;
   /** The shard whose log is shown; 0 for the last one. */
   logShard: number;
   /** The caption that the user went back to, and the newest one at that time. '' for none: the headline is then the newest. */

@@ -44,6 +44,7 @@
 
 // The modules, from the outside in. No module imports one above it.
 //
+// challenge_test measures a reader's cluster against the requirements of a challenge
 // engine         sessions, runs, recordings, replays and scripts: those of the engine, for this cluster
 // simulation     the façade: submit, step, advance, view, digest, recording
 // scenario       carries out the four phases and the built-in scenarios
@@ -57,6 +58,7 @@
 
 #![forbid(unsafe_code)]
 
+mod challenge_test;
 mod checker;
 mod close_up;
 mod cluster;
@@ -121,11 +123,13 @@ pub use deprecated::*;
 
 #[doc(hidden)]
 pub use self::{
+    challenge_test::{Check, Evidence},
     checker::LinearizabilityChecker,
     engine::{ReplayPlan, Session},
-    narrator::{CaptionTimes, Commentary, LessonView},
+    narrator::{CaptionTimes, ChallengeView, Commentary, LessonView},
     observer::{
-        CheckerSummary, ClientSnapshot, ClusterHistory, ClusterSnapshot, Narration, SceneDetails,
+        CheckerSummary, ClientSnapshot, ClusterHistory, ClusterSnapshot, Narration, PendingRequest,
+        SceneDetails,
     },
     phase::{ExpectedReplica, ObservedReplica, PhasePlan, PlacementMismatch},
     replay::{
@@ -137,7 +141,7 @@ pub use self::{
     },
     report::{Prevention, ReplayFindings, Report, ReportSection, ReportView},
     run::{BRANCHES_MAX, Branch, BranchTree, RecordedCommand, StartedScript},
-    scenario::{LESSONS, Lesson},
+    scenario::{CHALLENGES, Challenge, HotKeys, LESSONS, Lesson, Load},
     script::{
         CommandReference, EventMatcher, MessageMatcher, NodeBinding, RoleSelector, ScriptStep,
     },

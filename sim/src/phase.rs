@@ -106,13 +106,14 @@ impl PhasePlan {
         phase: u8,
         replicas: &[ObservedReplica<'_>],
     ) -> Option<PlacementMismatch> {
-        self.first_mismatch_without(None, phase, replicas)
+        self.first_mismatch_without(None, self.split_key(), phase, replicas)
     }
 
     /// The first difference on the nodes other than `spared`.
     pub(crate) fn first_mismatch_without(
         &self,
         spared: Option<NodeId>,
+        split_key: Key,
         phase: u8,
         replicas: &[ObservedReplica<'_>],
     ) -> Option<PlacementMismatch> {
@@ -120,7 +121,7 @@ impl PhasePlan {
             1 => (&[][..], &[][..]),
             _ => Self::nodes_of(Self::CHILD, phase),
         };
-        let halves = self.space.split_at(self.split_key()).unwrap_or((self.space, self.space));
+        let halves = self.space.split_at(split_key).unwrap_or((self.space, self.space));
         let parent_range = if phase == 1 { self.space } else { halves.0 };
         let expected = Self::INITIAL_NODES
             .iter()
@@ -150,16 +151,6 @@ pub enum PlacementMismatch {
     Missing(ExpectedReplica),
     /// This replica must be removed.
     Stray(ReplicaAddress),
-}
-
-impl PlacementMismatch {
-    /// The shard of the replica.
-    pub(crate) fn shard(&self) -> ShardId {
-        match self {
-            Self::Missing(expected) => expected.shard,
-            Self::Stray(address) => address.shard,
-        }
-    }
 }
 
 impl fmt::Display for PlacementMismatch {

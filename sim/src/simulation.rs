@@ -19,7 +19,7 @@ use crate::moment::{Moment, RunOutcome};
 use crate::narrator::{Commentary, Narrator};
 use crate::observer::{Narration, Observer, SceneDetails, Violation, shard_without_quorum};
 use crate::options::Options;
-use crate::scenario::{Lesson, Phases};
+use crate::scenario::{Challenge, Lesson, Phases};
 use crate::view::{
     AvailabilityChange, CauseView, EventView, Interruption, MessageDiagram, MessageHistoryView,
     Outage, OutcomeView, View,
@@ -27,7 +27,7 @@ use crate::view::{
 use shardscope_core::client::Client;
 use shardscope_core::event::{Event, EventKind};
 use shardscope_core::id::{NodeId, ShardId};
-use shardscope_core::key::Descriptor;
+use shardscope_core::key::{Descriptor, Key};
 use shardscope_core::runtime::{Owner, Time};
 use shardscope_core::trace::Digest;
 use shardscope_engine::cluster::{EVENTS_MAX, Recording, RunLog, SimulatedCluster};
@@ -142,11 +142,11 @@ impl Simulation {
         log.submit(command, |command| {
             narrator.expect_command(cluster);
             match command {
-                Command::NextPhase => phases.start(phases.next_phase(), cluster, observer),
+                Command::NextPhase => phases.start_next(cluster, observer),
                 Command::Phase { phase } => phases.start(*phase, cluster, observer),
                 command => cluster.apply(command),
             }?;
-            phases.moved_by_command |= matches!(command, Command::Move { .. });
+            phases.note_command(command, cluster, observer);
             narrator.note_command(command, cluster);
             Ok(())
         })?;
@@ -328,6 +328,18 @@ impl Simulation {
         SceneDetails::read(&self.cluster, &self.observer.history)
     }
 
+    /// The key of each request that was served in the last second.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn recent_keys(&self) -> Vec<Key> {
+        self.observer.history.load.keys(self.time()).collect()
+    }
+
+    /// Whether placement has finished all changes.
+    pub(crate) fn is_at_rest(&self) -> bool {
+        self.descriptors().iter().all(|it| self.cluster.is_reconciled(it.shard))
+    }
+
     /// What the narrator has told about the run of a session.
     #[must_use]
     #[doc(hidden)]
@@ -340,10 +352,14 @@ impl Simulation {
     #[doc(hidden)]
     pub fn narrated_view(session: &Session<Self>, logs: bool) -> (View, Commentary) {
         let (run, authored_until) = (session.run(), Time::from_nanos(session.authored_until_ns()));
-        let (Self { cluster, narrator, phases, .. }, view) = (run.simulation(), session.view(logs));
+        let (Self { cluster, narrator, phases, log, .. }, view) =
+            (run.simulation(), session.view(logs));
         let phase = phases.state(run.script_awaits_phase());
         let mut commentary = narrator.commentary(cluster, &view, authored_until, phase);
         Lesson::annotate(&mut commentary, &cluster.options);
+        if let Some(challenge) = Challenge::named(&cluster.options.scenario) {
+            challenge.annotate(&mut commentary, log.commands());
+        }
         (view, commentary)
     }
 

@@ -11,8 +11,10 @@ mod conformance;
 
 mod bounds;
 mod branches;
+mod by_hand;
 mod capacity;
 mod causes;
+mod challenges;
 mod checkers;
 mod clients;
 mod commands;

@@ -2,12 +2,9 @@
 
 use std::time::Duration;
 
-use shardscope_sim::{
-    Budget, Command, Condition, Key, NodeId, Options, SCENARIOS, ShardId, Simulation,
-};
+use shardscope_sim::{Budget, Command, Condition, NodeId, Options, SCENARIOS, Simulation};
 
 const LIMIT: Duration = Duration::from_secs(20);
-const A: ShardId = ShardId(1);
 
 /// A run after the first `phases`.
 fn after(phases: u8, options: &Options) -> Simulation {
@@ -89,35 +86,4 @@ fn a_phase_that_cannot_end_says_why_and_what_helps() {
     assert_eq!(run.view().phase.waiting_for, "placement is down and must be restarted");
     submit(&mut run, Command::RestartPlacement);
     run.run_until(Condition::Phase(3), LIMIT).expect("placement continues");
-
-    let voters = [1, 2, 4].map(NodeId).to_vec();
-    let mut run = after(1, &options);
-    submit(&mut run, Command::Move { shard: A, voters, learners: Vec::new() });
-    run.advance(Duration::from_secs(4), Budget::UNBOUNDED);
-    let waits = unmet(&mut run, 2);
-    assert_eq!(waits, "a command has moved shard_a; undo that with: move shard_a n1 n2 n3");
-    let voters = [1, 2, 3].map(NodeId).to_vec();
-    // The phase has split the shard meanwhile.
-    for shard in [A, ShardId(2)] {
-        submit(&mut run, Command::Move { shard, voters: voters.clone(), learners: Vec::new() });
-    }
-    run.run_until(Condition::Phase(2), LIMIT).expect("that is what the phase waited for");
-}
-
-/// If a command has already split the shard, the phase that would split it is refused and changes nothing.
-#[test]
-fn a_phase_is_refused_if_a_command_has_split_its_shard() {
-    for key in [51, 151] {
-        let mut run = after(1, &Options::default());
-        submit(&mut run, Command::Split { shard: A, key: Key(key) });
-        run.run_until(Condition::Settled, LIMIT).ok();
-        run.advance(Duration::from_secs(1), Budget::UNBOUNDED);
-        let before = run.digest();
-        let error = run.submit(Command::NextPhase).expect_err("there are two shards").to_string();
-        assert!(
-            error.contains("which a command has split already into shard_a and shard_b"),
-            "{error}"
-        );
-        assert_eq!(run.digest(), before);
-    }
 }

@@ -64,14 +64,13 @@ test('a placement cell adds a learner, promotes it, and removes it', async ({ pa
   await expect(page.getByTestId('safety')).toHaveText(/^Safety holds/);
 });
 
-test('leadership moves to the selected replica', async ({ page }) => {
+test('the selected leader offers its crown to the other voters', async ({ page }) => {
   await open(page);
   await runPhases(page, 1);
   await showEverything(page);
   await page.locator('[data-cell="place:1-1"]').click();
-  await expect(button(page, 'Lead here')).toBeDisabled();
-  await page.locator('[data-cell="place:1-3"]').click();
-  await button(page, 'Lead here').click();
+  await expect(button(page, 'Let n1 lead shard_a')).toBeHidden();
+  await button(page, 'Let n3 lead shard_a').click();
   await expect.poll(() => placement(page)).toEqual({ shard_a: 'F F L – –' });
 });
 

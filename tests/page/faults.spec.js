@@ -220,8 +220,8 @@ test('how long clients wait does not cover the clients of other machines', async
   await expect(button(page, 'Play')).toBeVisible();
   // Clients wait at n1 and at n3, and nobody between them.
   const moved = Number(await page.locator('#cursor').inputValue());
-  await page.locator('[data-pick^="replica:"][aria-label^="shard_b on n3"]').click();
-  await button(page, 'Lead here').click();
+  await page.locator('[data-pick^="replica:"][aria-label^="shard_b on n1"]').click();
+  await button(page, 'Let n3 lead shard_b').click();
   await expect(page.locator('#headline')).toHaveText('n3 now leads shard_b.');
   await button(page, 'Play').click();
   const now = async () => Number(await page.locator('#cursor').inputValue());

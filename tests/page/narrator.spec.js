@@ -46,8 +46,8 @@ test('while the run is paused, a command plays up to its answer', async ({ page 
   await expectAnswer(page, 'Split here', /^shard_a now has keys 1–58, and shard_b has 59–200/);
   await expectAnswer(page, 'Merge', /^shard_a now has the keys of shard_b/);
   await page.keyboard.press('Escape');
-  await select(page, 'replica:3');
-  await expectAnswer(page, 'Lead here', /^n3 now leads shard_a/);
+  await select(page, 'replica:1');
+  await expectAnswer(page, 'Let n3 lead shard_a', /^n3 now leads shard_a/);
   expect(await placement(page)).toEqual({ shard_a: 'F F L – –' });
   // Each step has the evidence and the code of the same step in the phases.
   await page.getByRole('link', { name: /The split is one entry/ }).click();
@@ -66,15 +66,15 @@ test('a fault replaces an answer as the headline at once', async ({ page }) => {
   await expect(headline(page)).toHaveText(/cannot be written/);
 });
 
-test('a phase offers to move back a shard that the user has moved', async ({ page }) => {
+test('a phase leaves a shard where the user has moved it', async ({ page }) => {
   await open(page);
   await runPhases(page, 3);
   await select(page, 'replica:3');
   if (await button(page, 'More…').isVisible()) await button(page, 'More…').click();
   await expectAnswer(page, 'Remove', /^shard_a is now on n1 and n2/);
   await button(page, 'Next phase').click();
-  await page.getByRole('button', { name: /Move shard_a back/ }).click();
   await reachPhase(page, 4);
+  expect((await placement(page)).shard_a).toBe('L F – – –');
 });
 
 test('a clicker goes through two crashes, and adds a third replica', async ({ page }) => {
@@ -112,6 +112,7 @@ test('a clicker goes through two crashes, and adds a third replica', async ({ pa
   );
   await button(page, 'Play').waitFor();
   await button(page, 'Fix it').click();
+  await expect(button(page, 'Your turn')).toBeVisible();
   await expect(button(page, 'Next sentence')).toBeDisabled();
   await expect(page.locator('#captions')).toContainText('took over');
   await expect(page.getByTestId('branches')).toBeHidden();

@@ -84,7 +84,7 @@ test('after a split by hand, the button does not offer to split again', async ({
   await select(page, 'shard:1');
   await button(page, 'Split here').click();
   await expect(page.locator('.range')).toHaveCount(2);
-  await expect(button(page, 'Break something')).toBeEnabled();
+  await expect(button(page, 'Next phase')).toContainText('Add n4 and n5 as learners');
   await expect(note).toBeHidden();
 });
 

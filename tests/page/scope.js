@@ -50,7 +50,16 @@ export async function open(page, address = '?speed=100') {
 }
 
 /** The labels of the main button. Each is followed by a description of its effect. */
-const PREFIXES = ['Next phase', 'Break something', 'Fix it', 'What else can happen?'];
+const PREFIXES = [
+  'Next phase',
+  'Break something',
+  'Fix it',
+  'What else can happen?',
+  'Your turn',
+  'Test my cluster',
+  'Back to my cluster',
+  'Undo this step',
+];
 
 /**
  * @param {Page} page
@@ -187,4 +196,42 @@ const USUAL_SIZES = ['375x553', '375x667', '1280x600', '600x360'];
  */
 export function atSize(width, height) {
   return { tag: USUAL_SIZES.includes(`${width}x${height}`) ? [] : '@nightly' };
+}
+
+/**
+ * A point within an element.
+ * @param {Locator} element
+ * @param {number} [part] of its width
+ */
+export async function pointOf(element, part = 0.5) {
+  const { x, y, width, height } = await element.evaluate((it) =>
+    it.getBoundingClientRect().toJSON(),
+  );
+  return { x: x + width * part, y: y + height / 2 };
+}
+
+/**
+ * The chip of a replica.
+ * @param {Page} page
+ * @param {string} name such as `shard_a on n1`
+ */
+export function chipOf(page, name) {
+  return page.locator(`.chip[aria-label*="${name}"]:not(.tombstone)`);
+}
+
+/**
+ * Drags a replica, or its crown, to a node.
+ * @param {Page} page
+ * @param {string} name see `chipOf`
+ * @param {number} node
+ * @param {{ isCrown?: boolean, beforeDrop?: () => Promise<unknown> }} [how]
+ */
+export async function drag(page, name, node, { isCrown = false, beforeDrop } = {}) {
+  // Hovering waits until the chip has stopped gliding.
+  await (isCrown ? chipOf(page, name).locator('.badge') : chipOf(page, name)).hover();
+  await page.mouse.down();
+  const { x, y } = await pointOf(page.locator(`[data-pick="node:${node}"]`));
+  await page.mouse.move(x, y, { steps: 3 });
+  await beforeDrop?.();
+  await page.mouse.up();
 }

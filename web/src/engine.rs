@@ -11,9 +11,10 @@ use shardscope_sim::view::{
     View,
 };
 use shardscope_sim::{
-    CommandReference, Commentary, LESSONS, Lesson, LessonView, OPENRAFT_VERSION, Options, Question,
-    Recording, ReplayPlan, SCENARIOS, SOURCE_DIGEST, Scenario, SceneDetails, Script, ScriptFile,
-    SeekPlan, Session, Simulation, TestAssertions, Timeline, VERSION,
+    CHALLENGES, Challenge, ChallengeView, Check, CommandReference, Commentary, Key, LESSONS,
+    Lesson, LessonView, Load, OPENRAFT_VERSION, Options, Question, Recording, ReplayPlan,
+    SCENARIOS, SOURCE_DIGEST, Scenario, SceneDetails, Script, ScriptFile, SeekPlan, Session,
+    Simulation, TestAssertions, Timeline, VERSION,
 };
 use wasm_bindgen::prelude::*;
 use web_sys::WorkerGlobalScope;
@@ -83,6 +84,7 @@ impl Host for Engine {
             // `Session::new` refuses an unknown name.
             options = Lesson::options_without_rule(&name, seed)
                 .or_else(|| Some(Scenario::named(&name)?.options(seed)))
+                .or_else(|| Some(Challenge::named(&name)?.options(seed)))
                 .unwrap_or(Options { scenario: name, ..options });
         }
         if let Some(shards) = start.shards {
@@ -112,6 +114,34 @@ shardscope_engine::declare_calls! {
         fn hasPhases(&mut self) -> bool {
             let options = self.simulation().options();
             options.scenario.is_empty() && options.supports_phases()
+        }
+
+        /// The script that leads to the first view of a challenge; `null` for other runs.
+        fn challengeOpening(&mut self) -> Option<String> {
+            Challenge::named(&self.simulation().options().scenario).map(Challenge::opening)
+        }
+
+        /// Replaces the run by the four phases under another load, with the same seed.
+        fn startWithLoad(&mut self, load: Load) -> () {
+            self.0 = Session::new(&load.options(self.simulation().options().seed))?;
+        }
+
+        /// The load of this run.
+        fn currentLoad(&mut self) -> Load {
+            Load::of(self.simulation().options())
+        }
+
+        /// The key of each request that was served in the last second.
+        fn recentKeys(&mut self) -> Vec<Key> {
+            self.simulation().recent_keys()
+        }
+
+        /// Runs one check of the run's challenge; `null` after the last one. The caller restores the memory afterwards.
+        fn checkChallenge(&mut self, index: usize) -> Option<Check> {
+            match Challenge::named(&self.simulation().options().scenario) {
+                Some(challenge) => challenge.check(index, &mut self.0)?,
+                None => None,
+            }
         }
 
         /// The moment before the last manual command; `null` if there was none.
@@ -243,6 +273,11 @@ shardscope_engine::declare_calls! {
         /// The lessons, in the order of a course.
         fn lessons() -> Vec<LessonView> {
             LESSONS.iter().map(Lesson::view).collect()
+        }
+
+        /// The challenges, in their order.
+        fn challenges() -> Vec<ChallengeView> {
+            CHALLENGES.iter().map(Challenge::view).collect()
         }
 
         /// The other built-in scenarios.

@@ -2,6 +2,7 @@
 // action are checked here: the engine refuses any impossible command.
 
 import { isOwnApplication } from '../engine/embedded.js';
+import { layoutOf } from '../moves.js';
 import { shardOf } from '../selection.js';
 
 /** @import { Command, Link, Node, Replica, SceneDetails, Selection, Shard, View } from '../types.d.ts' */
@@ -9,7 +10,7 @@ import { shardOf } from '../selection.js';
 /** The ids of the selection; 0 for those that do not apply. A link goes from `node` to the node `id`. */
 /** @typedef {{ id: number, node: number, shard: number, key: number }} Target */
 /** What the view knows about the selection. */
-/** @typedef {{ view: View, node?: Node, replica?: Replica, shard?: Shard, link?: Link, isDraining?: boolean }} Facts */
+/** @typedef {{ view: View, node?: Node, replica?: Replica, shard?: Shard, link?: Link, isDraining?: boolean, layout: ReturnType<typeof layoutOf> }} Facts */
 /**
  * A button. It is disabled if there is an obstacle.
  * @typedef {[
@@ -22,7 +23,6 @@ import { shardOf } from '../selection.js';
 /** A button, or a toggle: a pair of buttons of which the second undoes the first. */
 /** @typedef {Button | { isOn: (facts: Facts) => boolean | undefined, begin: Button, end: Button }} Action */
 
-const VOTING = ['leader', 'follower', 'candidate'];
 /** How much later a delayed message arrives: a few hops. */
 const DELAY_NS = 20e6;
 /** How long a flush takes on a slow disk, and on a normal one. */
@@ -45,8 +45,8 @@ const toggle = (isOn, begin, end) => ({ isOn, begin, end });
  * @returns {Button[2]}
  */
 const move = (role) => (target, facts) => {
-  const others = (/** @type {number[]} */ nodes = []) => nodes.filter((id) => id !== target.node);
-  const [voters, learners] = [others(facts.shard?.voters), others(facts.shard?.learners)];
+  const others = (/** @type {number[]} */ nodes) => nodes.filter((id) => id !== target.node);
+  const [voters, learners] = [others(facts.layout.voters), others(facts.layout.learners)];
   if (role === 'voter') voters.push(target.node);
   if (role === 'learner') learners.push(target.node);
   return { type: 'move', shard: target.shard, voters, learners };
@@ -208,15 +208,6 @@ const ACTIONS = {
   ],
   replica: [
     [
-      'Lead here',
-      'Transfer the leadership of the shard to this replica',
-      ({ shard, node }) => ({ type: 'transfer_leader', shard, node }),
-      ({ replica }) => {
-        if (replica?.role === 'leader') return 'It is already the leader';
-        return !VOTING.includes(replica?.role ?? '') && 'Only a voter can lead';
-      },
-    ],
-    [
       'Campaign',
       'Expire its election timeout now, so that it starts an election',
       ({ shard, node }) => ({ type: 'elect', shard, node }),
@@ -229,12 +220,7 @@ const ACTIONS = {
       move('voter'),
       ({ replica }) => replica?.role !== 'learner' && 'Only a learner can be promoted',
     ],
-    [
-      'Remove',
-      'Remove this replica from the shard, and delete its data',
-      move('gone'),
-      ({ replica }) => replica?.role === 'tombstone' && 'It is already deleted',
-    ],
+    ['Remove', 'Remove this replica from the shard, and delete its data', move('gone')],
     toggle(
       ({ replica }) => replica?.applyHeld,
       [
@@ -366,16 +352,19 @@ const ACTIONS = {
 export function buttonsFor(view, selection, details) {
   const { kind, id, node, key = 0 } = selection;
   const target = { id, node, key, shard: shardOf(view, selection) };
+  const shard = view.shards.find((s) => s.id === target.shard);
   /** @type {Facts} */
   const facts = {
     view,
     node: view.nodes.find((n) => n.id === node),
     replica: view.replicas.find((r) => r.id === id),
-    shard: view.shards.find((s) => s.id === target.shard),
+    shard,
+    layout: layoutOf(shard, details),
     link: view.links.find((l) => l.from === node && l.to === id),
     isDraining: details?.draining.includes(node),
   };
-  return (kind === 'shard' && !facts.shard ? [] : ACTIONS[kind]).map((action) => {
+  const isDeleted = kind === 'replica' && facts.replica?.role === 'tombstone';
+  return (kind === 'shard' && !shard ? [] : ACTIONS[isDeleted ? 'place' : kind]).map((action) => {
     const { isOn, begin, end } = 'isOn' in action ? action : toggle(() => false, action, action);
     const [label, title, command, obstacle] = isOn(facts) ? end : begin;
     const reason = obstacle?.(facts, target) || '';

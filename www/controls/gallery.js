@@ -56,7 +56,7 @@ export function createGallery(store, session, address) {
     if (scenarios.length === 0) scenarios = [FOUR_PHASES, ...(await session.query('scenarios'))];
     const { scenario: shown } = store.state.view ?? {};
     // A script with a title has no name.
-    const current = shown ? shown.name || null : '';
+    const current = shown ? shown.name || null : (store.state.commentary?.challenge?.name ?? '');
     const groups = GROUPS.map(([title, isIn]) => {
       const group = scenarios.filter(isIn);
       const card = (/** @type {Scenario} */ scenario) =>
@@ -67,11 +67,16 @@ export function createGallery(store, session, address) {
       drawLesson(it, it.name === current, follow),
     );
     const lessons = html`<h3>Lessons: switch a rule off, and see why it exists</h3><ol class="course">${course}</ol>`;
+    const challenges = (isOwnApplication() ? [] : await session.query('challenges')).map(
+      ({ name, title, goal }) =>
+        drawLesson({ name, title, about: goal.replaceAll('**', '') }, name === current, follow),
+    );
+    const yourTurn = html`<h3>Your turn: three challenges</h3><ol class="course challenges">${challenges}</ol>`;
     const key = html`<p class="soft gallery-key">In the pictures, time runs to the right and keys from top to bottom, with the node that leads them. <b class="bad">Red</b> keys are unavailable for writes.</p>`;
     render(
       [
         await own.draw(),
-        course.length > 0 ? [lessons, drawQuestions(follow)] : nothing,
+        course.length > 0 ? [lessons, drawQuestions(follow), yourTurn] : nothing,
         ...groups,
         key,
       ],
@@ -111,7 +116,7 @@ function drawCard(scenario, isCurrent, follow) {
 }
 
 /**
- * @param {Lesson} lesson
+ * @param {Pick<Lesson, 'name' | 'title' | 'about'>} lesson
  * @param {boolean} isCurrent
  * @param {(event: MouseEvent) => void} follow
  */

@@ -11,6 +11,8 @@ import { buttonById, byId } from '../dom.js';
 const ACROSS_WEIGHT = 6;
 /** Elements that handle keys themselves. */
 const OWN_KEYS = 'input, textarea, select, [contenteditable]';
+/** The handle of the cut keeps the focus after a drag, and needs only these keys. */
+const SLIDER_KEYS = /^(Arrow|Page)/;
 /** Shortcuts are disabled while one of these is open. */
 const DIALOGS = 'dialog:modal, :popover-open';
 
@@ -58,7 +60,9 @@ export function wireKeyboard(session, { captions, tools, dock, dialogs, lecture,
   let isActing = false;
   document.addEventListener('keydown', async (event) => {
     const { target, key } = event;
-    const isOurs = target instanceof Element && !target.closest(OWN_KEYS);
+    const isOurs =
+      target instanceof Element &&
+      (!target.closest(OWN_KEYS) || (target.id === 'key' && !SLIDER_KEYS.test(key)));
     const isReady = session.store.state.view !== null || key === '?';
     if (!isOurs || !isReady || document.querySelector(DIALOGS)) return;
     if ((event.ctrlKey || event.metaKey) && !event.shiftKey && key === 'z') {

@@ -2,7 +2,8 @@
 
 import { byId } from '../dom.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
-import { FIRST_VIEW, headlineOf } from '../view/headline.js';
+import { ENDING, FIRST_VIEW, headlineOf } from '../view/headline.js';
+import { FIRST_CHALLENGE } from '../view/next-action.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Store } from '../state.js' */
@@ -47,7 +48,7 @@ export class LessonLine {
     const rule = lesson?.rule
       ? html`<button type="button" class="rule" role="switch" data-testid="rule" aria-checked=${!ruleOff} @click=${() => this.#flip()}><i></i>${lesson.rule.label} <b aria-hidden="true">${ruleOff ? 'off' : 'on'}</b></button>`
       : notice;
-    render(html`${rule}${this.#drawWhy(state)}${back}`, this.root);
+    render(html`${rule}${this.#drawWhy(state)}${back}${this.#drawYourTurn(state)}`, this.root);
   }
 
   /** @param {State} state */
@@ -67,6 +68,17 @@ export class LessonLine {
         ? ['', `New to Raft? ${title}`]
         : ['short', 'Why?'];
     return html`<a class=${look} href="#scenario=${lesson}" title=${title} @click=${follow}>${text}</a>`;
+  }
+
+  /** @param {State} state */
+  #drawYourTurn(state) {
+    if (headlineOf(state)?.id !== ENDING || !state.commentary) return nothing;
+    const follow = (/** @type {MouseEvent} */ event) => {
+      if (event.ctrlKey || event.metaKey || event.shiftKey) return;
+      event.preventDefault();
+      this.address.visit(FIRST_CHALLENGE);
+    };
+    return html`<a href="#scenario=${FIRST_CHALLENGE}" @click=${follow}>Your turn: three challenges</a>`;
   }
 
   /** Shows the same moment of the other run. */

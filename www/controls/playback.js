@@ -32,7 +32,8 @@ export function wirePlayback(store, session, dialogs, address) {
     // The second click of a double click is ignored: the button has another label by then.
     if (event.detail > 0 && event.detail % 2 === 0) return undefined;
     if (next.ariaDisabled === 'true') return undefined;
-    const { command, scenario, plays, answers, opensGallery } = nextAction(store.state);
+    const { command, scenario, plays, answers, opensGallery, calls } = nextAction(store.state);
+    if (calls) return session[calls]();
     if (plays) return session.toggle();
     if (answers) return session.playToAnswer();
     if (command?.type === 'move' && !store.state.view?.phase.running)

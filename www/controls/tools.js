@@ -1,8 +1,7 @@
-// The toolbar beside the selection, with its actions. A disabled button gives the reason in its tooltip. A selected
-// shard also has a slider for its keys.
+// The toolbar beside the selection, with its actions. A disabled button gives the reason in its tooltip.
 
-import { buttonById, byId, fieldOf, setAttribute, setText } from '../dom.js';
-import { nameOf } from '../selection.js';
+import { buttonById, byId, setAttribute, setText } from '../dom.js';
+import { nameOf, selectionFor } from '../selection.js';
 import { html, render, repeat } from '../vendor/lit-html.js';
 import { buttonsFor } from './actions.js';
 
@@ -33,19 +32,23 @@ export class Tools {
       this.showsAll = !this.showsAll;
       store.changed();
     });
-    this.key = /** @type {HTMLInputElement} */ (byId('key'));
-    this.key.addEventListener('input', (event) => this.#selectKey(Number(fieldOf(event).value)));
+    this.load = buttonById('change-load');
     wireToolbar(this.root);
   }
 
   /** @param {State} state */
-  update({ view, selection, commands, isDetailed, sceneDetails }) {
+  update({ view, selection, commands, isDetailed, sceneDetails, commentary, dragged }) {
     if (!view) return;
     const all = buttonsFor(view, selection, sceneDetails).filter(({ command }) =>
       commands.includes(command.type),
     );
     const areFew = all.length <= TOOLS_MAX + 1;
-    this.root.hidden = all.length === 0;
+    this.root.hidden = all.length === 0 || dragged !== null;
+    this.load.hidden =
+      !commentary ||
+      commentary.challenge !== null ||
+      view.scenario !== null ||
+      !['shard', 'client'].includes(selection.kind);
     this.more.hidden = areFew;
     setAttribute(this.more, 'aria-expanded', String(this.showsAll));
     setText(this.more, this.showsAll ? 'Less' : 'More…');
@@ -57,8 +60,7 @@ export class Tools {
       this.group,
     );
     setAttribute(this.root, 'aria-label', `Commands for ${nameOf(view, selection)}`);
-    this.#placeKey(view, selection);
-    const key = this.key.hidden ? '' : `, key ${this.key.value}`;
+    const key = selection.key === undefined ? '' : `, key ${selection.key}`;
     setAttribute(this.root, 'data-subject', nameOf(view, selection) + key);
     if (isDetailed) [this.placed, this.root.style.transform] = ['', ''];
     else this.#placeTools(view, selection);
@@ -74,29 +76,11 @@ export class Tools {
     const button =
       view && buttonsFor(view, selection, sceneDetails).find((other) => other.id === id);
     if (!button) return;
+    // On a phone, the toolbar would hide the split.
+    if (button.command.type === 'split' && this.scene.geometry?.turned)
+      this.store.set(selectionFor(view, 'none:0'));
     if (staysPaused) this.session.submit(button.command);
     else this.session.submitAndAnswer(button.command);
-  }
-
-  /**
-   * @param {View} view
-   * @param {Selection} selection
-   */
-  #placeKey(view, selection) {
-    const { key } = this;
-    const { geometry } = this.scene;
-    const shard = view.shards.find((s) => selection.kind === 'shard' && s.id === selection.id);
-    // Sleeping shards are condensed on the bar, but the slider moves evenly.
-    key.hidden = !shard || !geometry || view.sleepingRanges.length > 0;
-    if (!shard || !geometry) return;
-    setAttribute(key, 'min', view.keySpace.first);
-    setAttribute(key, 'max', view.keySpace.last);
-    const value = String(selection.key ?? shard.first);
-    if (key.value !== value) key.value = value;
-    setAttribute(key, 'aria-valuetext', `key ${value} in ${shard.name}`);
-    const { top, height } = this.scene.barPosition();
-    key.style.top = `${top}px`;
-    key.style.height = `${height}px`;
   }
 
   /**
@@ -132,16 +116,6 @@ export class Tools {
     }
     this.session.submitAndShow({ type: node.status === 'down' ? 'restart' : 'crash', node: id });
   }
-
-  /** @param {number} key */
-  #selectKey(key) {
-    const { view } = this.store.state;
-    const shard = view?.shards.find(({ first, last }) => key >= first && key <= last);
-    if (!shard) return;
-    const kind = /** @type {const} */ ('shard');
-    const selection = { kind, id: shard.id, node: shard.leader ?? 0, key };
-    this.store.set({ selection, logShard: shard.id });
-  }
 }
 
 /**
@@ -153,7 +127,9 @@ function wireToolbar(toolbar) {
     const by = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
     if (by === undefined || !(event.target instanceof HTMLButtonElement)) return;
     event.preventDefault();
-    const buttons = [...toolbar.querySelectorAll('button')].filter((button) => !button.disabled);
+    const buttons = [...toolbar.querySelectorAll('button')].filter(
+      (button) => !button.disabled && !button.hidden,
+    );
     const index = buttons.indexOf(event.target);
     buttons[(index + by + buttons.length) % buttons.length]?.focus();
   });

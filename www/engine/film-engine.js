@@ -1,6 +1,6 @@
 // Plays a run from its film. remote.js adds the calls that need a running process.
 
-/** @import { Engine, MarkedEvent, Playback, Position, SeekTarget, StopConditions } from '../types.d.ts' */
+/** @import { Engine, MarkedEvent, Moment, Playback, PlaybackPosition, SeekTarget, StopConditions } from '../types.d.ts' */
 /** @import { Film, Frame } from './film.js' */
 
 /**
@@ -56,34 +56,28 @@ export class FilmEngine {
   }
 
   get headNs() {
-    return this.place.film.frames.at(-1)?.[1] ?? 0;
+    return this.place.film.frames.at(-1)?.timeNs ?? 0;
   }
 
-  /** @returns {Frame} */
-  get frame() {
-    const { film, at } = this.place;
-    return film.frames[at] ?? [0, 0, 0, 0, 0, { $: 0 }];
+  get moment() {
+    return this.place.film.moment(this.place.at);
   }
 
-  /** @returns {Position} */
+  /** @returns {PlaybackPosition} */
   position() {
     return this.positionAfter('targetReached');
   }
 
   /**
-   * @param {Position['stop']} stop
-   * @returns {Position}
+   * @param {PlaybackPosition['stop']} stop
+   * @returns {PlaybackPosition}
    */
   positionAfter(stop) {
-    const [fired, , commands, steps, event] = this.frame;
     const { timeNs } = this.place;
     const { headNs } = this;
     return {
-      fired,
+      ...this.moment,
       timeNs,
-      commands,
-      steps,
-      event,
       stop,
       headNs,
       isInPast: timeNs < headNs,
@@ -96,19 +90,18 @@ export class FilmEngine {
    * @param {SeekTarget} target
    * @param {StopConditions} stops
    * @param {number | null} [_sliceMs] a film is always fast enough
-   * @returns {Position}
+   * @returns {PlaybackPosition}
    */
   advance(target, stops, _sliceMs) {
     const stop = this.moveTo(target, stops);
-    // Nothing comes after the end of a film.
-    return this.positionAfter(stop ?? 'violation');
+    return this.positionAfter(stop ?? 'filmEnd');
   }
 
   /**
    * Moves to the frame of a target. Returns why it stopped; `null` if the film ends before the target.
    * @param {SeekTarget} target
    * @param {StopConditions} stops
-   * @returns {Position['stop'] | null}
+   * @returns {PlaybackPosition['stop'] | null}
    */
   moveTo(target, stops) {
     const { film, at: from, timeNs } = this.place;
@@ -116,14 +109,14 @@ export class FilmEngine {
     const last = frames.length - 1;
     const { isSeeking } = this;
     this.isSeeking = false;
-    const found = findFrame(frames, target, this.frame);
+    const found = findFrame(frames, target, this.moment);
     const at = Math.max(isSeeking ? 0 : from, Math.min(found, last));
     const stop = isSeeking ? null : this.#stopBetween(from, at, stops);
     if (stop) {
-      this.place = { film, at: stop.at, timeNs: film.frames[stop.at]?.[1] ?? 0 };
+      this.place = { film, at: stop.at, timeNs: film.frames[stop.at]?.timeNs ?? 0 };
       return stop.why;
     }
-    const frameNs = frames[at]?.[1] ?? 0;
+    const frameNs = frames[at]?.timeNs ?? 0;
     // Between two frames, nothing changes but the time.
     const isTime = target.to === 'time' && found < last;
     const wantedNs = isTime ? Math.max(frameNs, target.at) : frameNs;
@@ -136,7 +129,7 @@ export class FilmEngine {
    * @param {number} from
    * @param {number} to
    * @param {StopConditions} stops
-   * @returns {{ at: number, why: Position['stop'] } | null}
+   * @returns {{ at: number, why: PlaybackPosition['stop'] } | null}
    */
   #stopBetween(from, to, { atEvents, atFindings }) {
     const { film } = this.place;
@@ -150,10 +143,10 @@ export class FilmEngine {
       }
       return { at: after, why: 'violation' };
     }
-    const [seen, last] = [film.frames[from]?.[4] ?? 0, film.frames[to]?.[4] ?? 0];
+    const [seen, last] = [film.frames[from]?.event ?? 0, film.frames[to]?.event ?? 0];
     const mark = atEvents ? film.marks.find(({ seq }) => seq > seen && seq <= last) : undefined;
     if (!mark) return null;
-    return { at: film.frames.findIndex(([, , , , event]) => event >= mark.seq), why: 'event' };
+    return { at: film.frames.findIndex(({ event }) => event >= mark.seq), why: 'event' };
   }
 
   view() {
@@ -166,7 +159,7 @@ export class FilmEngine {
    * @returns {MarkedEvent[]}
    */
   eventsSince(seq) {
-    return this.place.film.events(seq, this.frame[4]);
+    return this.place.film.events(seq, this.moment.event);
   }
 
   interruptions() {
@@ -238,7 +231,7 @@ export class FilmEngine {
  * after it.
  * @param {Frame[]} frames
  * @param {SeekTarget} target
- * @param {Frame} now
+ * @param {Moment} now
  */
 function findFrame(frames, target, now) {
   const firstWith = (/** @type {(frame: Frame) => boolean} */ isAfter) => {
@@ -253,32 +246,29 @@ function findFrame(frames, target, now) {
   };
   switch (target.to) {
     case 'time':
-      return firstWith(([, timeNs]) => timeNs > target.at) - 1;
+      return firstWith(({ timeNs }) => timeNs > target.at) - 1;
     case 'timers':
-      return firstWith(([fired]) => fired > target.at) - 1;
+      return firstWith(({ fired }) => fired > target.at) - 1;
     case 'event':
-      return firstWith(([, , , , event]) => event >= target.at);
+      return firstWith(({ event }) => event >= target.at);
     case 'steps':
       // Not every step has a frame: round up when stepping forward, and down when stepping back.
-      return target.at > now[3]
-        ? firstWith(([, , , steps]) => steps >= target.at)
-        : firstWith(([, , , steps]) => steps > target.at) - 1;
-    case 'moment': {
-      const { fired, timeNs, commands } = target.at;
-      return firstWith((frame) => isLater(frame, [fired, timeNs, commands])) - 1;
-    }
+      return target.at > now.steps
+        ? firstWith(({ steps }) => steps >= target.at)
+        : firstWith(({ steps }) => steps > target.at) - 1;
+    case 'moment':
+      return firstWith((frame) => isLater(frame, target.at)) - 1;
   }
 }
 
 /**
- * Whether a frame comes after a moment.
- * @param {Frame} frame
- * @param {[number, number, number]} moment
+ * @param {Moment} one
+ * @param {Moment} other
  */
-function isLater([fired, timeNs, commands], moment) {
-  const parts = /** @type {const} */ ([fired, timeNs, commands]);
-  const at = parts.findIndex((part, i) => part !== moment[i]);
-  return at >= 0 && (parts[at] ?? 0) > (moment[at] ?? 0);
+function isLater(one, other) {
+  return (
+    (one.fired - other.fired || one.timeNs - other.timeNs || one.commands - other.commands) > 0
+  );
 }
 
 /**
@@ -288,7 +278,7 @@ function isLater([fired, timeNs, commands], moment) {
  */
 function isThere(last, target) {
   if (!last) return false;
-  const [fired, timeNs, commands, steps, event] = last;
+  const { fired, timeNs, steps, event } = last;
   switch (target.to) {
     case 'time':
       return timeNs >= target.at;
@@ -298,12 +288,7 @@ function isThere(last, target) {
       return event >= target.at;
     case 'steps':
       return steps >= target.at;
-    case 'moment': {
-      const { at } = target;
-      return !isLater(
-        [at.fired, at.timeNs, at.commands, 0, 0, { $: 0 }],
-        [fired, timeNs, commands],
-      );
-    }
+    case 'moment':
+      return !isLater(target.at, last);
   }
 }

@@ -1,15 +1,15 @@
 // A film of a run: what the page draws at each moment. Rust writes it (crates/engine/src/cluster/film.rs). It lets the
 // page go back in time without rerunning anything. Used by film-engine.js.
 
-/** @import { Activity, Cause, MarkedEvent, Interruption, Message, MessageDiagram, Operation, Operations, SentMessage, View } from '../types.d.ts' */
+/** @import { Activity, Cause, MarkedEvent, Interruption, Message, MessageDiagram, Moment, Operation, Operations, SentMessage, View } from '../types.d.ts' */
 
-/** Timers fired, time, commands, steps and the last event, and then the number of the view. */
-/** @typedef {[number, number, number, number, number, { $: number }]} Frame */
+/** @typedef {[fired: number, timeNs: number, commands: number, steps: number, event: number, view: { $: number }]} PackedFrame */
+/** @typedef {Moment & { view: { $: number } }} Frame a moment, and the number of its view */
 /**
  * What was added to a film.
  * @typedef {{
  *   values: unknown[],
- *   frames: Frame[],
+ *   frames: PackedFrame[],
  *   marks: MarkedEvent[],
  *   causes: [number, Cause[]][],
  *   interruptions: Interruption[],
@@ -56,7 +56,8 @@ export class Film {
   add({ values, frames, marks, causes, interruptions, messages, operations, activities }) {
     this.activities = activities;
     for (const value of values) this.values.push(value);
-    for (const frame of frames) this.frames.push(frame);
+    for (const [fired, timeNs, commands, steps, event, view] of frames)
+      this.frames.push({ fired, timeNs, commands, steps, event, view });
     this.marks.push(...marks);
     for (const [seq, events] of causes) this.causes.set(seq, events);
     this.interruptions = interruptions;
@@ -67,11 +68,20 @@ export class Film {
   }
 
   /**
+   * @param {number} at the position of a frame; -1 for the last one
+   * @returns {Moment} the start, if there is no frame yet
+   */
+  moment(at) {
+    const { fired = 0, timeNs = 0, commands = 0, steps = 0, event = 0 } = this.frames.at(at) ?? {};
+    return { fired, timeNs, commands, steps, event };
+  }
+
+  /**
    * @param {number} at the position of a frame
    * @returns {View}
    */
   view(at) {
-    return /** @type {View} */ (this.#build(this.frames[at]?.[5]));
+    return /** @type {View} */ (this.#build(this.frames[at]?.view));
   }
 
   /**

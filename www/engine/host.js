@@ -8,7 +8,7 @@ import { Reporter } from './reporter.js';
 import { Run } from './run.js';
 import { required } from './source.js';
 
-/** @import { Command, PlaybackEnd, SeekTarget, Report } from '../types.d.ts' */
+/** @import { Command, Evidence, Load, PlaybackEnd, SeekTarget, Report } from '../types.d.ts' */
 /** @import { EngineSource } from './module.js' */
 
 /** The methods that the page calls directly, by the part of a source that has them. None of them changes the run. */
@@ -46,7 +46,7 @@ export const QUERIES = /** @type {const} */ ({
     'summary',
     'summaryWithSeed',
   ],
-  wasm: ['lessons', 'rustTest', 'testAssertions'],
+  wasm: ['challenges', 'currentLoad', 'lessons', 'recentKeys', 'rustTest', 'testAssertions'],
 });
 
 export class EngineHost {
@@ -78,6 +78,46 @@ export class EngineHost {
     );
     run.showFirstView();
     for (const target of at ? [at] : (this.#source.opening?.() ?? [])) await run.seek(target);
+    return reporter.reportBranch();
+  }
+
+  /** @param {Load} load */
+  startWithLoad(load) {
+    const { run, reporter } = this.#begin(() => this.#engine.startWithLoad(load));
+    run.showFirstView();
+    return reporter.reportBranch();
+  }
+
+  /**
+   * Runs a check of the challenge from this moment, and then returns to it.
+   * @param {number} index
+   */
+  checkChallenge(index) {
+    const { run } = this.#now;
+    run.keep();
+    try {
+      return this.#engine.checkChallenge(index);
+    } finally {
+      run.restoreKept();
+      run.dropKept();
+    }
+  }
+
+  /**
+   * Goes to the moment at which a check has failed. A crash by the check gets a branch of its own.
+   * @param {number} index
+   * @param {Evidence} evidence
+   */
+  async showFailure(index, evidence) {
+    if (evidence.kind === 'past') return this.seek(evidence.ns, false);
+    const { run, reporter } = this.#now;
+    if (evidence.kind === 'afterCrash') {
+      this.#engine.branchWithoutRest();
+      this.#engine.renameBranch(this.#currentBranch, `test: crash n${evidence.node}`);
+      run.isChanged = true;
+    }
+    this.#engine.checkChallenge(index);
+    run.refresh();
     return reporter.reportBranch();
   }
 
@@ -193,8 +233,7 @@ export class EngineHost {
   replaySource() {
     const plan = this.#simulator.replayPlan();
     const experiments = this.#simulator.experiments(plan);
-    const branch = this.#source.playback.branches().find(({ current }) => current)?.id ?? 0;
-    return { recording: this.recording(), plan, experiments, branch };
+    return { recording: this.recording(), plan, experiments, branch: this.#currentBranch };
   }
 
   /**
@@ -223,7 +262,7 @@ export class EngineHost {
       this.#begin(() => this.#simulator.openRecording(recording));
     const { run } = this.#now;
     await run.seekReplayOrigin(from);
-    return required(this.#source, 'wasm').engine.outcomeFromHere(plan, seedOffset);
+    return this.#engine.outcomeFromHere(plan, seedOffset);
   }
 
   /**
@@ -363,7 +402,7 @@ export class EngineHost {
     let owner = this;
     if (isIn(QUERIES.playback)) owner = this.#source.playback;
     if (isIn(QUERIES.simulator)) owner = this.#simulator;
-    if (isIn(QUERIES.wasm)) owner = required(this.#source, 'wasm').engine;
+    if (isIn(QUERIES.wasm)) owner = this.#engine;
     return Reflect.get(owner, name).apply(owner, args);
   }
 
@@ -413,6 +452,14 @@ export class EngineHost {
   get #source() {
     if (!this.#loaded) throw new Error('The engine has not been loaded yet.');
     return this.#loaded;
+  }
+
+  get #engine() {
+    return required(this.#source, 'wasm').engine;
+  }
+
+  get #currentBranch() {
+    return this.#source.playback.branches().find(({ current }) => current)?.id ?? 0;
   }
 
   get #simulator() {

@@ -1,7 +1,7 @@
 // Connects the page to real processes, if `cargo xtask cluster` serves it. It replaces client.js and uses HTTP. Calls that need a simulation
 // are refused.
 
-/** @import { Calls, Command, MarkedEvent, Interruption, Report, View } from '../types.d.ts' */
+/** @import { Calls, Command, MarkedEvent, Interruption, PendingRequest, Report, View } from '../types.d.ts' */
 /** @import { Caller } from './client.js' */
 
 /** The time between two requests for the state. The processes report about as often. */
@@ -131,10 +131,10 @@ export class LiveClient {
   }
 
   /**
-   * @param {{ serverPid: number, view: View, marks: MarkedEvent[], interruptions: Interruption[] }} answer
+   * @param {{ serverPid: number, view: View, marks: MarkedEvent[], interruptions: Interruption[], requests: PendingRequest[] }} answer
    * @returns {Report}
    */
-  #report({ serverPid, view, marks: events, interruptions }) {
+  #report({ serverPid, view, marks: events, interruptions, requests }) {
     // The server was restarted, so its events have new numbers.
     if (this.serverPid !== 0 && serverPid !== this.serverPid) location.reload();
     this.serverPid = serverPid;
@@ -144,6 +144,7 @@ export class LiveClient {
       view,
       sceneDetails: null,
       commentary: null,
+      requests,
       events,
       interruptions,
       marks: null,

@@ -29,6 +29,8 @@ const FOLLOWED_SPEED = 0.006;
 const SNAPSHOT_S = 1.2;
 /** The highest speeds: while only clients send requests, while the page waits for something, and in a scenario. */
 const [IDLE_SPEED, WAITING_SPEED, SCENARIO_SPEED] = [0.02, 2, 8];
+/** The speed of a change in a challenge: a move takes about half a second. */
+const BUILDING_SPEED = 0.25;
 /** While nothing happens, the speed doubles after each of these intervals. */
 const DOUBLE_S = 0.25;
 
@@ -56,6 +58,9 @@ export class Pacing {
   speed(state, nowS, willPause) {
     const { view, runId } = state;
     if (state.chosenSpeed > 0 || !view) return state.chosenSpeed || FOLLOWED_SPEED;
+    // Whoever builds a layout has seen the steps of a move, and wants its result.
+    if (state.commentary?.challenge && willPause)
+      return state.commentary.owesAnswer ? BUILDING_SPEED : WAITING_SPEED;
     if (runId !== this.runId) Object.assign(this, new Pacing(), { runId });
     const headline = captionsOf(state).at(-1);
     if (identityOf(headline) !== this.headline) {

@@ -179,10 +179,16 @@ export class Player {
     // The user does not see the first phase as a script, so Play continues after it, as after the other phases.
     const isFirstPhase = timeNs === this.run.hotShardNs && !this.stopsAtPhaseEnd;
     if (stop === 'scriptEnd' && (isOldScript || isFirstPhase)) return;
-    if (stop === 'phaseEnd' || stop === 'scriptEnd') this.isPlaying = false;
+    if (stop === 'phaseEnd' || stop === 'scriptEnd' || stop === 'filmEnd') this.isPlaying = false;
     // Without a rule, the checkers object long before a client notices anything.
     if (stop === 'violation' && !this.run.commentary()?.ruleOff) this.isPlaying = false;
-    if (this.stopsAtAnswer && !this.run.commentary()?.owesAnswer) this.isPlaying = false;
+    if (this.stopsAtAnswer && !this.run.commentary()?.owesAnswer) {
+      // The figures show what a move has gained only a second later.
+      const { holdsNs, shownNs } = this.run.captions().at(-1) ?? {};
+      const isMeasured = holdsNs && holdsNs - (shownNs ?? 0) >= FIGURES_NS;
+      if (isMeasured) this.endNs = holdsNs;
+      else this.isPlaying = false;
+    }
     if (stop === 'phaseEnd' && this.run.view().phase.completed === LAST_PHASE) {
       this.isPlaying = true;
       this.stopsAtPhaseEnd = false;

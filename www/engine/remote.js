@@ -8,7 +8,7 @@ import { Film } from './film.js';
 import { FilmEngine } from './film-engine.js';
 import { NO_STOPS } from './stops.js';
 
-/** @import { Engine, Position, SeekTarget, Simulator, StopConditions } from '../types.d.ts' */
+/** @import { Engine, PlaybackPosition, SeekTarget, Simulator, StopConditions } from '../types.d.ts' */
 /** @import { FilmPart } from './film.js' */
 /** @import { Place } from './film-engine.js' */
 
@@ -58,7 +58,7 @@ export class RemoteEngine extends FilmEngine {
     this.films = new Map();
     this.branch = 0;
     /** The last known position of the process. */
-    /** @type {Position | null} */
+    /** @type {PlaybackPosition | null} */
     this.last = null;
     /** The moment that the process must reach, or has reached, before a command can be applied there. */
     /** @type {Place | null} */
@@ -82,10 +82,7 @@ export class RemoteEngine extends FilmEngine {
         ['submit', 'runScript', 'branchWithoutRest', 'continueWithSeed'],
         this.#change.bind(this),
       ),
-      beforeLastCommand: () => {
-        const [fired, timeNs, commands, steps, event] = this.frame;
-        return this.ask('lastCommandBefore', { fired, timeNs, commands, steps, event });
-      },
+      beforeLastCommand: () => this.ask('lastCommandBefore', this.moment),
       compareWithBranch: (branch) => this.ask('compareBranches', this.branch, branch),
       startDecisionSearch: (question) =>
         this.ask('startDecisionSearchIn', this.recordingRead, question),
@@ -129,7 +126,7 @@ export class RemoteEngine extends FilmEngine {
     this.branch = this.liveBranch ?? 0;
     this.films.set(this.branch, live);
     const at = live.frames.length - 1;
-    this.place = { film: live, at, timeNs: this.last?.timeNs ?? live.frames[at]?.[1] ?? 0 };
+    this.place = { film: live, at, timeNs: this.last?.timeNs ?? live.frames[at]?.timeNs ?? 0 };
     this.goal = null;
   }
 
@@ -176,7 +173,7 @@ export class RemoteEngine extends FilmEngine {
 
   get headNs() {
     const { film } = this.place;
-    const endNs = film.frames.at(-1)?.[1] ?? 0;
+    const endNs = film.frames.at(-1)?.timeNs ?? 0;
     return film === this.live ? Math.max(endNs, this.last?.headNs ?? 0) : endNs;
   }
 
@@ -185,8 +182,8 @@ export class RemoteEngine extends FilmEngine {
   }
 
   /**
-   * @param {Position['stop']} stop
-   * @returns {Position}
+   * @param {PlaybackPosition['stop']} stop
+   * @returns {PlaybackPosition}
    */
   positionAfter(stop) {
     const isRunningScript = this.isAtLive && (this.last?.isRunningScript ?? false);
@@ -199,9 +196,9 @@ export class RemoteEngine extends FilmEngine {
    */
   head(branch = null) {
     const film = branch === null ? this.place.film : this.films.get(branch);
-    const [fired = 0, timeNs = 0, commands = 0, steps = 0, event = 0] = film?.frames.at(-1) ?? [];
-    const endNs = film === this.live ? Math.max(timeNs, this.last?.timeNs ?? 0) : timeNs;
-    return { to: 'moment', at: { fired, timeNs: endNs, commands, steps, event } };
+    const end = (film ?? new Film()).moment(-1);
+    const timeNs = film === this.live ? Math.max(end.timeNs, this.last?.timeNs ?? 0) : end.timeNs;
+    return { to: 'moment', at: { ...end, timeNs } };
   }
 
   /** @param {number | null} [branch] */
@@ -218,14 +215,14 @@ export class RemoteEngine extends FilmEngine {
    * @param {SeekTarget} target
    * @param {StopConditions} stops
    * @param {number} sliceMs
-   * @returns {Position}
+   * @returns {PlaybackPosition}
    */
   advance(target, stops, sliceMs) {
     const stop = this.moveTo(target, stops);
     if (stop) return this.positionAfter(stop);
     // The film ends here, so advance the application itself.
     if (!this.isAtLive && !this.catchUp(sliceMs)) return this.positionAfter('paused');
-    this.last = /** @type {Position} */ (
+    this.last = /** @type {PlaybackPosition} */ (
       this.ask('advance', target, stops, Number.isFinite(sliceMs) ? sliceMs : null)
     );
     this.#showLive();
@@ -246,15 +243,14 @@ export class RemoteEngine extends FilmEngine {
       this.ask('rerun', this.branch);
     }
     if (this.isThere) return true;
-    const [fired, timeNs, commands, steps, event] = this.frame;
-    const at = { fired, timeNs, commands, steps, event };
+    const at = this.moment;
     const reached = this.ask('advance', { to: 'moment', at }, NO_STOPS, sliceMs);
     this.reachedNs = reached.timeNs;
     if (reached.stop === 'paused') return false;
     this.last = reached;
     this.#checkRepetition(place);
     // Not every step has a frame, so the moment on screen may be later than its frame.
-    if (place.timeNs > timeNs)
+    if (place.timeNs > at.timeNs)
       this.last = this.ask('advance', { to: 'time', at: place.timeNs }, NO_STOPS, null);
     this.isThere = true;
     return true;

@@ -141,18 +141,19 @@ export class Run {
     this.lastCommandMs = performance.now();
   }
 
-  /** Runs to the first view: after the first of the four phases, or else after the first elections of several shards. */
+  /** Runs to the first view: after phase 1 or the opening of a challenge, or else after the first elections of several shards. */
   showFirstView() {
     const forever = Number.POSITIVE_INFINITY;
     const { engine } = this.source.wasm ?? {};
-    if (!engine?.hasPhases()) {
+    const opening = engine?.hasPhases() ? 'phase 1' : engine?.challengeOpening();
+    if (!engine || !opening) {
       const { scenario, shards } = this.view();
       if (!scenario && shards.length > 1)
         this.advance({ to: 'time', at: FIRST_LEADERS_NS }, NO_STOPS, forever);
       return;
     }
-    engine.runScript('phase 1');
-    this.advance({ to: 'time', at: END_NS }, { ...NO_STOPS, atPhaseEnd: true }, forever);
+    engine.runScript(opening);
+    this.advance({ to: 'time', at: END_NS }, { ...NO_STOPS, atFindings: true }, forever);
     this.hotShardNs = this.position.timeNs;
     this.advance({ to: 'time', at: this.position.timeNs + FIGURES_NS }, NO_STOPS, forever);
     this.cachedView = null;
@@ -208,7 +209,7 @@ export class Run {
     this.replayOrigin = target;
   }
 
-  /** Saves this run while the engine tries to open another one. */
+  /** Saves this run while the engine tests it, or tries to open another one. */
   keep() {
     this.keyframes?.take(BEFORE_NEXT_RUN);
   }
@@ -229,7 +230,7 @@ export class Run {
     this.refresh();
   }
 
-  /** @param {import('../types.d.ts').Position} position */
+  /** @param {import('../types.d.ts').PlaybackPosition} position */
   #moveTo(position) {
     const { fired, timeNs, isRunningScript } = this.position;
     // A script can also submit commands between two steps.

@@ -57,6 +57,16 @@ export declare class Engine {
   settings(): Array<Setting>;
   /** Whether the run has the four phases: scenarios and runs with many shards have none. */
   hasPhases(): boolean;
+  /** The script that leads to the first view of a challenge; `null` for other runs. */
+  challengeOpening(): string | null;
+  /** Replaces the run by the four phases under another load, with the same seed. */
+  startWithLoad(load: Load): null;
+  /** The load of this run. */
+  currentLoad(): Load;
+  /** The key of each request that was served in the last second. */
+  recentKeys(): Array<Key>;
+  /** Runs one check of the run's challenge; `null` after the last one. The caller restores the memory afterwards. */
+  checkChallenge(index: number): Check | null;
   /** The moment before the last manual command; `null` if there was none. */
   beforeLastCommand(): SeekTarget | null;
   /** Plans a seek to a moment of a branch: the keyframe to restore first, if any, and the text for `resume`. */
@@ -137,6 +147,8 @@ export declare class Engine {
   commandReference(): Array<CommandReference>;
   /** The lessons, in the order of a course. */
   lessons(): Array<Lesson>;
+  /** The challenges, in their order. */
+  challenges(): Array<Challenge>;
   /** The other built-in scenarios. */
   scenarios(): Array<Scenario>;
   /** The versions of ShardScope and OpenRaft. */
@@ -176,6 +188,8 @@ export type AvailabilityChange = {
 export type Board = {
   /** The nodes, by id. */
   nodes: Array<BoardNode>,
+  /** The keys that are in no replica of any node. */
+  lostKeys: Array<number>,
   /** The client's latest requests, each with its result. */
   requests: Array<BoardItem>,
   /** The key and the value that the page offers for a request by hand. */
@@ -205,9 +219,7 @@ export type BoardNode = {
   /** Its part in earlier elections. */
   remarks: Array<string>,
   /** Its replicas that have keys. */
-  replicas: Array<BoardReplica>,
-  /** The keys that are in no replica of any node. */
-  lostKeys: Array<number>, };
+  replicas: Array<BoardReplica>, };
 
 export type BoardReplica = {
   /** The id of its shard. */
@@ -287,6 +299,20 @@ export type CauseSearch = {
 
 export type CellLook = "absent" | "plain" | "coming" | "present" | "done" | "bad";
 
+export type Challenge = {
+  /** Its name in links. */
+  name: string,
+  /** Its task in a few words. */
+  title: string,
+  /** Its task in a sentence. */
+  goal: string,
+  /** How the test measures it. */
+  method: string,
+  /** What helps. */
+  hint: string,
+  /** The name and the title of the next one. */
+  next: [string, string] | null, };
+
 export type ChangedReplay = {
   /** The change, as in [`ChangedReplays`]. */
   change: string,
@@ -300,6 +326,12 @@ export type ChangedReplays = {
   firstSeedOffset: number,
   /** How many replays. */
   count: number, };
+
+export type Check = {
+  /** What was measured, in a sentence; empty if a precondition holds. */
+  text: string,
+  /** Where the run shows the failure; `None` if the requirement is met. */
+  failure: Evidence | null, };
 
 export type Client = {
   /** 1, 2, …. The page calls it `client 1`, messages call it `c1`. */
@@ -529,8 +561,6 @@ export type Commentary = {
   owesAnswer: boolean,
   /** The newest split entry that a leader has proposed. */
   splitEntry: SplitEntry | null,
-  /** If the running phase cannot end because a command has moved a shard, the command that moves it back. */
-  moveBack: Command | null,
   /** The node that is down or paused, and without which the running phase cannot end. */
   awaitedNode: number | null,
   /** The lesson that the run belongs to. */
@@ -540,12 +570,14 @@ export type Commentary = {
   /** The label of the rule that is switched off, by a lesson or by a script. */
   ruleOff: string | null,
   /** The picture of such a run, if it is small enough to show every value. */
-  board: Board | null, };
+  board: Board | null,
+  /** The challenge that the run belongs to. */
+  challenge: Challenge | null, };
 
 export type ComparedEvent = {
   /** When it happened in each run. */
   atNs: [number | null, number | null],
-  /** Its text in each run. The texts may name different terms. */
+  /** Its text in each run. */
   texts: [string, string],
   /** The shard that it is about. */
   shard: number | null, };
@@ -604,6 +636,14 @@ export type DecisionSearch = {
   /** The replays that are needed next; none if the search is over. */
   requests: Array<ReplayRequest>, };
 
+export type Destination = {
+  /** The shard's id. */
+  shard: number,
+  /** The nodes of its voters. */
+  voters: Array<number>,
+  /** The nodes of its learners. */
+  learners: Array<number>, };
+
 export type DiskFault = "full" | "stuck" | "slow" | "lost";
 
 export type DistinguishingEvent = {
@@ -633,6 +673,12 @@ export type EventView = {
   node: number | null,
   /** The shard that it is about. */
   shard: number | null, };
+
+export type Evidence = { "kind": "present" } | { "kind": "afterCrash",
+  /** The node's id. */
+  node: number, } | { "kind": "past",
+  /** Its time. */
+  ns: number, };
 
 export type Experiment = {
   /** Its short name. */
@@ -705,6 +751,8 @@ export type FormerRange = {
   toNs: number, };
 
 export type Handover = "split" | "transfer" | "merge" | "frozen" | "wake";
+
+export type HotKeys = "middle" | "oneRange" | "oneKey";
 
 export type Incident = {
   /** Its text in the event list. */
@@ -813,6 +861,14 @@ export type LinkTraffic = {
   shard: ShardId | null,
   /** Only messages of this kind. */
   kind: MessageKind | null, };
+
+export type Load = {
+  /** The number of clients. */
+  clients: number,
+  /** How their requests are spread. */
+  keys: HotKeys,
+  /** The middle of the hot range, or the hot key. */
+  key: number, };
 
 export type Log = {
   /** The replica. */
@@ -1073,6 +1129,20 @@ export type PartitionSide = {
   nodes: Array<number>,
   /** The shards for which its running nodes are a majority, in the newest applied membership. */
   majorityOf: Array<number>, };
+
+export type PendingRequest = {
+  /** The client's id. */
+  client: number,
+  /** Such as `write` or `scan`. */
+  verb: string,
+  /** Its key; for a scan, the first one. */
+  key: number, };
+
+export type Performance = {
+  /** The throughput. */
+  requestsPerSecond: number,
+  /** The median latency; 0 without requests. */
+  latencyNs: number, };
 
 export type Phase = {
   /** The last complete phase; 0 before the first one. */
@@ -1418,7 +1488,15 @@ export type SceneDetails = {
   drained: Array<number>,
   /** For each node, how many milliseconds of the last second it spent on clients, and how many on following. Empty if
  * the nodes have no limit. */
-  busyMs: Array<[number, number]>, };
+  busyMs: Array<[number, number]>,
+  /** The requests of the view's clients. */
+  requests: Array<PendingRequest>,
+  /** Where the shards that placement is changing will end up. */
+  destinations: Array<Destination>,
+  /** Throughput and latency in the last second. */
+  performance: Performance,
+  /** The same before the last command that split or moved a shard, or changed its leader. */
+  performanceBefore: Performance | null, };
 
 export type SeekPlan = {
   /** The keyframe to restore first; `None` if advancing the run is enough. */

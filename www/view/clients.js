@@ -5,7 +5,7 @@ import { byId, watchSize } from '../dom.js';
 import { count, hue, plural, span } from '../format.js';
 import { html, nothing, render, repeat, svg } from '../vendor/lit-html.js';
 import { drawCauses, RecentTime } from './recent.js';
-import { ticks } from './scale.js';
+import { hasKeys, ticks } from './scale.js';
 
 /** @import { Session } from '../session.js' */
 /** @import { Cause, Operation, Operations, State } from '../types.d.ts' */
@@ -258,10 +258,7 @@ export class Clients {
       failed: `It failed after ${took}, and had no effect.`,
       unknown: `It timed out after ${took}. It may have taken effect, or may still do so.`,
     };
-    const author = /c(\d+)·(\d+)/.exec(text);
-    const value = author
-      ? ` The value ${author[0]} was written by operation ${author[2]} of client ${author[1]}.`
-      : '';
+    const value = hasKeys() ? ' A value such as c2·7 comes from operation 7 of client 2.' : '';
     return html`<h2>Client ${client}: ${text}</h2>
       <p class="bad">${violation}</p>
       <p>${results[status]}${value}</p>`;
@@ -288,8 +285,8 @@ const idOf = (operation) => `operation-${keyOf(operation)}`;
  * @param {Operation} operation
  * @param {number} letters
  */
-function shortText({ text, key, status }, letters) {
-  const [request = ''] = text.split(/:| =/);
+function shortText({ text, key, status, isWrite }, letters) {
+  const request = `${isWrite ? 'write' : 'read'}${key > 0 ? ` ${key}` : ''}`;
   const texts = [text, request, key > 0 ? String(key) : ''].map(
     (words) => words + STATUS_SIGNS[status],
   );

@@ -267,15 +267,13 @@ function knownRows({ rows, endsNs: [hereEndNs, thereEndNs] }) {
 
 /**
  * The engine pairs events with the same name, node and shard, such as "n2 leads" here and "n2 follows" there. Splits
- * such a pair into two rows, unless only the term differs, which is then left out.
+ * such a pair into two rows.
  * @param {ComparedEvent} row
  * @returns {ComparedEvent[]}
  */
 function separate(row) {
   const { atNs, texts } = row;
   if (atNs.includes(null) || texts[0] === texts[1]) return [row];
-  const [here = '', there = ''] = texts.map((text) => text.replace(/(,| in) term \d+$/, ''));
-  if (here === there) return [{ ...row, texts: [here, there] }];
   return [
     { ...row, atNs: [atNs[0], null], texts: [texts[0], ''] },
     { ...row, atNs: [null, atNs[1]], texts: ['', texts[1]] },

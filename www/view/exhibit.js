@@ -13,6 +13,8 @@ import { ENDING, FIRST_VIEW, headlineOf, stopOf } from './headline.js';
 /** A narrow window has no room beside the cluster for the list of captions or their details. */
 const IS_NARROW = matchMedia('(max-width: 999px)');
 
+const MEASURING = html`<span>Measuring throughput and latency for one second…</span>`;
+
 export class Exhibit {
   /** @param {{ excerptOf(stop: string): Excerpt | undefined }} explanation */
   constructor(explanation) {
@@ -26,7 +28,7 @@ export class Exhibit {
   update(state) {
     if (!state.view) return;
     const stop = stopOf(state);
-    this.root.dataset.stop = stop;
+    this.root.dataset.stop = stop || (state.commentary?.challenge ? 'goal' : '');
     const name = stop && stop !== FIRST_VIEW && this.explanation.excerptOf(stop)?.name;
     const ofStep = name ? `Code: ${name}()` : stop === FIRST_VIEW && 'Show the code';
     const code = state.commentary?.lesson?.rule ? 'Show the code of this rule' : ofStep;
@@ -43,6 +45,15 @@ export class Exhibit {
  */
 function evidenceFor(stop, state, view) {
   if (state.commentary?.lesson) return nothing;
+  const { performance, performanceBefore } = state.sceneDetails ?? {};
+  const { holdsNs, shownNs } = headlineOf(state) ?? {};
+  const isResult =
+    (holdsNs ?? 0) - (shownNs ?? 0) >= FIGURES_NS && ['moved', 'leads'].includes(stop);
+  if (isResult && performance && performanceBefore)
+    return view.timeNs < (holdsNs ?? 0)
+      ? MEASURING
+      : drawFigures('Before → now:', [performanceBefore, performance]);
+  if (state.commentary?.challenge && performance) return drawFigures('Last second:', [performance]);
   if (stop === ENDING) return drawGain(state, view);
   const entry = state.commentary?.splitEntry;
   if (entry && ['propose-split', 'split-lost'].includes(stop)) return drawEntry(entry);
@@ -94,10 +105,19 @@ function drawGain({ phaseEndNs }, { phase, incidents, timeNs }) {
   // The engine stops measuring a phase at its first fault.
   if (incidents.some(({ atNs, endedNs }) => atNs < firstNs || (endedNs ?? timeNs) >= thirdNs))
     return html`<span>A fault disturbed this run, so its phases cannot be compared.</span>`;
-  if (timeNs + 1 < lastNs + FIGURES_NS)
-    return html`<span>Measuring throughput and latency for one second…</span>`;
-  const [from, to] = [before, now].map(({ operationsPerSecond }) => count(operationsPerSecond));
-  return html`<span>Before the split → now:</span>
-    <span class="gain">throughput <b>${from} → ${to}</b> requests/s</span>
-    <span class="gain">median latency <b>${span(before.latencyNs)} → ${span(now.latencyNs)}</b></span>`;
+  if (timeNs + 1 < lastNs + FIGURES_NS) return MEASURING;
+  const figures = [before, now].map((it) => ({ ...it, requestsPerSecond: it.operationsPerSecond }));
+  return drawFigures('Before the split → now:', figures);
+}
+
+/**
+ * @param {string} title
+ * @param {import('../types.d.ts').Performance[]} figures
+ */
+function drawFigures(title, figures) {
+  const rates = figures.map(({ requestsPerSecond }) => count(requestsPerSecond));
+  const latencies = figures.map(({ latencyNs }) => (latencyNs > 0 ? span(latencyNs) : '–'));
+  return html`<span>${title}</span>
+    <span class="gain">throughput <b>${rates.join(' → ')}</b> requests/s</span>
+    <span class="gain">median latency <b>${latencies.join(' → ')}</b></span>`;
 }

@@ -3,6 +3,7 @@
 
 import { buttonById, byId } from '../dom.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
+import { drawGoal } from './goal.js';
 import { stopOf } from './headline.js';
 import { highlight } from './highlight.js';
 import { drawNames, emphasize, seenCaptions } from './story.js';
@@ -77,6 +78,7 @@ export class Explanation {
       html`<p class="row">${move(-1, 'Previous')}${move(1, 'Next')}</p>
         <p class="sentence">${emphasize(headline.text, view)}</p>
         <p>${emphasize(headline.details, view)}</p>
+        <div class="goal-details">${drawGoal(state, this.steps.session)}</div>
         ${excerpt ? drawExcerpt(excerpt, Boolean(ruleOff)) : nothing}
         ${lesson?.rule ? drawRule(lesson.rule) : nothing}
         <p class="calls">${drawNames(headline, view)}</p>`,

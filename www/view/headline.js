@@ -1,5 +1,7 @@
 // The captions of the run. The engine provides their text, and puts the headline last.
 
+import { verdictCaption } from '../verdict.js';
+
 /** @import { Caption, Scenario, State } from '../types.d.ts' */
 
 /** The caption that the page opens with, and the last one of the four phases. */
@@ -53,7 +55,11 @@ export function isCatchingUp(state) {
 export function headlineOf(state) {
   const captions = captionsOf(state);
   const [{ id, newestId }, newest] = [state.caption, captions.at(-1)];
-  return captions.find((caption) => caption.id === id && newest?.id === newestId) ?? newest;
+  return (
+    verdictCaption(state) ??
+    captions.find((caption) => caption.id === id && newest?.id === newestId) ??
+    newest
+  );
 }
 
 /**
@@ -92,11 +98,13 @@ export function identityOf(caption) {
 }
 
 /**
- * The picture of the headline's subject. It takes the place of the clients, unless the user has asked for them.
+ * The picture of the headline's subject. It takes the place of the clients, unless the user has asked for them,
+ * or works on a challenge.
  * @param {State} state
  */
 export function closeUpOf(state) {
-  const showsClients = state.isDetailed || state.selection.kind === 'client';
+  const showsClients =
+    state.isDetailed || state.selection.kind === 'client' || state.commentary?.challenge;
   return showsClients ? null : (headlineOf(state)?.closeUp ?? null);
 }
 

@@ -3,7 +3,8 @@
 import { awaitsRecovery } from '../effect.js';
 import { hasFilm, isOwnApplication } from '../engine/embedded.js';
 import { span } from '../format.js';
-import { shardName } from '../selection.js';
+import { currentVerdict } from '../verdict.js';
+import { nextPhaseOf, ownCutOf } from './cut.js';
 import { headlineOf, lacksQuorum } from './headline.js';
 import { remediesFor } from './remedy.js';
 
@@ -12,29 +13,18 @@ import { remediesFor } from './remedy.js';
 /**
  * `plays` toggles playback, and `answers` plays to the result of a command.
  * `scenario` starts that scenario, or with '' the four phases.
+ * `calls` names a method of the session.
  * `isEncore` means that the story is over, and the command only repeats a part of it.
  * @typedef {{
  *   label: string, about: string, busy: boolean, command?: Command, scenario?: string, plays?: boolean,
- *   answers?: boolean, isEncore?: boolean, opensGallery?: boolean,
+ *   answers?: boolean, isEncore?: boolean, opensGallery?: boolean, calls?: 'testChallenge' | 'leaveTest' | 'undo',
  * }} Action
  */
 
 /** A phase that takes more virtual time than this is waiting for something. The last three need a tenth of a second. */
 const PHASE_NS = 2e9;
 
-/**
- * The next phase; `null` if there is none, or if the user has already split or moved the shard that it would change.
- * @param {View} view
- */
-export function nextPhaseOf({ phase: { next }, shards }) {
-  const shard = shards.find(({ id }) => id === next?.shard);
-  if (!next || !shard) return next;
-  const isDone =
-    next.key === null
-      ? shard.voters.every((node) => next.nodes.includes(node))
-      : shard.last < next.key;
-  return isDone ? null : next;
-}
+export const FIRST_CHALLENGE = 'challenge-throughput';
 
 /**
  * What leads to the sentence after the newest one: the rest of a script or a phase, the effect of a command or a fault,
@@ -46,12 +36,12 @@ export function continuationOf(state) {
   const { view, commentary, isRunningScript } = state;
   if (!view) return '';
   if (view.phase.running > 0 && !view.scenario)
-    return commentary?.moveBack || commentary?.awaitedNode ? 'command' : 'phase';
+    return commentary?.awaitedNode ? 'command' : 'phase';
   if (isRunningScript) return 'script';
   const isRecovering = view.incidents.some((fault) => awaitsRecovery(fault, state));
   if (commentary && (commentary.owesAnswer || isRecovering)) return 'effect';
   const { command, isEncore } = nextAction(state);
-  if (!command) return nextPhaseOf(view) ? 'phase' : '';
+  if (!command) return nextPhaseOf(state) ? 'phase' : '';
   return commentary && !isEncore ? 'command' : '';
 }
 
@@ -78,6 +68,7 @@ export function nextAction(state) {
       : 'See what happens next';
     return { label: failure ? 'See it fail' : 'Keep playing', about, busy: false, plays: true };
   }
+  if (state.commentary?.challenge) return inChallenge(state);
   const toResult = {
     label: 'Continue',
     about: 'Go on to the result',
@@ -95,11 +86,6 @@ export function nextAction(state) {
       : afterScenario(state);
   }
   if (phase.running > 0) {
-    const command = state.commentary?.moveBack;
-    if (command?.type === 'move') {
-      const about = `Move ${shardName(view, command.shard)} back to finish this phase`;
-      return { label: 'Fix it', about, busy: false, command };
-    }
     const awaited = remedies.find(({ isAwaited }) => isAwaited);
     if (awaited) {
       const about = `${awaited.about} to finish this phase`;
@@ -116,8 +102,17 @@ export function nextAction(state) {
   }
   const [remedy] = remedies;
   // Splits and moves need placement and a quorum, so offer no next phase without them.
-  const next = remedy && (view.placementDown || lacksQuorum(state)) ? null : nextPhaseOf(view);
-  if (next) return { label: 'Next phase', about: next.about, busy: false };
+  const next = remedy && (view.placementDown || lacksQuorum(state)) ? null : nextPhaseOf(state);
+  // Placement splits no shard that it is still changing.
+  if (next && !remedy && state.commentary?.owesAnswer && !playing) return toResult;
+  if (next) {
+    const cut = ownCutOf(state);
+    return {
+      label: 'Next phase',
+      about: cut === null ? next.about : `Split the shard at key ${cut}`,
+      busy: false,
+    };
+  }
   if (remedy) return { label: 'Fix it', about: remedy.about, busy: false, command: remedy.command };
   if (state.commentary?.owesAnswer) return toResult;
   return nextFault(state, view);
@@ -148,7 +143,42 @@ function afterScenario({ commentary }) {
 }
 
 /**
- * The story after the phases: a leader crashes, then one of two replicas, and the same node once there is a third.
+ * @param {State} state
+ * @returns {Action}
+ */
+function inChallenge(state) {
+  const { result, checks = [] } = currentVerdict(state) ?? {};
+  const { next } = state.commentary?.challenge ?? {};
+  const evidence = checks.at(-1)?.failure?.kind;
+  if (result === 'passed')
+    return next
+      ? { label: 'Next challenge', about: next[1], scenario: next[0], busy: false }
+      : afterScenario(state);
+  if (evidence === 'afterCrash')
+    return {
+      label: 'Back to my cluster',
+      about: 'Take back the test’s crash',
+      calls: 'leaveTest',
+      busy: false,
+    };
+  if (evidence === 'past')
+    return {
+      label: 'Undo this step',
+      about: 'Continue from just before it',
+      calls: 'undo',
+      busy: false,
+    };
+  return {
+    label: 'Test my cluster',
+    about: 'See if it meets the goal',
+    calls: 'testChallenge',
+    busy: result === 'testing',
+  };
+}
+
+/**
+ * The story after the phases: a leader crashes, then one of two replicas, and the same node once there is a third. The
+ * challenges follow.
  * @param {State} state
  * @param {View} view
  * @returns {Action}
@@ -185,6 +215,13 @@ function nextFault({ commentary, phaseEndNs }, { nodes, shards, incidents, phase
     };
   }
   if (voters.length === 3 && crashes === 1) return crash(last, 'now one of three replicas');
+  if (commentary && phase.completed === 4)
+    return {
+      label: 'Your turn',
+      about: 'Solve three challenges',
+      scenario: FIRST_CHALLENGE,
+      busy: false,
+    };
   return { ...ofLeader, isEncore: true };
 }
 

@@ -4,11 +4,11 @@
 import { renderSvg } from '../dom.js';
 import { hue, span } from '../format.js';
 import { svg } from '../vendor/lit-html.js';
-import { nextPhaseOf } from './next-action.js';
+import { handleKeyOf, nextPhaseOf } from './cut.js';
 import { fits, queueAt } from './queues.js';
 import { partOf } from './scale.js';
 
-/** @import { View } from '../types.d.ts' */
+/** @import { State, View } from '../types.d.ts' */
 /** @import { Geometry } from './geometry.js' */
 
 /**
@@ -30,10 +30,13 @@ export class Notes {
   /**
    * @param {View} view
    * @param {Geometry} geometry
-   * @param {{ playing: boolean, isDetailed: boolean }} state
+   * @param {State} state
    */
-  update(view, geometry, { playing, isDetailed }) {
-    const notes = playing ? [] : notesOf(view, geometry, isDetailed);
+  update(view, geometry, state) {
+    const notes = [
+      ...cutNotes(view, geometry, state),
+      ...(state.playing ? [] : notesOf(view, geometry, state)),
+    ];
     renderSvg(
       notes.map(
         ({ look = 'brace', d, text, at: [x, y] = [0, 0], anchor = 'start' }) =>
@@ -47,38 +50,70 @@ export class Notes {
 /**
  * @param {View} view
  * @param {Geometry} geometry
- * @param {boolean} isDetailed whether everything is shown
+ * @param {State} state
  */
-function notesOf(view, geometry, isDetailed) {
-  const notes = nextPhaseNotes(view, geometry);
-  if (geometry.turned || !geometry.hasLines || isDetailed) return notes;
+function notesOf(view, geometry, state) {
+  const notes = nextPhaseNotes(view, geometry, state);
+  if (geometry.turned || !geometry.hasLines || state.isDetailed) return notes;
   notes.push(...(geometry.hasDots ? queueLabels : waitingNotes)(view, geometry));
-  notes.push(...switchNote(view, geometry));
+  if (!state.commentary?.challenge && state.selection.kind === 'none')
+    notes.push(...switchNote(view, geometry));
   return notes;
+}
+
+/**
+ * The line of the cut. In a selected shard, the keys that it would split off are shaded.
+ * @param {View} view
+ * @param {Geometry} geometry
+ * @param {State} state
+ * @returns {Note[]}
+ */
+function cutNotes(view, geometry, state) {
+  const key = handleKeyOf(state);
+  const shard = view.shards.find(({ first, last }) => key !== null && first <= key && key <= last);
+  if (key === null || !shard) return [];
+  const { y, h } = geometry.bar;
+  const [x = 0, end = 0] = [key, shard.last + 1].map((it) => geometry.key(partOf(view, it)));
+  const top = y - geometry.heatH;
+  if (state.selection.kind === 'shard')
+    return [
+      { look: 'cut-off', d: key > shard.first ? `M${x} ${top}H${end}V${y + h}H${x}z` : '' },
+      { look: 'next', d: `M${x} ${top}V${y + h}` },
+    ];
+  const words = state.commentary?.challenge ? 'drag to choose a cut' : 'next: split here';
+  const side = x < geometry.width * 0.8 ? 1 : -1;
+  const text = geometry.turned || state.playing ? '' : words;
+  return [
+    {
+      look: 'next',
+      d: `M${x} ${y}v${h}`,
+      text,
+      at: [x + 17 * side, y + h + 18],
+      anchor: side > 0 ? 'start' : 'end',
+    },
+  ];
 }
 
 /**
  * What the next phase will do, where it will happen.
  * @param {View} view
  * @param {Geometry} geometry
+ * @param {State} state
  * @returns {Note[]}
  */
-function nextPhaseNotes(view, geometry) {
-  const next = nextPhaseOf(view);
-  if (!next || view.phase.running > 0) return [];
-  const { y, h } = geometry.bar;
+function nextPhaseNotes(view, geometry, state) {
+  const next = nextPhaseOf(state);
+  // The targets of a replica need the same places.
+  if (!next || view.phase.running > 0 || state.dragged || state.selection.kind === 'replica')
+    return [];
   const row = Math.max(0, geometry.rowOf(next.shard));
   const look = `next ${hue(next.shard)}`;
-  if (next.key !== null) {
-    const x = geometry.key(partOf(view, next.key));
-    const at = /** @type {[number, number]} */ ([x + 8, y + h + 18]);
-    const text = geometry.turned ? '' : 'next: split here';
-    return [{ look, d: `M${x} ${y}V${Math.min(y + h + 22, geometry.top)}`, text, at }];
-  }
-  const copies = view.replicas.some((r) => r.shard === next.shard && next.nodes.includes(r.node));
   // The user may have moved the shard already.
-  const { voters = [] } = view.shards.find(({ id }) => id === next.shard) ?? {};
-  const newcomers = next.nodes.filter((node) => !voters.includes(node));
+  const { voters = [], learners = [] } = view.shards.find(({ id }) => id === next.shard) ?? {};
+  const copies = view.phase.completed === 3;
+  const newcomers = next.nodes.filter(
+    (node) => !voters.includes(node) && (copies || !learners.includes(node)),
+  );
   return newcomers.map((node) => {
     const { x, y: top } = geometry.chip(node - 1, row);
     const [w, tall] = [geometry.chipW, geometry.heightOf(row)];

@@ -14,13 +14,14 @@ import {
 } from '../dom.js';
 import { hue } from '../format.js';
 import { svg } from '../vendor/lit-html.js';
-import { hasKeys } from './scale.js';
 
-/** @import { Client, Selection, View } from '../types.d.ts' */
+/** @import { Client, PendingRequest, State, View } from '../types.d.ts' */
 /** @import { Geometry } from './geometry.js' */
 
 /** Width of a letter, and of the margins beside a text. */
 const [LETTER, MARGINS] = [5.7, 18];
+/** The room for a label such as "at n1". */
+const LABEL_WIDTH = 43;
 
 /**
  * @param {string} words
@@ -62,11 +63,17 @@ export class Queues {
   /**
    * @param {View} view
    * @param {Geometry} geometry
-   * @param {Selection} selection
+   * @param {State} state
    */
-  update(view, geometry, selection) {
+  update(view, geometry, { selection, requests }) {
     this.places = new Map();
-    const { turned, hasLines, nodesBottom, clientStep, clientH: size } = geometry;
+    const { turned, hasLines, nodesBottom, clientH: size, width } = geometry;
+    // Many dots overlap, so that the line of a phone holds them all.
+    const queues = new Set(view.clients.flatMap(({ target }) => target ?? [])).size;
+    const clientStep = Math.min(
+      geometry.clientStep,
+      (width - (queues + 1) * LABEL_WIDTH) / view.clients.length,
+    );
     const labels = [];
     let x = 0;
     for (const node of hasLines ? view.nodes : []) {
@@ -87,7 +94,8 @@ export class Queues {
     renderSvg(labels, this.labels);
     this.pills.update(geometry.hasLines ? view.clients : [], (pill, client) => {
       const chosen = selection.kind === 'client' && selection.id === client.id;
-      pill.draw(client, view, geometry, this.places.get(client.id), chosen);
+      const request = requests.find((it) => it.client === client.id);
+      pill.draw({ ...client, request }, view, geometry, this.places.get(client.id), chosen);
     });
   }
 }
@@ -107,17 +115,17 @@ class Pill {
   }
 
   /**
-   * @param {Client} client
+   * @param {Client & { request: PendingRequest | undefined }} client a user's application has its request only as text
    * @param {View} view
    * @param {Geometry} geometry
    * @param {import('./geometry.js').Box | undefined} box none while it waits for nothing
    * @param {boolean} chosen
    */
   draw(client, view, geometry, box, chosen) {
-    const { id, pending, queuePosition, attempts } = client;
-    const isKeyed = hasKeys();
-    const key = Number(/\d+/.exec(pending)?.[0] ?? 0);
-    const shard = view.shards.find(({ first, last }) => !isKeyed || (key >= first && key <= last));
+    const { id, pending, queuePosition, attempts, request } = client;
+    const shard = view.shards.find(
+      ({ first, last }) => !request || (first <= request.key && request.key <= last),
+    );
     const waiting = queuePosition === null ? 'coming' : 'waits';
     const state = !box ? 'idle' : queuePosition === 0 ? 'served' : waiting;
     setAttribute(
@@ -130,8 +138,7 @@ class Pill {
     if (!box) return;
     if (this.fitted !== geometry) this.#fit(geometry, box);
     moveTo(this.element, box.x, box.y);
-    const [verb = '', ...rest] = pending.split(' ');
-    const wants = isKeyed ? ` ${verb}s key ${rest.join(' ')}` : ` ${pending}`;
+    const wants = request ? ` ${request.verb}s key ${request.key}` : ` ${pending}`;
     // There is no room for longer numbers.
     const whole = attempts > 1 && attempts < 100 ? `${wants}, try ${attempts}` : wants;
     const name = `client ${id}`;

@@ -18,12 +18,15 @@ import { Queues } from './queues.js';
 import { cellFinder, rowsOf } from './rows.js';
 import { hasKeys, keyAt, partOf } from './scale.js';
 import { Snapshots } from './snapshots.js';
+import { Targets } from './targets.js';
 import { drawDistance, drawWalls } from './walls.js';
 
 /** @import { Store } from '../state.js' */
 /** @import { Replica, SceneDetails, State, View } from '../types.d.ts' */
 
 const HUES = 8;
+/** How far the handle of the cut reaches below the keys. */
+const HANDLE_HEIGHT = 14;
 /** Lecture view scales up a scene that is larger than this, so that its text reaches 20 px on a projector. */
 const [LECTURE_WIDTH, LECTURE_HEIGHT] = [732, 250];
 /** The highest speed (virtual seconds per real second) at which elements are animated. */
@@ -49,17 +52,22 @@ export class Scene {
     for (const pictures of [blocks, snapshots, parcels])
       pictures.setAttribute('aria-hidden', 'true');
     this.walls = layer('walls');
+    // Exported pictures leave invitations out.
+    const [vacancies, targets] = [layer('vacancies invitation'), layer('targets invitation')];
+    this.targets = new Targets(vacancies, targets);
     this.surface = createSvg(
       'svg',
       { role: 'group', 'aria-label': 'Keys, nodes, replicas, messages and clients' },
       definitions(),
       .../** @type {SVGGElement[]} */ ([
         cards,
+        vacancies,
         arcs,
         chips,
         blocks,
         dots,
         snapshots,
+        targets,
         cover,
         flows,
         keys,
@@ -147,7 +155,7 @@ export class Scene {
     this.root.classList.toggle('faster', isFaster);
     const isRowVisible = this.#isRowVisible(geometry);
     const detail = isDetailed ? 'numbers' : 'task';
-    const seen = [view, geometry, selection, state.playing, detail, closeUp];
+    const seen = [view, geometry, selection, state.playing, detail, closeUp, state.dragged];
     // Between two views, only messages move.
     if (seen.some((item, i) => item !== this.seen[i])) {
       this.seen = seen;
@@ -166,6 +174,8 @@ export class Scene {
         recedingIn(state),
       );
       this.chips.update(view, places, geometry, { selection, isRowVisible, detail });
+      this.root.classList.toggle('dragging', state.dragged !== null);
+      this.root.classList.toggle('movable', state.commands.includes('move'));
       const animates =
         state.runId === this.runId && !(isFaster || state.reducedMotion || state.still);
       this.runId = state.runId;
@@ -175,7 +185,8 @@ export class Scene {
         places.filter(({ row }) => isRowVisible(row)),
         animates,
       );
-      this.queues.update(view, geometry, selection);
+      this.targets.update(view, geometry, state);
+      this.queues.update(view, geometry, state);
       this.closeUps.update(closeUp, geometry, this.zoom);
       this.notes.update(view, geometry, state);
     }
@@ -272,6 +283,22 @@ export class Scene {
     };
   }
 
+  /**
+   * The node at a point of the window; 0 for none.
+   * @param {number} clientX
+   * @param {number} clientY
+   */
+  nodeAt(clientX, clientY) {
+    const { geometry, zoom } = this;
+    const { left, top } = this.surface.getBoundingClientRect();
+    const [px, py] = [(clientX - left) / zoom, (clientY - top) / zoom];
+    const node = geometry?.size.order.find((id) => {
+      const { x, y, w, h } = geometry.card(id - 1);
+      return x <= px && px <= x + w + geometry.gap && y <= py && py <= y + h + geometry.gap;
+    });
+    return node ?? 0;
+  }
+
   /** The position of the key bar on the page, for the slider that overlays it. */
   barPosition() {
     const { geometry, scroll, pinned, zoom } = this;
@@ -295,7 +322,11 @@ export class Scene {
     });
     if (kind === 'shard' && key) {
       const { top, height } = this.barPosition();
-      return { x: geometry.key(partOf(view, key)) * zoom - 22, y: top + height, below: true };
+      return {
+        x: geometry.key(partOf(view, key)) * zoom - 22,
+        y: top + height + HANDLE_HEIGHT,
+        below: true,
+      };
     }
     if (kind === 'client') {
       const box = this.queues.boxOf(id);
@@ -303,6 +334,8 @@ export class Scene {
     }
     const shard = kind === 'place' ? id : (view.replicas.find((r) => r.id === id)?.shard ?? 0);
     const row = geometry.rowOf(shard);
+    // On a phone, the targets of a replica are above and below it.
+    if (kind === 'replica' && geometry.turned) return { x: 0, y: 0, below: false };
     if ((kind === 'replica' || kind === 'place') && row >= 0)
       return onPage(geometry.chip(node - 1, row), false);
     return onPage(geometry.card(Math.max(0, node - 1)));

@@ -54,7 +54,10 @@ export class Story {
     const phase = running > 0 ? 'busy' : String(completed);
     if (document.body.dataset.phase !== phase) document.body.dataset.phase = phase;
     // Neither a scenario nor a run that starts with several shards has phases.
-    const hasPhases = view.scenario === null && Boolean(next || completed || running);
+    const hasPhases =
+      view.scenario === null &&
+      !state.commentary?.challenge &&
+      Boolean(next || completed || running);
     byId('phases').hidden = !hasPhases;
     document.body.classList.toggle('no-phases', !hasPhases);
     this.phases.forEach((button, i) => {
@@ -86,12 +89,13 @@ export class Story {
       isLast && !continuationOf(state) ? 'This is the last sentence' : '',
     );
     // Until its first sentence, a scenario's question is the headline itself.
+    const challenge = state.commentary?.challenge;
     const isChanged = state.commentary?.lesson && !state.commentary.followsLesson;
     setText(
       this.question,
-      (view.scenario?.title ?? '') + (isChanged ? ' (with your changes)' : ''),
+      (view.scenario?.title ?? challenge?.title ?? '') + (isChanged ? ' (with your changes)' : ''),
     );
-    this.question.classList.toggle('repeated', index < 0);
+    this.question.classList.toggle('repeated', index < 0 && !challenge);
     render(emphasize(details, view), this.more);
     setAttribute(this.headline, 'data-caption', id);
     const words = emphasize(text, view);
@@ -108,8 +112,10 @@ export class Story {
    * @param {Caption[]} captions
    * @param {number} index of the headline
    */
-  #drawCaptions({ startOptions, isDetailed }, captions, index) {
-    const { section, phase } = sectionOf(captions, index);
+  #drawCaptions({ startOptions, isDetailed, view }, captions, index) {
+    const { section, phase: told } = sectionOf(captions, index);
+    // A phase that was done by hand has no captions of its own.
+    const phase = told && Math.max(told, view?.phase.completed ?? 0);
     const item = HAS_COLUMN.matches && !isDetailed ? this.phases[phase - 1]?.parentElement : null;
     const home = item ?? this.captionsHome;
     const hasFocus = this.captions.contains(document.activeElement);

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::cluster::SimulatedCluster;
 use crate::error::Error;
+use crate::event::Event;
 use crate::moment::RunOutcome;
 use crate::statements::joined;
 use crate::view::{EventView, Interruption, OutcomeView};
@@ -37,7 +38,7 @@ impl RunSummary {
         let end_ns = run.log().time().as_nanos();
         let interruptions = run.interruptions();
         Self {
-            events: run.log().event_views_since(0),
+            events: run.log().major_events_since(0).iter().map(comparable).collect(),
             outcome: run.outcome(),
             result: run.outcome_view(),
             gaps: gaps(&interruptions, end_ns),
@@ -59,6 +60,11 @@ impl RunSummary {
     pub fn from_text(text: &str) -> Result<Self, Error> {
         serde_json::from_str(text).map_err(|e| Error::Recording(e.to_string()))
     }
+}
+
+/// An event without counters such as terms, so that it reads the same in two runs.
+pub(crate) fn comparable(event: &Event) -> EventView {
+    EventView { text: format!("{:#}", event.kind), ..event.into() }
 }
 
 /// The differences between two runs. In each pair, the first run comes first.
@@ -157,7 +163,7 @@ fn compare_ranges(outages: [&[(u64, u64, u64)]; 2]) -> Vec<RangeComparison> {
 pub struct ComparedEvent {
     /// When it happened in each run.
     pub at_ns: [Option<u64>; 2],
-    /// Its text in each run. The texts may name different terms.
+    /// Its text in each run.
     pub texts: [String; 2],
     /// The shard that it is about.
     pub shard: Option<u64>,

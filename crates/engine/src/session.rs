@@ -581,7 +581,7 @@ impl<C: SimulatedCluster> Session<C> {
     fn summarize(&self, branch: &Branch) -> RunSummary {
         let (interruptions, end_ns) = (self.interruptions_of(branch.id), branch.head.time_ns);
         RunSummary {
-            events: branch.marks.clone(),
+            events: self.tree.compared_events(branch),
             outcome: branch.outcome,
             result: branch.result,
             gaps: gaps(&interruptions, end_ns),

@@ -28,7 +28,7 @@ use shardscope_server::wire::cut_links;
 use shardscope_sim::view::{
     AvailabilityChange, EventView, Interruption, MarkedEvent, NodeStatus, View,
 };
-use shardscope_sim::{Command, Options, PhasePlan};
+use shardscope_sim::{Command, Options, PendingRequest, PhasePlan};
 use thiserror::Error;
 use tokio::task::spawn_local;
 use tokio::time::sleep;
@@ -186,6 +186,10 @@ impl LiveCluster {
             events: state.events_since(last_event).into_iter().map(|mark| mark.event).collect(),
             changes: state.changes_since(last_change.saturating_add(1)),
         }
+    }
+
+    pub(crate) fn pending_requests(&self) -> Vec<PendingRequest> {
+        self.state.borrow().pending_requests()
     }
 
     /// The major events after number `seq`.

@@ -60,6 +60,7 @@ enum PageResponse {
         interruptions: Vec<Interruption>,
         /// The new events.
         marks: Vec<MarkedEvent>,
+        requests: Vec<shardscope_sim::PendingRequest>,
     },
     /// The reason why the command was refused, for the user.
     Refused(String),
@@ -172,6 +173,7 @@ async fn answer_requests(
                 PageResponse::Report {
                     report: Box::new(report),
                     interruptions: cluster.interruptions(),
+                    requests: cluster.pending_requests(),
                     marks: cluster.marked_events_since(request.last_event),
                 }
             }

@@ -22,7 +22,7 @@ use shardscope_sim::view::{
     TrafficView, View,
 };
 use shardscope_sim::{
-    ClusterHistory, ClusterSnapshot, ObservedReplica, PhasePlan, PlacementMismatch,
+    ClusterHistory, ClusterSnapshot, ObservedReplica, PendingRequest, PhasePlan, PlacementMismatch,
 };
 
 use crate::history_checker::HistoryChecker;
@@ -375,6 +375,11 @@ impl ClusterState {
             self.phases.narration(&self.history, now),
             self.history_checker.result(),
         )
+    }
+
+    pub(crate) fn pending_requests(&self) -> Vec<PendingRequest> {
+        let clients = self.clients.iter().flat_map(PageClients::snapshots);
+        clients.filter_map(|it| PendingRequest::of(it.id, &it.client.activity)).collect()
     }
 
     /// A node for the page. Faults that only the simulator supports are absent.

@@ -267,7 +267,7 @@ impl Cluster {
         self.shards().into_iter().filter(|d| !self.placement.is_absorbed(d.shard))
     }
 
-    fn shard(&self, shard: ShardId) -> Result<Descriptor, CommandError> {
+    pub(crate) fn shard(&self, shard: ShardId) -> Result<Descriptor, CommandError> {
         self.unabsorbed_shards().find(|d| d.shard == shard).ok_or_else(|| self.no_such_shard(shard))
     }
 

@@ -153,7 +153,20 @@ impl Cluster {
         self.placement.is_reconciled(shard) && self.operator.postponed_for(shard).is_empty()
     }
 
-    /// The same, and its removed replicas are destroyed.
+    /// The layout that the shard is moving to, or will once placement accepts the request.
+    pub(crate) fn destination(&self, shard: ShardId) -> Option<Layout> {
+        let postponed =
+            self.operator.postponed_for(shard).into_iter().find_map(|request| match request {
+                OperatorRequest::Move(_, layout) => Some(layout),
+                _ => None,
+            });
+        if postponed.is_some() || self.placement.is_reconciled(shard) {
+            return postponed;
+        }
+        self.placement.target(shard).as_deref().cloned()
+    }
+
+    /// Whether the shard is reconciled, and its removed replicas are destroyed.
     pub(crate) fn is_settled(&self, shard: ShardId) -> bool {
         self.is_reconciled(shard) && self.placement.is_settled(shard)
     }

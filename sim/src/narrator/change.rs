@@ -23,6 +23,8 @@ const STUCK_AFTER: Duration = Duration::from_secs(3);
 pub(super) struct Changes {
     followed: Option<Followed>,
     is_in_phase: bool,
+    /// Whether a command has asked for the change that was followed last.
+    pub(super) is_commanded: bool,
     /// Placement retries, but the narrator does not report the same setback twice in a row.
     last_setback: Option<(ShardId, Setback)>,
     /// The newest split entry that a leader has proposed.
@@ -73,6 +75,7 @@ impl Changes {
         };
         self.last_setback = None;
         self.follow(shard, change);
+        self.is_commanded = true;
         step
     }
 
@@ -123,6 +126,7 @@ impl Changes {
     }
 
     fn follow(&mut self, shard: ShardId, change: Change) {
+        self.is_commanded = false;
         self.followed = Some(Followed { shard, change, is_stuck: false });
     }
 
@@ -130,7 +134,10 @@ impl Changes {
     fn follow_placement(&mut self, event: &EventKind, cluster: &Cluster) -> Option<Step> {
         match *event {
             EventKind::PhaseStarted { .. } => (self.is_in_phase, self.followed) = (true, None),
-            EventKind::PhaseCompleted { .. } => (self.is_in_phase, self.followed) = (false, None),
+            // A change by hand that completes a phase has its own last step, unless it ends the story.
+            EventKind::PhaseCompleted { phase } if self.is_in_phase || phase == 4 => {
+                (self.is_in_phase, self.followed) = (false, None);
+            }
             _ if self.is_in_phase || self.is_under_way() => {}
             EventKind::SplitProposed { shard, .. } => {
                 self.follow(shard, Change::Split(Split::default()));

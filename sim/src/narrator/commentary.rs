@@ -34,7 +34,9 @@ pub struct Commentary {
     pub owes_answer: bool,
     /// The newest split entry that a leader has proposed.
     pub split_entry: Option<SplitEntry>,
-    /// If the running phase cannot end because a command has moved a shard, the command that moves it back.
+    /// Always `None`.
+    #[deprecated(note = "the phases continue from any layout")]
+    #[serde(skip)]
     pub move_back: Option<Command>,
     /// The node that is down or paused, and without which the running phase cannot end.
     pub awaited_node: Option<u16>,
@@ -46,6 +48,42 @@ pub struct Commentary {
     pub rule_off: Option<&'static str>,
     /// The picture of such a run, if it is small enough to show every value.
     pub board: Option<Board>,
+    /// The challenge that the run belongs to.
+    pub challenge: Option<ChallengeView>,
+}
+
+/// A challenge, as the page shows it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS), ts(rename = "Challenge"))]
+pub struct ChallengeView {
+    /// Its name in links.
+    pub(crate) name: &'static str,
+    /// Its task in a few words.
+    pub(crate) title: &'static str,
+    /// Its task in a sentence.
+    pub(crate) goal: &'static str,
+    /// How the test measures it.
+    pub(crate) method: &'static str,
+    /// What helps.
+    pub(crate) hint: &'static str,
+    /// The name and the title of the next one.
+    pub(crate) next: Option<(&'static str, &'static str)>,
+}
+
+impl StepCaption {
+    /// The first sentence of a challenge.
+    pub(crate) fn of_challenge(challenge: &ChallengeView, at: Time) -> Self {
+        let sentence = wording::Sentence::new("goal", challenge.goal, challenge.method);
+        Self {
+            caption: sentence.caption(sentence.topic.into(), 0, at),
+            topic: sentence.topic,
+            shard: None,
+            nodes: Vec::new(),
+            holds_ns: Some(at.as_nanos()),
+            close_up: None,
+            why: None,
+        }
+    }
 }
 
 /// What the running phase waits for.
@@ -54,7 +92,6 @@ pub(crate) struct PhaseState {
     pub(crate) awaited_since: Option<Time>,
     pub(crate) awaits_placement: bool,
     pub(crate) awaited_node: Option<NodeId>,
-    pub(crate) move_back: Option<Command>,
 }
 
 /// The caption of a step.
@@ -129,12 +166,14 @@ impl Narrator {
             why: None,
             caption,
         });
+        #[allow(deprecated)]
         Commentary {
             steps: steps.collect(),
             has_headline,
             owes_answer: self.owes_answer(),
             split_entry: self.changes.split_entry.clone(),
-            move_back: phase.move_back,
+            move_back: None,
+            challenge: None,
             awaited_node: phase.awaited_node.map(|node| node.0),
             lesson: None,
             rule_off: None,

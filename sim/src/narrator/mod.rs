@@ -14,6 +14,7 @@ mod lesson_view;
 mod merge;
 mod nodes;
 mod outline;
+mod phase_result;
 mod phases;
 mod relocation;
 mod requests;
@@ -30,8 +31,8 @@ use crate::command::Command;
 use crate::observer::ClusterHistory;
 use crate::phase::PhasePlan;
 use crate::view::{CaptionView, View};
-pub use commentary::Commentary;
-pub(crate) use commentary::PhaseState;
+pub use commentary::{ChallengeView, Commentary};
+pub(crate) use commentary::{PhaseState, StepCaption};
 pub use lesson_view::LessonView;
 pub(crate) use lesson_view::RuleView;
 pub(crate) use outline::{Cue, Ending, Impact, Outline, Stop, Variant, Words};
@@ -39,7 +40,7 @@ pub use phases::CaptionTimes;
 use shardscope_core::event::Event;
 use shardscope_core::runtime::Time;
 use split::SplitEntry;
-use step::{Background, ElectionStep, Step};
+use step::{Background, ElectionStep, MoveStep, PhaseStep, Step};
 use wording::{Hold, Sentence};
 
 /// Maximum number of steps that are kept, besides the story. The page remembers those that it has shown.
@@ -56,6 +57,8 @@ pub(crate) struct Narrator {
     /// `None` without a scenario, and after a command that is not in its script.
     outline: Option<Outline>,
     phases: phases::Phases,
+    /// The end of a phase, until `update` has looked at its result.
+    phase_end: Option<PhaseStep>,
     elections: election::Elections,
     divergences: divergence::Divergences,
     changes: change::Changes,
@@ -125,6 +128,7 @@ impl Narrator {
     /// Notes a command that the cluster has accepted.
     pub(crate) fn note_command(&mut self, command: &Command, cluster: &Cluster) {
         self.is_overtaken = true;
+        self.phases.is_authored |= command.is_narration();
         self.outline.take_if(|outline| !outline.expects(command));
         if command.is_repair() {
             self.last_repair = cluster.runtime.now();
@@ -147,8 +151,10 @@ impl Narrator {
         if cluster.options.supports_phases()
             && let Some((phase, step)) = self.phases.note(&event.kind, &will_delete)
         {
-            let phase = Some(phase).filter(|_| cluster.options.scenario.is_empty());
-            self.select(&Step::Phase(step), phase, cluster);
+            match step {
+                PhaseStep::End { .. } => self.phase_end = Some(step),
+                _ => self.tell_phase(phase, step, cluster),
+            }
         }
         let step = self.elections.note(&event.kind, cluster);
         self.offer(step, cluster);
@@ -171,6 +177,10 @@ impl Narrator {
         // The page can stop only at an event.
         if std::mem::replace(&mut self.seen, cluster.trace.seq()) == self.seen {
             return;
+        }
+        if let Some(PhaseStep::End { phase, keys, .. }) = self.phase_end.take() {
+            let (leaders, result) = phase_result::read(phase, cluster, history);
+            self.tell_phase(phase, PhaseStep::End { phase, leaders, keys, result }, cluster);
         }
         let step = self.elections.update(cluster, history);
         self.offer(step, cluster);
@@ -206,6 +216,11 @@ impl Narrator {
                 || self.elections.is_ordered())
     }
 
+    fn tell_phase(&mut self, phase: u8, step: PhaseStep, cluster: &Cluster) {
+        let phase = Some(phase).filter(|_| cluster.options.scenario.is_empty());
+        self.select(&Step::Phase(step), phase, cluster);
+    }
+
     fn offer(&mut self, step: Option<Step>, cluster: &Cluster) {
         let Some(step) = step else { return };
         self.last_step = cluster.runtime.now();
@@ -225,7 +240,13 @@ impl Narrator {
             }
             _ => Part::Passing,
         };
-        let sentence = wording::of(step);
+        let mut sentence = wording::of(step);
+        if matches!(step, Step::Move(_, MoveStep::Done { .. } | MoveStep::Leads(_)))
+            && self.changes.is_commanded
+        {
+            // A person wants to see what the command has gained.
+            (sentence.hold, sentence.subject) = (wording::FIGURES, Some(Subject::Load));
+        }
         let topic = sentence.topic;
         // A disturbed phase can repeat a step many times.
         match phase.filter(|_| self.told.iter().all(|told| told.id != topic)) {

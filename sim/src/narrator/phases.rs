@@ -3,7 +3,7 @@
 use super::nodes::Nodes;
 use super::relocation::Relocation;
 use super::split::Split;
-use super::step::PhaseStep;
+use super::step::{PhaseResult, PhaseStep};
 use super::wording;
 use crate::phase::PhasePlan;
 use crate::view::CaptionView;
@@ -15,6 +15,8 @@ use shardscope_core::runtime::Time;
 pub(super) struct Phases {
     completed: u8,
     started: u8,
+    /// Whether a script tells its own story, which has its own end.
+    pub(super) is_authored: bool,
     /// How many steps of the first phase were told.
     opening: u8,
     keys: u64,
@@ -41,7 +43,15 @@ impl Phases {
             EventKind::PhaseCompleted { phase } => {
                 self.completed = phase;
                 let leaders = self.leaders.into_iter().flatten().collect();
-                return Some((phase, PhaseStep::End { phase, leaders, keys: self.keys }));
+                let end = PhaseStep::End {
+                    phase,
+                    leaders,
+                    keys: self.keys,
+                    result: PhaseResult::AsPlanned,
+                };
+                // A command that completes an earlier phase has its own last step.
+                let is_told = phase <= self.started || phase == 4 && !self.is_authored;
+                return is_told.then_some((phase, end));
             }
             EventKind::ReplicaStarted { range: Some(range), .. } => {
                 self.keys = self.keys.max(range.width());

@@ -51,7 +51,19 @@ pub(crate) enum PhaseStep {
     Committed { index: u64 },
     Split(Cut, SplitStep),
     Move(MoveStep),
-    End { phase: u8, leaders: Nodes, keys: u64 },
+    End { phase: u8, leaders: Nodes, keys: u64, result: PhaseResult },
+}
+
+/// What a phase has left.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum PhaseResult {
+    AsPlanned,
+    /// Commands have given the cluster another layout.
+    OwnLayout,
+    /// After the last phase, this node still gets most requests.
+    Uneven(NodeId),
+    /// After the last phase, one node still gets all requests, because they are for this key.
+    OneKey(Key),
 }
 
 /// A step that is told only if a scenario asks for it. Otherwise it would be noise, or the engine's statement says it.

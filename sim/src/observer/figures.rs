@@ -33,15 +33,26 @@ pub(crate) struct PhaseFigures {
 
 impl PhaseLatencies {
     pub(crate) fn note(&mut self, event: &Event, load: &RecentLoad) {
-        let last = self.phases.iter_mut().next_back().map(|(_, phase)| phase);
-        if let Some(phase) = last.filter(|phase| phase.at_end.is_none()) {
-            match event.kind {
-                EventKind::Completed { outcome: OperationOutcome::Ok, .. } => phase.operations += 1,
-                EventKind::PhaseStarted { .. } => phase.at_end = Some(load.all(event.time)),
-                _ => phase.at_end = Fault::of(&event.kind).map(|_| load.all(event.time)),
+        // A phase that was done by hand has no start.
+        let next = match event.kind {
+            EventKind::PhaseStarted { phase } | EventKind::PhaseCompleted { phase } => {
+                Some(phase).filter(|phase| !self.phases.contains_key(phase))
             }
+            _ => None,
+        };
+        if let Some((number, phase)) =
+            self.phases.iter_mut().next_back().filter(|(_, it)| it.at_end.is_none())
+        {
+            let is_over = next.is_some()
+                || *number == 1 && matches!(event.kind, EventKind::SplitProposed { .. })
+                || Fault::of(&event.kind).is_some();
+            phase.at_end = is_over.then(|| load.all(event.time));
+            phase.operations += u64::from(matches!(
+                event.kind,
+                EventKind::Completed { outcome: OperationOutcome::Ok, .. }
+            ));
         }
-        if let EventKind::PhaseStarted { phase } = event.kind {
+        if let Some(phase) = next {
             self.phases.insert(phase, Phase::default());
         }
     }

@@ -7,7 +7,7 @@ use litemap::LiteMap;
 
 use super::figures::PhaseLatencies;
 use super::ranges::RangeHistory;
-use super::recent_load::{RecentLoad, ServedOperation};
+use super::recent_load::{Performance, RecentLoad, ServedOperation};
 use crate::view::{AvailabilityChange, Interruption, Outage, OutcomeView, PhaseCostView};
 use shardscope_core::event::{Event, EventKind, Role};
 use shardscope_core::id::{NodeId, ShardId};
@@ -20,6 +20,8 @@ use shardscope_engine::history::{OutageHistory, VoteCounts};
 /// The history of a cluster, from its events.
 pub struct ClusterHistory {
     pub(crate) load: RecentLoad,
+    /// The performance when a command last asked for another layout.
+    pub(crate) before_change: Option<Performance>,
     pub(super) ranges: RangeHistory,
     figures: PhaseLatencies,
     pub(crate) outages: OutageHistory,
@@ -42,6 +44,7 @@ impl ClusterHistory {
     pub fn new(space: KeyRange) -> Self {
         Self {
             load: RecentLoad::new(space),
+            before_change: None,
             ranges: RangeHistory::default(),
             figures: PhaseLatencies::default(),
             outages: OutageHistory::new(space, Some(INITIAL_TERM)),

@@ -27,7 +27,8 @@ use shardscope_engine::history::TrafficCounts;
 
 pub use history::ClusterHistory;
 pub(crate) use quorum::shard_without_quorum;
-pub use scene::SceneDetails;
+pub(crate) use recent_load::Performance;
+pub use scene::{PendingRequest, SceneDetails};
 pub use view::{CheckerSummary, ClientSnapshot, ClusterSnapshot, Narration};
 
 use checker_batch::CheckerBatch;

@@ -6,6 +6,8 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use serde::Serialize;
+
 use shardscope_core::event::{Event, EventKind, OperationOutcome};
 use shardscope_core::id::ClientId;
 use shardscope_core::key::{Key, KeyRange};
@@ -51,6 +53,16 @@ impl RecentLoad {
         (u32::try_from(took_ns.len()).unwrap_or(u32::MAX), Latency::of(took_ns))
     }
 
+    pub(crate) fn performance(&self, now: Time) -> Performance {
+        let (requests_per_second, latency) = self.all(now);
+        Performance { requests_per_second, latency_ns: latency.median_ns }
+    }
+
+    /// The key of each operation.
+    pub(crate) fn keys(&self, now: Time) -> impl Iterator<Item = Key> {
+        self.recent(now).map(|operation| operation.key)
+    }
+
     /// Latency of operations on these keys.
     pub(crate) fn latency(&self, range: KeyRange, now: Time) -> Latency {
         let of = self.recent(now).filter(|operation| range.contains(operation.key));
@@ -87,6 +99,17 @@ impl RecentLoad {
         }
         buckets
     }
+}
+
+/// What all clients together get from the cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+#[serde(rename_all = "camelCase")]
+pub struct Performance {
+    /// The throughput.
+    pub(crate) requests_per_second: u32,
+    /// The median latency; 0 without requests.
+    pub(crate) latency_ns: u64,
 }
 
 /// A successful operation.

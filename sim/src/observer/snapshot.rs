@@ -16,7 +16,7 @@ const TOMBSTONE_SHOWN: Duration = Duration::from_millis(400);
 
 /// Maximum number of clients that are shown. Thousands of them, as in a benchmark, would hide everything
 /// else.
-const CLIENTS_SHOWN: usize = 8;
+pub(super) const CLIENTS_SHOWN: usize = 12;
 
 /// Takes a snapshot after `steps` steps. With `logs`, it has the end of each log. The caller adds the
 /// traffic.

@@ -8,6 +8,8 @@ use std::fmt;
 use std::time::Duration;
 
 use super::builtin_scenarios::Scenario;
+use super::challenges::{CHALLENGES, Challenge};
+use super::manual_changes::ManualChanges;
 use crate::cluster::Cluster;
 use crate::command::Command;
 use crate::error::CommandError;
@@ -21,7 +23,7 @@ use shardscope_core::event::EventKind;
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::KeyRange;
 use shardscope_core::node::NodeStatus;
-use shardscope_core::placement::{OperatorRequest, RequestRefusal};
+use shardscope_core::placement::OperatorRequest;
 use shardscope_core::runtime::Time;
 use shardscope_core::trace::Digest;
 use shardscope_core::traffic::Traffic;
@@ -37,8 +39,11 @@ pub(crate) struct Phases {
     unmet: Option<UnmetCondition>,
     /// Since when all keys can be read and written while phase 1 is running.
     served_since: Option<Time>,
-    /// Whether a command has moved a shard. Then the phases leave all shards where they are.
-    pub(crate) moved_by_command: bool,
+    manual: ManualChanges,
+    /// The phases that other commands have completed.
+    done_by_hand: Vec<u8>,
+    /// When the first such command since the last phase was given, and what had been sent by then.
+    manual_start: Option<(Time, SentTotals)>,
     /// The last event after which the running phase was checked.
     checked: u64,
     /// The built-in scenario of this run.
@@ -89,8 +94,14 @@ impl Phases {
     /// Lists the built-in scenarios if the options name an unknown one.
     pub(crate) fn new(options: &Options) -> Result<Self, String> {
         let scenario = Scenario::named(&options.scenario);
-        if !options.scenario.is_empty() && scenario.is_none() {
-            let names: Vec<&str> = Scenario::all().map(|s| s.name).collect();
+        if !options.scenario.is_empty()
+            && scenario.is_none()
+            && Challenge::named(&options.scenario).is_none()
+        {
+            let names: Vec<&str> = Scenario::all()
+                .map(|s| s.name)
+                .chain(CHALLENGES.iter().map(Challenge::name))
+                .collect();
             let (unknown, names) = (&options.scenario, names.join(", "));
             return Err(format!("there is no scenario \"{unknown}\"; the scenarios are {names}"));
         }
@@ -122,10 +133,11 @@ impl Phases {
     /// What the next phase does; `None` if the run's options or shards do not fit the phases.
     fn next_view(&self, cluster: &Cluster) -> Option<NextPhaseView> {
         let options = &cluster.options;
-        if self.scenario.is_some() || !options.supports_phases() || is_child_gone(cluster) {
-            return None;
-        }
-        plan(options).next(self.completed)
+        let next = plan(options).next(self.completed).filter(|_| has_phases(cluster))?;
+        Some(NextPhaseView {
+            key: next.key.map(|key| self.manual.cut.map_or(key, |cut| cut.0)),
+            ..next
+        })
     }
 
     pub(crate) fn completed(&self) -> u8 {
@@ -137,7 +149,7 @@ impl Phases {
         self.running.as_ref().map_or(0, |r| r.phase)
     }
 
-    pub(crate) fn next_phase(&self) -> u8 {
+    fn next_phase(&self) -> u8 {
         self.completed + 1
     }
 
@@ -158,7 +170,6 @@ impl Phases {
             awaited_since: self.running.as_ref().filter(|_| is_awaited).map(|it| it.since),
             awaits_placement: matches!(self.unmet, Some(UnmetCondition::Placement)),
             awaited_node: self.awaited_node(),
-            move_back: self.move_back(),
         }
     }
 
@@ -167,11 +178,37 @@ impl Phases {
         Some(node)
     }
 
-    /// The command that lets the running phase end, if an earlier command has moved a shard away.
-    fn move_back(&self) -> Option<Command> {
-        let Some(UnmetCondition::Moved(shard, phase)) = self.unmet else { return None };
-        let (voters, learners) = PhasePlan::nodes_of(shard, phase);
-        Some(Command::Move { shard, voters: voters.to_vec(), learners: learners.to_vec() })
+    /// Notes a command that the cluster has accepted.
+    pub(crate) fn note_command(
+        &mut self,
+        command: &Command,
+        cluster: &Cluster,
+        observer: &mut Observer,
+    ) {
+        self.manual.note(command, self.completed.max(self.running()));
+        if matches!(
+            command,
+            Command::Split { .. } | Command::Move { .. } | Command::TransferLeader { .. }
+        ) {
+            let now = cluster.runtime.now();
+            observer.history.before_change = Some(observer.history.load.performance(now));
+            if self.running.is_none() && self.manual_start.is_none() {
+                self.manual_start = Some((now, cluster.wire.sent()));
+                observer.history.forget_gaps();
+            }
+        }
+    }
+
+    /// Starts the next phase. A script may ask for four phases, even if its other commands have completed some.
+    pub(crate) fn start_next(
+        &mut self,
+        cluster: &Cluster,
+        observer: &mut Observer,
+    ) -> Result<(), CommandError> {
+        if self.completed == 4 && self.done_by_hand.pop().is_some() {
+            return Ok(());
+        }
+        self.start(self.next_phase(), cluster, observer)
     }
 
     /// Starts a phase. A refused phase changes nothing.
@@ -182,6 +219,9 @@ impl Phases {
         observer: &mut Observer,
     ) -> Result<(), CommandError> {
         let refuse = |reason: String| Err(CommandError::PhaseOrder { asked: phase, reason });
+        if self.done_by_hand.contains(&phase) {
+            return Ok(());
+        }
         if let Some(running) = &self.running {
             return refuse(format!("phase {} is still running", running.phase));
         }
@@ -197,12 +237,7 @@ impl Phases {
         if phase > 1 && is_child_gone(cluster) {
             return refuse(UnmetCondition::Merged.to_string());
         }
-        if let Some(node) =
-            PhasePlan::nodes(phase).find(|node| cluster.placement.is_draining(*node))
-        {
-            return Err(cluster.explain(&RequestRefusal::Draining(node)));
-        }
-        Self::submit(phase, cluster)?;
+        self.submit(phase, cluster)?;
         observer.history.forget_gaps();
         self.running =
             Some(RunningPhase { phase, since: cluster.runtime.now(), sent: cluster.wire.sent() });
@@ -210,7 +245,7 @@ impl Phases {
         Ok(())
     }
 
-    fn submit(phase: u8, cluster: &Cluster) -> Result<(), CommandError> {
+    fn submit(&self, phase: u8, cluster: &Cluster) -> Result<(), CommandError> {
         if phase > 1 {
             cluster.check_placement_up()?;
         }
@@ -235,11 +270,12 @@ impl Phases {
                 cluster.set_load(true);
                 Ok(())
             }
+            2 if self.manual.cut.is_some() => Ok(()),
             2 => {
                 let split_key = plan(&cluster.options).split_key();
                 if let [first, .., last] = &cluster.shards()[..] {
                     return Err(CommandError::NotNow(format!(
-                        "this phase splits {}, which a command has split already into {} and {}: reset to see \
+                        "this phase splits {}, which placement has split already into {} and {}: reset to see \
                          the phases",
                         first.shard, first.shard, last.shard
                     )));
@@ -251,39 +287,50 @@ impl Phases {
                 }
                 Err(CommandError::NotNow("shard_b exists already: reset to see the phases".into()))
             }
-            3 => cluster.move_shard(
-                PhasePlan::CHILD,
-                &PhasePlan::INITIAL_NODES,
-                &PhasePlan::NEW_NODES,
-            ),
-            _ => cluster.move_shard(PhasePlan::CHILD, &PhasePlan::NEW_NODES, &[]),
+            _ => {
+                let layout = self.manual.layout_for(phase, cluster);
+                cluster.move_shard(PhasePlan::CHILD, &layout.voters, &layout.learners)
+            }
         }
     }
 
-    /// Checks whether the running phase is complete, if an event happened since the last check.
+    /// Checks whether a phase is complete, if an event happened since the last check.
     pub(crate) fn progress(&mut self, cluster: &Cluster, observer: &Observer) {
-        let Some(running) = &self.running else { return };
-        let seq = cluster.trace.seq();
-        if seq == self.checked {
+        if std::mem::replace(&mut self.checked, cluster.trace.seq()) == self.checked {
             return;
         }
-        self.checked = seq;
+        if self.is_running() {
+            self.check_running(cluster, observer);
+        }
+        while !self.is_running()
+            && self.manual.complete(self.next_phase(), cluster, &observer.history)
+            && has_phases(cluster)
+        {
+            let phase = self.next_phase();
+            let (since, sent) = self
+                .manual_start
+                .take()
+                .unwrap_or_else(|| (cluster.runtime.now(), cluster.wire.sent()));
+            self.done_by_hand.push(phase);
+            self.complete(&RunningPhase { phase, since, sent }, cluster, observer);
+        }
+    }
+
+    fn check_running(&mut self, cluster: &Cluster, observer: &Observer) {
         let now = cluster.runtime.now();
         let is_served = observer.history.unwritable().is_none() && unwritten_keys(cluster) == 0;
         self.served_since = self.served_since.or(Some(now)).filter(|_| is_served);
         let is_heated = self.served_since.is_some_and(|since| now >= since + HEATING);
-        self.unmet = unmet_condition(running.phase, cluster, observer, is_heated);
-        if let Some(UnmetCondition::Replica(mismatch)) = &self.unmet {
-            let shard = mismatch.shard();
-            if !self.moved_by_command {
-                restore_layout(running.phase, cluster);
-            } else if cluster.is_reconciled(shard) {
-                self.unmet = Some(UnmetCondition::Moved(shard, running.phase));
-            }
+        self.unmet = unmet_condition(self.running(), &self.manual, cluster, observer, is_heated);
+        if matches!(self.unmet, Some(UnmetCondition::Replica(_))) {
+            restore_layout(self.running(), cluster);
         }
-        if self.unmet.is_some() {
-            return;
+        if let Some(running) = self.running.take_if(|_| self.unmet.is_none()) {
+            self.complete(&running, cluster, observer);
         }
+    }
+
+    fn complete(&mut self, running: &RunningPhase, cluster: &Cluster, observer: &Observer) {
         let (phase, sent) = (running.phase, cluster.wire.sent());
         let round_trip = cluster.wire.mean_round_trip(cluster.options.nodes);
         cluster.trace.record(EventKind::PhaseCompleted { phase });
@@ -297,7 +344,7 @@ impl Phases {
             digest: cluster.trace.digest(),
         });
         self.completed = phase;
-        self.running = None;
+        self.manual_start = None;
     }
 }
 
@@ -318,6 +365,13 @@ fn restore_layout(phase: u8, cluster: &Cluster) {
     }
 }
 
+/// Whether the run's options and shards fit the phases.
+fn has_phases(cluster: &Cluster) -> bool {
+    cluster.options.scenario.is_empty()
+        && cluster.options.supports_phases()
+        && !is_child_gone(cluster)
+}
+
 /// Whether the shard that the phases create and move was absorbed in a merge.
 fn is_child_gone(cluster: &Cluster) -> bool {
     cluster.placement.is_absorbed(PhasePlan::CHILD)
@@ -332,8 +386,6 @@ fn plan(options: &Options) -> PhasePlan {
 enum UnmetCondition {
     /// This node holds data, or will, and is not up.
     Node(NodeId, NodeStatus),
-    /// This node is needed, and out of service.
-    Drained(NodeId),
     /// This many keys are not written.
     UnwrittenKeys(usize),
     /// This shard is not hot.
@@ -342,12 +394,10 @@ enum UnmetCondition {
     Placement,
     /// Placement is down.
     PlacementDown,
-    /// A command has split off this shard, so the phase cannot end.
+    /// Placement has split off this shard, so the phase cannot end.
     OtherSplit(ShardId),
     /// The second shard was absorbed in a merge, so the phase cannot end.
     Merged,
-    /// A command has moved this shard away from its nodes in this phase.
-    Moved(ShardId, u8),
     /// A replica is not where it must be.
     Replica(PlacementMismatch),
     /// These keys cannot be written.
@@ -361,22 +411,13 @@ impl fmt::Display for UnmetCondition {
                 write!(f, "{node} is paused and must be resumed")
             }
             Self::Node(node, _) => write!(f, "{node} is down and must be restarted"),
-            Self::Drained(node) => write!(f, "{node} is out of service and must be undrained"),
             Self::UnwrittenKeys(left) => write!(f, "{left} keys are not written yet"),
             Self::NotHot(shard) => write!(f, "{shard} is not hot yet"),
             Self::Placement => f.write_str("placement is still working"),
             Self::PlacementDown => f.write_str("placement is down and must be restarted"),
             Self::Merged => f.write_str("shard_b was merged away: reset to see the phases"),
             Self::OtherSplit(shard) => {
-                write!(f, "a command has split off {shard}: reset to see the phases")
-            }
-            Self::Moved(shard, phase) => {
-                let (voters, learners) = PhasePlan::nodes_of(*shard, *phase);
-                write!(f, "a command has moved {shard}; undo that with: move {shard}")?;
-                voters.iter().try_for_each(|node| write!(f, " {node}"))?;
-                let keyword = if learners.is_empty() { "" } else { " learners" };
-                f.write_str(keyword)?;
-                learners.iter().try_for_each(|node| write!(f, " {node}"))
+                write!(f, "placement has split off {shard}: reset to see the phases")
             }
             Self::Replica(mismatch) => mismatch.fmt(f),
             Self::Writes(range) => write!(f, "keys {range} cannot be written yet"),
@@ -407,11 +448,13 @@ fn spared_node(cluster: &Cluster) -> Option<NodeId> {
 /// whether clients had enough time to make the first shard hot.
 fn unmet_condition(
     phase: u8,
+    manual: &ManualChanges,
     cluster: &Cluster,
     observer: &Observer,
     is_heated: bool,
 ) -> Option<UnmetCondition> {
-    if phase > 1 && is_child_gone(cluster) {
+    let follows_plan = !manual.has_own_layout && (phase > 1 || manual.cut.is_none());
+    if phase > 1 && follows_plan && is_child_gone(cluster) {
         return Some(UnmetCondition::Merged);
     }
     let spared = spared_node(cluster);
@@ -419,9 +462,6 @@ fn unmet_condition(
     let mut nodes = cluster.nodes.iter().filter(|node| is_needed(node.id()));
     if let Some(node) = nodes.find(|node| node.status() != NodeStatus::Up) {
         return Some(UnmetCondition::Node(node.id(), node.status()));
-    }
-    if let Some(node) = PhasePlan::nodes(phase).find(|node| cluster.placement.is_draining(*node)) {
-        return Some(UnmetCondition::Drained(node));
     }
     if phase == 1 {
         let left = unwritten_keys(cluster);
@@ -446,8 +486,14 @@ fn unmet_condition(
     }
     let replicas = cluster.replicas();
     let replicas: Vec<ObservedReplica<'_>> = replicas.iter().map(Into::into).collect();
-    let mismatch = plan(&cluster.options).first_mismatch_without(spared, phase, &replicas);
-    let mismatch = mismatch.map(|mismatch| {
+    let plan = plan(&cluster.options);
+    let mismatch = plan.first_mismatch_without(
+        spared,
+        manual.cut.unwrap_or(plan.split_key()),
+        phase,
+        &replicas,
+    );
+    let mismatch = mismatch.filter(|_| follows_plan).map(|mismatch| {
         let last = if phase == 1 { PhasePlan::PARENT } else { PhasePlan::CHILD };
         let other =
             replicas.iter().map(|replica| replica.address.shard).find(|shard| *shard > last);

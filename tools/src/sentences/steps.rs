@@ -167,6 +167,15 @@ impl Claim<'_> {
         live.find(|r| (r.shard, r.node) == (shard, node))
     }
 
+    /// The share of the last second's requests whose keys a node leads now; 0 if there were hardly any.
+    fn percent_led_by(&self, node: u16) -> u32 {
+        let shards = self.view.shards.iter();
+        let all: u32 = shards.clone().map(|it| it.ops_per_second).sum();
+        let led: u32 =
+            shards.filter(|it| it.leader == Some(node)).map(|it| it.ops_per_second).sum();
+        if all < 20 { 0 } else { led * 100 / all }
+    }
+
     fn of_cluster(&self, shard: Option<&ShardView>) -> Option<bool> {
         let Self { view, nodes, numbers, checker: StepChecker { ledger, .. }, .. } = self;
         let leaders: BTreeSet<u16> = view.shards.iter().filter_map(|it| it.leader).collect();
@@ -182,6 +191,18 @@ impl Claim<'_> {
                 let holders = view.replicas.iter().filter(|r| r.last_log >= committed);
                 self.happens("write_applied") && holders.count() >= 2
             }
+            "won-back" if self.text.contains("no split") => {
+                let mut served = self.run.operations(1_000_000_000).operations.into_iter();
+                served.all(|it| it.key == numbers[0])
+            }
+            "won-back" if self.text.contains("most of the requests") => {
+                let (busiest, all) = nodes.split_last()?;
+                leaders.iter().eq(all) && self.percent_led_by(*busiest) > 66
+            }
+            "won-back" if leaders.len() > 1 => {
+                leaders.iter().eq(nodes) && nodes.iter().all(|node| self.percent_led_by(*node) < 75)
+            }
+            "own-split" | "own-learners" => self.happens("phase_completed"),
             "hot" | "won-back" => leaders.iter().eq(nodes),
             "two-shards" if !nodes.is_empty() => view.shards.len() == 2 && leaders.iter().eq(nodes),
             "propose-split" => shard.is_none() && open_splits.count() == 1,

@@ -386,8 +386,12 @@ impl<O: RunOptions> ReplayPlan<O> {
     }
 }
 
+/// The ends of the phases that were started. Other commands can complete a phase too, but a replay may lack those.
 fn phase_ends(events: &[Event]) -> Vec<u64> {
-    let ends = events.iter().filter(|event| event.kind.name() == PHASE_END);
+    let was_started = |phase| events.iter().any(|it| it.kind == EventKind::PhaseStarted { phase });
+    let ends = events
+        .iter()
+        .filter(|it| matches!(it.kind, EventKind::PhaseCompleted { phase } if was_started(phase)));
     ends.map(|event| event.time.as_nanos()).collect()
 }
 

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Run, StartedScript};
 use crate::cluster::{Checkpoint, Recording, SimulatedCluster, TimedCommand};
+use crate::difference::comparable;
 use crate::error::CommandError;
 use crate::moment::{Moment, RunOutcome, SeekTarget};
 use crate::view::{
@@ -97,6 +98,9 @@ pub struct BranchTree {
     /// The milestones among the marks of all branches, each with its branch and the number of its event.
     #[serde(default)]
     milestones: Vec<(u32, u64, Milestone)>,
+    /// Likewise, the texts that marks have in a comparison, where these differ from their own.
+    #[serde(default)]
+    compared_texts: Vec<(u32, u64, String)>,
 }
 
 impl BranchTree {
@@ -125,6 +129,7 @@ impl BranchTree {
             next_id: 1,
             interruptions: Vec::new(),
             milestones: Vec::new(),
+            compared_texts: Vec::new(),
         }
     }
 
@@ -220,6 +225,13 @@ impl BranchTree {
         let is_other = |id| id != self.current && self.branches.iter().any(|other| other.id == id);
         self.interruptions.retain(|(id, _)| is_other(*id));
         self.milestones.retain(|(id, ..)| is_other(*id));
+        self.compared_texts.retain(|(id, ..)| is_other(*id));
+        for event in simulation.log().major_events_since(0).iter().rev().take(MARKS_MAX) {
+            let text = comparable(event).text;
+            if text != event.kind.to_string() {
+                self.compared_texts.push((self.current, event.seq, text));
+            }
+        }
         let milestone = |mark: &MarkedEvent| Some((self.current, mark.event.seq, mark.milestone?));
         self.milestones.extend(marks.iter().filter_map(milestone));
         let marks = marks.into_iter().map(|mark| mark.event).collect();
@@ -240,6 +252,16 @@ impl BranchTree {
             MarkedEvent { event: event.clone(), milestone: found.map(|it| it.2) }
         };
         self.current().marks.iter().map(marked).collect()
+    }
+
+    /// The marks of a branch as a comparison shows them.
+    pub(crate) fn compared_events(&self, branch: &Branch) -> Vec<EventView> {
+        let compared = |event: &EventView| {
+            let found =
+                self.compared_texts.iter().find(|it| (it.0, it.1) == (branch.id, event.seq));
+            EventView { text: found.map_or(&event.text, |it| &it.2).clone(), ..event.clone() }
+        };
+        branch.marks.iter().map(compared).collect()
     }
 
     /// Forks a branch at the run's moment and makes it the current one.

@@ -16,6 +16,8 @@ pub(crate) struct ScriptWriter {
     lines: Vec<(u64, String)>,
     /// The last phase that was started.
     phase: u8,
+    /// Whether a split or a move may have completed a phase. The number of the next one is unknown then.
+    may_skip_phases: bool,
     /// Whether the script must reproduce the run exactly. Otherwise it favours readability.
     is_exact: bool,
 }
@@ -29,8 +31,11 @@ impl ScriptWriter {
     /// Adds a command. `message` describes the message that it is about.
     pub(crate) fn add(&mut self, timed: &TimedCommand, message: Option<MessageMatcher>) {
         let TimedCommand { time_ns, command, .. } = timed;
+        self.may_skip_phases |= matches!(command, Command::Split { .. } | Command::Move { .. });
         let mut text = match command {
-            Command::NextPhase | Command::Phase { .. } if !self.is_exact => {
+            Command::NextPhase | Command::Phase { .. }
+                if !self.is_exact && !self.may_skip_phases =>
+            {
                 self.phase += 1;
                 format!("phase {}", self.phase)
             }

@@ -65,6 +65,8 @@ pub(super) struct Circumstances {
     pub(super) writes: Writes,
     /// The names of the shards without a leader.
     pub(super) leaderless: Vec<String>,
+    /// The leader that gets nearly all requests.
+    pub(super) busiest: Option<u16>,
     pub(super) down: Vec<u16>,
     pub(super) paused: Vec<u16>,
     /// The nodes that have lost their disk.
@@ -117,6 +119,7 @@ impl Circumstances {
             has_keys: view.has_keys(),
             writes,
             leaderless: leaderless.map(|shard| shard.name.clone()).collect(),
+            busiest: busiest_leader(view),
             down: others(NodeStatus::Down),
             paused: others(NodeStatus::Paused),
             faults: lasting.map(|incident| incident.what.clone()).collect(),
@@ -135,6 +138,15 @@ impl Circumstances {
                 .all(|two| (two[0].first, two[0].last) == (two[1].first, two[1].last)),
         }
     }
+}
+
+/// The node whose shards have served more than nine of ten requests in the last second.
+fn busiest_leader(view: &View) -> Option<u16> {
+    let all: u64 = view.shards.iter().map(|shard| u64::from(shard.ops_per_second)).sum();
+    view.nodes.iter().map(|node| node.id).find(|node| {
+        let led = view.shards.iter().filter(|shard| shard.leader == Some(*node));
+        led.map(|shard| u64::from(shard.ops_per_second)).sum::<u64>() * 10 > all * 9
+    })
 }
 
 /// The nodes that have lost their disk in this run.

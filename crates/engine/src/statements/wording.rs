@@ -99,7 +99,10 @@ pub(super) fn words(statement: &Statement, facts: &Circumstances) -> (String, St
             "Every request goes through the leader. After a crash, the others elect a new one.".into(),
         ),
         Statement::Leaders { nodes, keys } => (
-            leaders_text(nodes, *keys),
+            match facts.busiest.filter(|_| nodes.len() > 1) {
+                Some(node) => format!("{} nodes lead shards, but **n{node}** does nearly all the work.", nodes.len()),
+                None => leaders_text(nodes, *keys),
+            },
             "A shard has one leader, and every request for its keys goes through it. After a crash, \
              the others elect a new one."
                 .into(),

@@ -15,7 +15,7 @@ use crate::close_up::{Remembered, Subject};
 use crate::view::CaptionView;
 pub(super) use clients::{latency, throughput};
 pub(super) use lessons::{own, verdict};
-pub(super) use phases::{of_phase, script_waits};
+pub(super) use phases::{FIGURES, of_phase, script_waits};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::runtime::Time;
 

@@ -5,13 +5,13 @@ use std::time::Duration;
 use super::{Hold, Sentence, of};
 use crate::close_up::{Subject, Which};
 use crate::narrator::nodes::Nodes;
-use crate::narrator::step::{PhaseStep, Step};
+use crate::narrator::step::{PhaseResult, PhaseStep, Step};
 use crate::phase::PhasePlan;
 use crate::view::{PhaseView, View};
-use shardscope_engine::statements::leaders_text;
+use shardscope_engine::statements::{leaders_text, list};
 
 /// Rates and latencies cover the last second, so they show a change only after this time.
-const FIGURES: Hold = Hold::After(Duration::from_secs(1));
+pub(in crate::narrator) const FIGURES: Hold = Hold::After(Duration::from_secs(1));
 
 pub(in crate::narrator) fn of_phase(step: PhaseStep) -> Sentence {
     let shard = PhasePlan::PARENT;
@@ -42,7 +42,12 @@ pub(in crate::narrator) fn of_phase(step: PhaseStep) -> Sentence {
         .shows(Subject::Quorum(shard, Which::At(index))),
         PhaseStep::Split(cut, step) => of(&Step::Split(cut, step)),
         PhaseStep::Move(step) => of(&Step::Move(PhasePlan::CHILD, step)),
-        PhaseStep::End { phase: 1, leaders, keys } => Sentence { hold: FIGURES, ..hot(leaders, keys) },
+        PhaseStep::End { phase: 1, leaders, keys, .. } => Sentence { hold: FIGURES, ..hot(leaders, keys) },
+        PhaseStep::End { phase: phase @ (2 | 3), result: PhaseResult::OwnLayout, .. } => Sentence::new(
+            if phase == 2 { "own-split" } else { "own-learners" },
+            format!("Phase {phase} is **complete**, with your changes."),
+            "The next phase continues from this layout.",
+        ),
         PhaseStep::End { phase: 2, leaders, .. } => Sentence::new(
             "two-shards",
             match leaders.len() {
@@ -64,7 +69,7 @@ pub(in crate::narrator) fn of_phase(step: PhaseStep) -> Sentence {
         .shows(Subject::Lag(PhasePlan::CHILD))
         .on(PhasePlan::NEW_NODES)
         .about(PhasePlan::CHILD),
-        PhaseStep::End { leaders, .. } => Sentence { hold: FIGURES, ..won_back(leaders) },
+        PhaseStep::End { leaders, result, .. } => Sentence { hold: FIGURES, ..won_back(leaders, result) },
     }
 }
 
@@ -77,14 +82,35 @@ fn hot(leaders: Nodes, keys: u64) -> Sentence {
     .with_names("raft.metrics()", "load-based split")
 }
 
-fn won_back(leaders: Nodes) -> Sentence {
+fn won_back(leaders: Nodes, result: PhaseResult) -> Sentence {
     let names: Vec<_> = leaders.iter().map(|node| format!("**{node}**")).collect();
-    Sentence::new(
-        "won-back",
-        format!("{} share the load now: **two queues** instead of one.", names.join(" and ")),
-        "Two nodes serve requests at the same time, and neither spends time on following the other. But shard_b \
-         has only two replicas: if one fails, its keys are unavailable.",
-    )
+    let (text, details) = match result {
+        PhaseResult::OneKey(key) => (
+            format!("Every request is for key {key}, and **no split** can divide one key."),
+            "A key is in one shard, and that shard has one leader. The application has to spread its writes over \
+             several keys, or cache its reads.",
+        ),
+        _ if leaders.len() == 1 => (
+            format!("**{leaders}** leads every shard, so there is still **one queue**."),
+            "Shards spread the load only if different nodes lead them.",
+        ),
+        PhaseResult::Uneven(node) => (
+            format!("{leaders} lead now, but **{node}** gets **most of the requests**."),
+            "A cut helps most where it divides the requests evenly, which need not be the middle of the keys. Go \
+             back to phase 1, and try another one.",
+        ),
+        PhaseResult::OwnLayout => (
+            format!("{} **share** the load now, in your layout.", list(&names, "and")),
+            "Several nodes serve requests at the same time. A leader that also follows another shard has less \
+             time for its own clients.",
+        ),
+        PhaseResult::AsPlanned => (
+            format!("{} share the load now: **two queues** instead of one.", names.join(" and ")),
+            "Two nodes serve requests at the same time, and neither spends time on following the other. But shard_b \
+             has only two replicas: if one fails, its keys are unavailable.",
+        ),
+    };
+    Sentence::new("won-back", text, details)
 }
 
 pub(in crate::narrator) fn script_waits(view: &View, awaits_placement: bool) -> Sentence {

@@ -4,14 +4,18 @@
 
 mod keys;
 mod partition;
+mod request;
 
 use serde::Serialize;
 
-use super::ClusterHistory;
+use super::snapshot::CLIENTS_SHOWN;
+use super::{ClusterHistory, Performance};
 use crate::cluster::Cluster;
 use crate::view::ReplicaView;
 use keys::{Cells, ReplicaKeys, SnapshotKeys};
 use partition::PartitionSide;
+pub use request::PendingRequest;
+use shardscope_core::id::NodeId;
 use shardscope_core::node::Node;
 use shardscope_core::runtime::nanos;
 
@@ -46,6 +50,26 @@ pub struct SceneDetails {
     /// For each node, how many milliseconds of the last second it spent on clients, and how many on following. Empty if
     /// the nodes have no limit.
     pub busy_ms: Vec<(u64, u64)>,
+    /// The requests of the view's clients.
+    pub requests: Vec<PendingRequest>,
+    /// Where the shards that placement is changing will end up.
+    pub destinations: Vec<Destination>,
+    /// Throughput and latency in the last second.
+    pub performance: Performance,
+    /// The same before the last command that split or moved a shard, or changed its leader.
+    pub performance_before: Option<Performance>,
+}
+
+/// The nodes that a shard is moving to.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "types", derive(ts_rs::TS))]
+pub struct Destination {
+    /// The shard's id.
+    shard: u64,
+    /// The nodes of its voters.
+    voters: Vec<u16>,
+    /// The nodes of its learners.
+    learners: Vec<u16>,
 }
 
 /// With more shards, a replica is too small to show single keys.
@@ -62,7 +86,23 @@ impl SceneDetails {
         let nodes_that = |is: fn(&Node) -> bool| {
             cluster.nodes.iter().filter(|it| is(it)).map(|it| it.id().0).collect()
         };
+        let ids = |nodes: &[NodeId]| nodes.iter().map(|node| node.0).collect();
+        let destinations = shards.iter().filter_map(|shard| {
+            let layout = cluster.destination(*shard)?;
+            Some(Destination {
+                shard: shard.0,
+                voters: ids(&layout.voters),
+                learners: ids(&layout.learners),
+            })
+        });
+        let clients = cluster.clients.iter().take(CLIENTS_SHOWN);
         let mut details = Self {
+            requests: clients
+                .filter_map(|it| PendingRequest::of(it.id(), &it.activity()))
+                .collect(),
+            destinations: destinations.collect(),
+            performance: history.load.performance(cluster.runtime.now()),
+            performance_before: history.before_change,
             busy_ms: limited.map(Node::busy_times).map(|it| (ms(it.0), ms(it.1))).collect(),
             starting: nodes_that(Node::is_checking_disk),
             halted: nodes_that(|node| node.halted().is_some()),

@@ -219,7 +219,8 @@ impl ClusterHistory {
             return self.script_ended.is_some_and(|ended| self.moved > Some(ended.max(told)));
         }
         let is_serving = || matches!(current_state(view, interruptions), Statement::Leaders { .. });
-        (view.phase.completed, view.phase.running) == (*phase, 0)
+        view.phase.completed >= *phase
+            && view.phase.running == 0
             && (self.moved > Some(told) || !is_serving())
     }
 

@@ -1,0 +1,160 @@
+//! The challenges: a load, a layout to start from, and the requirements that a reader's cluster must meet.
+//!
+//! This is data only, and it has no solution. `challenge_test` measures the requirements.
+
+use super::load::{HotKeys, Load};
+use crate::command::Command;
+use crate::narrator::{ChallengeView, Commentary, StepCaption};
+use crate::options::Options;
+use shardscope_core::id::NodeId;
+use shardscope_core::runtime::Time;
+use shardscope_engine::cluster::TimedCommand;
+
+/// A task for the reader. The option `scenario` names it, so each recording of an attempt does too.
+#[derive(Debug)]
+pub struct Challenge {
+    words: ChallengeView,
+    load: Load,
+    /// The reader takes over at the end of this phase.
+    phase: u8,
+    /// In the order in which they are tested.
+    pub(crate) requirements: &'static [Requirement],
+}
+
+/// Something that a test measures.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Requirement {
+    /// The run has the challenge's options, and has violated no property.
+    Fair,
+    /// No fault is active, and placement finishes its changes.
+    Healthy,
+    /// The throughput exceeds that of the initial layout by this percentage.
+    Faster(u32),
+    /// All keys become writable again while this node is down.
+    SurvivesCrash(NodeId),
+    SplitsMax(usize),
+    VotersMin(usize),
+    LatencyMaxMs(u64),
+    /// The run so far had no write outage.
+    NoOutage,
+    /// Each node was switched off for a second.
+    AllUpgraded,
+}
+
+/// The challenges, in the order in which the page offers them.
+pub const CHALLENGES: &[Challenge] = &[
+    Challenge {
+        words: ChallengeView {
+            name: "challenge-throughput",
+            title: "Beat the story, and survive any crash",
+            goal: "Serve **10% more** requests than this layout, and survive the **crash** of any one node.",
+            method: "Twelve clients use the story's layout. The test measures yours for three seconds. Then it \
+                     crashes each node in a replay of its own. An election may pause writes, but they must resume.",
+            hint: "A leader serves at most 150 requests/s, and less if it also follows. So two leaders are not \
+                   enough. A shard needs three replicas to survive a crash.",
+            next: None,
+        },
+        load: Load { clients: 12, keys: HotKeys::Middle, key: 0 },
+        phase: 4,
+        requirements: &[
+            Requirement::Fair,
+            Requirement::Healthy,
+            Requirement::SurvivesCrash(NodeId(1)),
+            Requirement::SurvivesCrash(NodeId(2)),
+            Requirement::SurvivesCrash(NodeId(3)),
+            Requirement::SurvivesCrash(NodeId(4)),
+            Requirement::SurvivesCrash(NodeId(5)),
+            Requirement::Faster(10),
+        ],
+    },
+    Challenge {
+        words: ChallengeView {
+            name: "challenge-latency",
+            title: "Reach 36 ms with two splits",
+            goal: "The hot keys lie at one end. Bring the latency down to **36 ms**, with at most **two splits**.",
+            method: "The test measures the median latency of twelve clients for three seconds. Each shard must keep \
+                     at least three voters.",
+            hint: "Cut where the requests divide into equal parts. Then give each shard its own leader, and let the \
+                   idle nodes do the following.",
+            next: None,
+        },
+        load: Load { clients: 12, keys: HotKeys::OneRange, key: 180 },
+        phase: 1,
+        requirements: &[
+            Requirement::Fair,
+            Requirement::Healthy,
+            Requirement::SplitsMax(2),
+            Requirement::VotersMin(3),
+            Requirement::LatencyMaxMs(36),
+        ],
+    },
+    Challenge {
+        words: ChallengeView {
+            name: "challenge-upgrade",
+            title: "Upgrade all nodes without an outage",
+            goal: "Switch **each node** off and on again, as in an upgrade, without a **write outage**.",
+            method: "The test looks at your whole run. Each node must have been off for at least a second. The short \
+                     pause of a leader transfer is no outage.",
+            hint: "Before you switch a node off, give its crowns to other nodes. Each of its shards must also keep \
+                   a majority without it, which two replicas do not.",
+            next: None,
+        },
+        load: Load { clients: 6, keys: HotKeys::Middle, key: 0 },
+        phase: 4,
+        requirements: &[
+            Requirement::Fair,
+            Requirement::NoOutage,
+            Requirement::AllUpgraded,
+            Requirement::Healthy,
+        ],
+    },
+];
+
+impl Challenge {
+    /// The challenge with this name.
+    #[must_use]
+    pub fn named(name: &str) -> Option<&'static Self> {
+        CHALLENGES.iter().find(|it| it.name() == name)
+    }
+
+    /// Its name in links.
+    #[must_use]
+    pub fn name(&self) -> &'static str {
+        self.words.name
+    }
+
+    /// The options of an attempt. All links have the same latency, so that the seed does not decide the result.
+    #[must_use]
+    pub fn options(&self, seed: u64) -> Options {
+        Options {
+            scenario: self.name().into(),
+            link_latency_ns: (2_500_000, 2_500_000),
+            ..self.load.options(seed)
+        }
+    }
+
+    /// The script that builds the initial layout.
+    #[must_use]
+    pub fn opening(&self) -> String {
+        format!("phase {}", self.phase)
+    }
+
+    /// Its words.
+    #[must_use]
+    pub fn view(&self) -> ChallengeView {
+        let next = CHALLENGES.iter().skip_while(|it| it.name() != self.name()).nth(1);
+        ChallengeView { next: next.map(|it| (it.words.name, it.words.title)), ..self.words }
+    }
+
+    /// Replaces the sentences before the reader's first command by the goal.
+    pub(crate) fn annotate(&self, commentary: &mut Commentary, commands: &[TimedCommand]) {
+        let opening = commands.iter().take_while(|it| matches!(it.command, Command::Phase { .. }));
+        let began = Time::from_nanos(opening.clone().last().map_or(0, |it| it.time_ns));
+        let own_ns = commands.get(opening.count()).map(|it| it.time_ns);
+        let headline = commentary.steps.pop().filter(|_| own_ns.is_some());
+        commentary.steps.retain(|step| own_ns.is_some() && step.caption.told_ns >= own_ns);
+        commentary.steps.insert(0, StepCaption::of_challenge(&self.words, began));
+        commentary.steps.extend(headline);
+        commentary.challenge = Some(self.view());
+    }
+}

@@ -1,0 +1,103 @@
+//! The four phases continue from a reader's own cut, moves and load, and their sentences stay true.
+
+use shardscope_sim::{HotKeys, Load, Options, Script, Session, Simulation};
+use shardscope_tools::sentences::StepChecker;
+
+/// Plays a script, and checks each sentence at its moment.
+fn play(options: &Options, script: &str) -> Session {
+    let mut session = Session::new(options).expect("valid");
+    session.run_script(Script::parse(&script.replace("; ", "\n")).expect(script)).expect(script);
+    let mut checker = StepChecker::default();
+    checker.play(&mut session, 30_000_000_000);
+    checker.check.assert_passed(1, script);
+    assert!(!session.run().is_running_script(), "{script}");
+    session
+}
+
+/// The last sentence of the story, and its throughput as a percentage of that before the split.
+fn result(session: &Session) -> (String, u64) {
+    let (view, commentary) = Simulation::narrated_view(session, false);
+    let ending =
+        commentary.steps.iter().find(|it| it.topic == "won-back").expect("the story has ended");
+    let rate = |phase: usize| view.phase.costs[phase - 1].operations_per_second;
+    (ending.caption.say.clone(), rate(4) * 100 / rate(1))
+}
+
+#[test]
+fn the_phases_complete_from_any_cut_and_a_bad_one_gains_little() {
+    for key in [2, 30, 101, 200] {
+        // The page starts phase 2 together with the split. Without that, the split completes it.
+        for between in ["next_phase", "wait 300 ms"] {
+            let script = format!(
+                "phase 1; wait 1 s; split shard_a {key}; {between}; next_phase; next_phase; wait 1 s"
+            );
+            let session = play(&Options::default(), &script);
+            let moved = &session.view(false).shards[1];
+            assert_eq!((moved.first, &moved.voters[..]), (key, &[4, 5][..]));
+            let (ending, percent) = result(&session);
+            let (words, gain) = if key == 101 {
+                ("two queues", 170..210)
+            } else {
+                ("most of the requests", 95..120)
+            };
+            assert!(
+                ending.contains(words) && gain.contains(&percent),
+                "{script}: {ending} {percent}%"
+            );
+        }
+    }
+}
+
+#[test]
+fn moves_by_hand_count_as_phases() {
+    let mut script = String::from("phase 1; wait 1 s");
+    for (command, phase) in [
+        ("split shard_a 101", 2),
+        ("move shard_b n1 n2 n4", 2),
+        ("move shard_b n1 n4 n5", 3),
+        ("transfer_leader shard_b n5", 4),
+    ] {
+        script = format!("{script}; {command}; wait 1 s");
+        assert_eq!(
+            play(&Options::default(), &script).view(false).phase.completed,
+            phase,
+            "{script}"
+        );
+    }
+    // A script can still ask for these phases.
+    let session = play(&Options::default(), &format!("{script}; phase 3; next_phase"));
+    assert!(result(&session).0.contains("in your layout"));
+}
+
+#[test]
+fn a_phase_keeps_the_readers_layout() {
+    let script =
+        "phase 1; move shard_a n1 n2 n4; wait 1 s; phase 2; split shard_a 30; wait 1 s; phase 3";
+    let shards = play(&Options::default(), script).view(false).shards;
+    assert!(shards.iter().all(|it| it.voters == [1, 2, 4]), "{shards:?}");
+    assert_eq!(shards[2].learners, [5]);
+}
+
+#[test]
+fn the_script_of_a_run_repeats_the_phases_after_one_by_hand() {
+    let script =
+        play(&Options::default(), "phase 1; split shard_a 30; wait 1 s; next_phase").script();
+    assert_eq!(play(&Options::default(), &script).view(false).phase.completed, 3, "{script}");
+}
+
+#[test]
+fn no_split_helps_with_a_single_hot_key() {
+    for cut in [50, 150, 151] {
+        let load = Load { clients: 6, keys: HotKeys::OneKey, key: 150 };
+        assert_eq!(Load::of(&load.options(7)), load);
+        let session = play(
+            &load.options(7),
+            &format!("phase 1; wait 1 s; split shard_a {cut}; phase 4; wait 1 s"),
+        );
+        let (ending, percent) = result(&session);
+        assert!(
+            ending.starts_with("Every request is for key 150") && percent <= 102,
+            "{ending} {percent}%"
+        );
+    }
+}

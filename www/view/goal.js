@@ -1,0 +1,52 @@
+// The goal of a challenge, the checks of its last test, and a hint. They take the place of the phases.
+
+import { byId } from '../dom.js';
+import { html, nothing, render } from '../vendor/lit-html.js';
+import { currentVerdict } from '../verdict.js';
+import { headlineOf } from './headline.js';
+
+/** @import { Session } from '../session.js' */
+/** @import { State } from '../types.d.ts' */
+
+export class Goal {
+  /** @param {Session} session */
+  constructor(session) {
+    this.session = session;
+  }
+
+  /** @param {State} state */
+  update(state) {
+    const root = byId('goal');
+    root.hidden = !state.commentary?.challenge;
+    document.body.classList.toggle('in-challenge', !root.hidden);
+    render(drawGoal(state, this.session), root);
+  }
+}
+
+/**
+ * @param {State} state
+ * @param {Session} session
+ */
+export function drawGoal(state, session) {
+  const challenge = state.commentary?.challenge;
+  if (!challenge) return nothing;
+  const { checks = [] } = state.verdict ?? {};
+  const current = currentVerdict(state);
+  const goal = html`<p><b>Goal:</b> ${challenge.goal.replaceAll('**', '')}</p>`;
+  const results = html`<p class="soft">${current ? 'This test' : 'Your last test'}:</p>
+    <ul data-testid="checks">${checks.map(
+      ({ text, failure }) =>
+        html`<li class=${failure ? 'failed' : 'met'}><b>${failure ? '✗' : '✓'}</b> ${text}</li>`,
+    )}</ul>`;
+  const advice = html`<p class="soft">Drag the cut, a replica or a crown. Click an empty place to add a replica.</p>`;
+  const handIn = html`<p><b>Share</b> gives you a link to this solution. Whoever opens it can run the same test.</p>`;
+  return html`${headlineOf(state)?.topic === 'goal' ? nothing : goal}
+    ${checks.length > 0 ? results : advice}
+    ${current?.result === 'passed' ? handIn : nothing}
+    <p class="row">
+      <button type="button" @click=${() => session.undo()}>Undo</button>
+      <button type="button" @click=${() => session.restart()}>Start again</button>
+    </p>
+    <details><summary>How it is tested</summary><p>${challenge.method}</p></details>
+    <details><summary>A hint</summary><p>${challenge.hint}</p></details>`;
+}

@@ -1,0 +1,114 @@
+// The places where the user can put something: the empty ones, which offer a new replica, and the targets of the
+// replica or crown that the user holds. Part of the scene.
+
+import { renderSvg } from '../dom.js';
+import { hue, nodeName } from '../format.js';
+import { heldPieces, moveOf } from '../moves.js';
+import { repeat, svg } from '../vendor/lit-html.js';
+import { CROWN } from './chips.js';
+import { fits } from './queues.js';
+
+/** @import { Move } from '../moves.js' */
+/** @import { State, View } from '../types.d.ts' */
+/** @import { Box, Geometry } from './geometry.js' */
+
+/** The width of the button that takes the crown, at the end of a chip. */
+const CROWN_WIDTH = 30;
+
+export class Targets {
+  /**
+   * @param {SVGGElement} placeRoot below the replicas
+   * @param {SVGGElement} targetRoot above them
+   */
+  constructor(placeRoot, targetRoot) {
+    this.placeRoot = placeRoot;
+    this.targetRoot = targetRoot;
+  }
+
+  /**
+   * @param {View} view
+   * @param {Geometry} geometry
+   * @param {State} state
+   */
+  update(view, geometry, state) {
+    const pieces = heldPieces(state);
+    const [held] = pieces;
+    const isEmpty = (/** @type {number} */ shard, /** @type {number} */ node) =>
+      !view.replicas.some((it) => it.shard === shard && it.node === node);
+    const boxOf = (/** @type {number} */ shard, /** @type {number} */ node) => {
+      const row = geometry.rowOf(shard);
+      return { ...geometry.chip(node - 1, row), w: geometry.chipW, h: geometry.heightOf(row) };
+    };
+    const offersPlaces = !held && geometry.showsAllRows && state.commands.includes('move');
+    const places = (offersPlaces ? view.shards : []).flatMap((shard) =>
+      view.nodes
+        .filter(
+          ({ id, status }) =>
+            status === 'up' && isEmpty(shard.id, id) && !shard.voters.includes(id),
+        )
+        .map(({ id: node }) => ({ shard, node })),
+    );
+    renderSvg(
+      repeat(
+        places,
+        ({ shard, node }) => `${shard.id}-${node}`,
+        ({ shard, node }) => drawPlace(shard, node, boxOf(shard.id, node), state),
+      ),
+      this.placeRoot,
+    );
+    const targets = view.nodes.map(({ id }) => {
+      if (!held || id === held.node || geometry.rowOf(held.shard) < 0) return [];
+      const moves = pieces.map((piece) => moveOf(state, piece, id));
+      const move = moves.find(({ command }) => command) ?? moves[0];
+      const isDrawn = move?.command || (move?.label && isEmpty(held.shard, id));
+      return isDrawn ? drawTarget(move, id, boxOf(held.shard, id), state.dragged !== null) : [];
+    });
+    renderSvg(targets, this.targetRoot);
+  }
+}
+
+/**
+ * @param {Box} box
+ * @param {string} words
+ */
+function drawBox({ x, y, w, h }, words) {
+  return svg`<rect rx="8" x=${x} y=${y} width=${w} height=${h}></rect>
+    <text x=${x + w / 2} y=${y + h / 2 + 4} text-anchor="middle">${words}</text>`;
+}
+
+/**
+ * @param {import('../types.d.ts').Shard} shard
+ * @param {number} node
+ * @param {Box} box
+ * @param {State} state
+ */
+function drawPlace({ id, name }, node, box, { selection }) {
+  const isSelected = selection.kind === 'place' && selection.id === id && selection.node === node;
+  const words = 'Add a replica';
+  return svg`<g class="vacancy ${hue(id)}" role="button" tabindex="-1" data-pick="place:${id}-${node}"
+    aria-label="${words} of ${name} on ${nodeName(node)}" aria-pressed=${isSelected}>
+    ${drawBox(box, fits(words, box.w) ? words : '+')}
+  </g>`;
+}
+
+/**
+ * @param {Move} move
+ * @param {number} node
+ * @param {Box} box
+ * @param {boolean} isDragging
+ */
+function drawTarget({ command, label, text }, node, box, isDragging) {
+  const words = fits(label, box.w) ? label : command ? '→' : '✕';
+  if (!command)
+    return svg`<g class="obstacle" role="img" aria-label=${text}>${drawBox(box, words)}</g>`;
+  const isCrown = command.type === 'transfer_leader';
+  // The rest of a chip still selects its replica.
+  const w = isCrown && !isDragging && box.w >= 2 * CROWN_WIDTH ? CROWN_WIDTH : box.w;
+  const crown = `translate(${box.x + box.w - CROWN_WIDTH / 2} ${box.y + box.h / 2})`;
+  return svg`<g class="target ${isCrown && isDragging ? 'outlined' : ''}" role="button" tabindex="-1" data-target=${node}
+    aria-label=${isCrown ? text : `${label}: ${nodeName(node)}`}>
+    <title>${text}</title>
+    ${drawBox({ ...box, x: box.x + box.w - w, w }, words)}
+    <path d=${isCrown ? CROWN : ''} transform=${crown}></path>
+  </g>`;
+}
