@@ -7,7 +7,7 @@ import { FIGURES_NS } from './engine/stops.js';
 import { clock, sentenceOf } from './format.js';
 import { selectionFor } from './selection.js';
 import { NEWEST_CAPTION } from './state.js';
-import { runTest } from './verdict.js';
+import { currentVerdict, runTest } from './verdict.js';
 import { ownCutOf } from './view/cut.js';
 
 /** @import { Caller } from './engine/client.js' */
@@ -385,10 +385,15 @@ export class Session {
 
   /** Leaves the branch on which a test has crashed a node, and deletes it. */
   leaveTest() {
+    return this.#inThisRun(() => this.#leaveTest());
+  }
+
+  async #leaveTest() {
     const { id = 0, parent = null } = this.store.state.branches.find((it) => it.current) ?? {};
-    if (parent === null) return undefined;
-    this.openBranch(parent);
-    return this.removeBranch(id);
+    if (parent === null) return;
+    await this.#pause();
+    await this.#show(this.client.call('openBranch', parent));
+    await this.#show(this.client.call('removeBranch', id));
   }
 
   /** Plays the next phase to its end. */
@@ -452,6 +457,7 @@ export class Session {
       ({ seq, name, rank }) => seq > eventSeq && (rank > 0 || name === 'phase_started'),
     );
     const cut = ownCutOf(this.store.state);
+    if (cut !== null && view) this.store.set({ cutKey: cut, ...selectionFor(view, 'none:0') });
     if (
       next?.name === 'phase_started' &&
       (view?.phase.completed !== 1 || cut === (await this.#recordedCut()))
@@ -461,7 +467,6 @@ export class Session {
     if (!next && endsAtFirstView && timeNs < headNs)
       await this.#show(this.client.call('seek', headNs, false));
     if (cut !== null && view?.phase.next) {
-      this.store.set({ cutKey: cut, ...selectionFor(view, 'none:0') });
       if (!(await this.#submit({ type: 'split', shard: view.phase.next.shard, key: cut })))
         return false;
     }
@@ -576,7 +581,16 @@ export class Session {
    * @param {Command} command
    * @returns {Promise<boolean>} whether it was accepted
    */
-  #submit(command) {
+  async #submit(command) {
+    const { state } = this.store;
+    if (state.commentary?.challenge && state.isRunningScript && state.view?.phase.running) {
+      this.store.set({ problem: 'The challenge has not begun yet. Go forward on the timeline.' });
+      return false;
+    }
+    // A new layout is meant for the reader's cluster, and not for the test's copy of it.
+    const isInTest =
+      state.verdict && currentVerdict(state)?.checks.at(-1)?.failure?.kind === 'afterCrash';
+    if (isInTest && REQUESTS.includes(command.type)) await this.#leaveTest();
     // Clear any error from an earlier command.
     this.store.set({ problem: '' });
     return this.#show(this.client.call('submit', command));

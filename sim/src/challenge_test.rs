@@ -18,6 +18,7 @@ use crate::view::Interruption;
 use shardscope_core::id::NodeId;
 use shardscope_engine::cluster::SimulatedCluster;
 use shardscope_engine::statements::list;
+use shardscope_engine::view::Fault;
 use shardscope_runtime::time_text::span;
 
 const SECOND_NS: u64 = 1_000_000_000;
@@ -46,9 +47,9 @@ pub struct Check {
 #[serde(tag = "kind", rename_all = "camelCase")]
 #[non_exhaustive]
 pub enum Evidence {
-    /// At the moment at which the check has left it.
+    /// At its end.
     Present,
-    /// There too, but the check has crashed a node.
+    /// Where the check has left it, after crashing a node.
     AfterCrash {
         /// The node's id.
         node: u16,
@@ -145,10 +146,11 @@ impl Challenge {
 fn check_health(session: &mut Session) -> Result<Check, Error> {
     let incidents = session.view(false).incidents;
     if let Some(fault) = incidents.iter().find(|it| it.ended_ns.is_none()) {
-        return Ok(Check::new(
-            false,
-            format!("A fault is still active: {}. End it first.", fault.what),
-        ));
+        let text = match fault.node.filter(|_| matches!(fault.fault, Fault::Crash { .. })) {
+            Some(node) => format!("n{node} is off. Switch it on first."),
+            None => format!("A fault is still active: {}. End it first.", fault.what),
+        };
+        return Ok(Check::new(false, text));
     }
     Ok(match settle(session)? {
         true => Check::SILENT,
@@ -234,10 +236,10 @@ fn check_upgrades(run: &Simulation) -> Check {
     let left = (1..=run.options().nodes).map(NodeId).filter(|node| !is_upgraded(*node));
     let left: Vec<String> = left.map(|node| node.to_string()).collect();
     match left.is_empty() {
-        true => Check::new(true, "Each node was off for at least a second.".into()),
+        true => Check::new(true, "Each node was off for a second, without an outage.".into()),
         false => Check::new(
             false,
-            format!("{} must still be off for a second, and come back.", list(&left, "and")),
+            format!("{} must still come back after a second off.", list(&left, "and")),
         ),
     }
 }

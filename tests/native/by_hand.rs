@@ -101,3 +101,15 @@ fn no_split_helps_with_a_single_hot_key() {
         );
     }
 }
+
+#[test]
+fn the_story_knows_that_the_new_shard_inherits_moved_replicas() {
+    let script = "phase 1; move shard_a n2 n3 n4; wait 1 s; phase 2";
+    let next = play(&Options::default(), script).view(false).phase.next.expect("phase 3 follows");
+    assert_eq!(next.about, "Add n5 as a learner");
+    let session = play(&Options::default(), &format!("{script}; phase 4"));
+    let steps = Simulation::narrated_view(&session, false).1.steps;
+    let said: Vec<_> =
+        steps.iter().filter(|it| it.caption.phase > 2).map(|it| &it.caption.say).collect();
+    assert!(said.len() > 6 && said.iter().all(|it| !it.contains("n1")), "{said:?}");
+}

@@ -84,7 +84,7 @@ fn the_story_survives_no_crash_and_a_third_replica_adds_no_throughput() {
     assert_eq!(unavailable_keys(&shown), [(101, 200)]);
     let shown = failure(1, "move shard_b n3 n4 n5", "Your layout serves");
     assert!(shown.view(false).nodes.iter().map(|it| it.ops_per_second).sum::<u32>() < 310);
-    failure(1, "crash n2", "A fault is still active: n2 crashed");
+    failure(1, "crash n2", "n2 is off. Switch it on first");
 }
 
 #[test]

@@ -66,3 +66,20 @@ test('a failed upgrade goes back to its outage, and offers to undo the crash', a
   await button(page, 'Test my cluster').click();
   await expect(page.getByTestId('checks')).toContainText('No key had a write outage');
 });
+
+test('a change after a failed test goes to the reader’s cluster, and a test changes nothing', async ({
+  page,
+}) => {
+  await open(page, '?speed=100#scenario=challenge-throughput');
+  await button(page, 'Test my cluster').click();
+  await expect(columnOf(page, 4)).toHaveText('n4 down');
+  await button(page, 'Add a replica of shard_b on n3').click();
+  await button(page, 'Add voter here').click();
+  await expect(page.locator('#evidence')).toContainText('Before → now');
+  await expect(columnOf(page, 4)).toHaveText('n4');
+  await button(page, 'Play').waitFor();
+  const before = await digest(page);
+  await button(page, 'Test my cluster').click();
+  await expect(page.locator('#headline')).toContainText('Not yet. Your layout serves');
+  expect(await digest(page)).toBe(before);
+});

@@ -55,7 +55,7 @@ test('the phases continue from a dragged cut, and end with its result', async ({
     await page.locator('#phases button').first().click();
     await reachPhase(page, 1);
     await cutOf(page).fill(String(key));
-    await runPhases(page, 2);
+    await button(page, 'Next phase').click();
     await expect(page.locator('.range').nth(1)).toContainText(`${key}–200`);
     await expect(page.getByTestId('branches').getByRole('listitem')).toHaveCount(branches);
   }

@@ -13,7 +13,7 @@ const PHASE_NS = 9e9;
 /** An engine that answers in turn, as the real one does, and the state that its answers make. */
 function engine() {
   const phase = { completed: 1, running: 0 };
-  const view = { timeNs: 5e9, phase, incidents: [], captions: [], scenario: null };
+  const view = { timeNs: 5e9, phase, shards: [], incidents: [], captions: [], scenario: null };
   const state = {
     runId: 1,
     view,

@@ -111,11 +111,11 @@ export class EngineHost {
   async showFailure(index, evidence) {
     if (evidence.kind === 'past') return this.seek(evidence.ns, false);
     const { run, reporter } = this.#now;
-    if (evidence.kind === 'afterCrash') {
-      this.#engine.branchWithoutRest();
-      this.#engine.renameBranch(this.#currentBranch, `test: crash n${evidence.node}`);
-      run.isChanged = true;
-    }
+    // The run must not advance, or the next test would measure other seconds.
+    if (evidence.kind === 'present') return reporter.report();
+    this.#engine.branchWithoutRest();
+    this.#engine.renameBranch(this.#currentBranch, `test: crash n${evidence.node}`);
+    run.isChanged = true;
     this.#engine.checkChallenge(index);
     run.refresh();
     return reporter.reportBranch();

@@ -4,7 +4,7 @@ import { KEYFRAMES_BYTES_MAX } from './keyframes.js';
 import { yieldToMessages } from './messages.js';
 import { NO_STOPS } from './stops.js';
 
-/** @import { Engine, Position } from '../types.d.ts' */
+/** @import { Engine, PlaybackPosition } from '../types.d.ts' */
 /** @import { Keyframes } from './keyframes.js' */
 
 /** Largest share of the wall time that is spent on keyframes. */
@@ -78,7 +78,7 @@ export class Keyframing {
 
   /**
    * Adds keyframes where they are too far apart, and returns to the present.
-   * @param {Position} position the position of the run
+   * @param {PlaybackPosition} position the position of the run
    * @param {() => boolean} isInterrupted whether a new call is waiting
    */
   async fillGaps({ timeNs, headNs }, isInterrupted) {

@@ -9,7 +9,7 @@
  */
 export function nextPhaseOf({ view, commentary }) {
   const next = view?.phase.next ?? null;
-  const shard = view?.shards.find(({ id }) => id === next?.shard);
+  const shard = next && view?.shards.find(({ id }) => id === next.shard);
   if (!next || !shard) return next;
   const isDone =
     next.key === null

@@ -13,6 +13,8 @@ import { ENDING, FIRST_VIEW, headlineOf, stopOf } from './headline.js';
 /** A narrow window has no room beside the cluster for the list of captions or their details. */
 const IS_NARROW = matchMedia('(max-width: 999px)');
 
+/** A link ends at the last step of its run, which is slightly before the moment that was shared. */
+const SLACK_NS = 1e7;
 const MEASURING = html`<span>Measuring throughput and latency for one second…</span>`;
 
 export class Exhibit {
@@ -50,7 +52,7 @@ function evidenceFor(stop, state, view) {
   const isResult =
     (holdsNs ?? 0) - (shownNs ?? 0) >= FIGURES_NS && ['moved', 'leads'].includes(stop);
   if (isResult && performance && performanceBefore)
-    return view.timeNs < (holdsNs ?? 0)
+    return view.timeNs + SLACK_NS < (holdsNs ?? 0)
       ? MEASURING
       : drawFigures('Before → now:', [performanceBefore, performance]);
   if (state.commentary?.challenge && performance) return drawFigures('Last second:', [performance]);

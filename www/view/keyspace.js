@@ -250,7 +250,14 @@ class Range {
       room -= said ? said.length * LETTER + 10 : 0;
     };
     write(this.name, name);
-    setPosition(this.name, x + 12, middle);
+    // A narrow range has room only for its letter.
+    const letter =
+      name.length * LETTER > w - 20 &&
+      availability !== 'unavailable' &&
+      name.match(/^shard_(.)$/)?.[1];
+    if (letter && w > 2 * LETTER) setText(this.name, letter);
+    if (letter) room = 0;
+    setPosition(this.name, letter ? x + (w - LETTER) / 2 - 1 : x + 12, middle);
     const shut = availability === 'unavailable' && !isPaused;
     const rate = count(shard.opsPerSecond);
     const epoch = `epoch ${shard.version}.${shard.confVer} · ${rate} requests/s`;

@@ -104,7 +104,8 @@ export function nextAction(state) {
   // Splits and moves need placement and a quorum, so offer no next phase without them.
   const next = remedy && (view.placementDown || lacksQuorum(state)) ? null : nextPhaseOf(state);
   // Placement splits no shard that it is still changing.
-  if (next && !remedy && state.commentary?.owesAnswer && !playing) return toResult;
+  const isMoving = (state.sceneDetails?.destinations.length ?? 0) > 0;
+  if (next && !remedy && state.commentary?.owesAnswer && (!playing || isMoving)) return toResult;
   if (next) {
     const cut = ownCutOf(state);
     return {

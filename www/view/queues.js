@@ -96,6 +96,7 @@ export class Queues {
       const chosen = selection.kind === 'client' && selection.id === client.id;
       const request = requests.find((it) => it.client === client.id);
       pill.draw({ ...client, request }, view, geometry, this.places.get(client.id), chosen);
+      setAttribute(pill.text, 'visibility', turned && clientStep < size - 2 ? 'hidden' : null);
     });
   }
 }

@@ -179,6 +179,8 @@ impl Narrator {
             return;
         }
         if let Some(PhaseStep::End { phase, keys, .. }) = self.phase_end.take() {
+            // The step of a command that ends the story would hide that ending.
+            self.told.retain(|it| it.part != Part::Passing || it.at < cluster.runtime.now());
             let (leaders, result) = phase_result::read(phase, cluster, history);
             self.tell_phase(phase, PhaseStep::End { phase, leaders, keys, result }, cluster);
         }

@@ -23,6 +23,7 @@ pub(super) struct Phases {
     /// The last leaders of the two shards.
     leaders: [Option<NodeId>; 2],
     split: Split,
+    has_child: bool,
     relocation: Relocation,
 }
 
@@ -38,7 +39,8 @@ impl Phases {
             EventKind::PhaseStarted { phase } => {
                 self.started = phase;
                 let restarted = self.relocation.restarted(Nodes::of(&PhasePlan::INITIAL_NODES));
-                self.relocation = restarted.towards(PhasePlan::nodes(phase).collect());
+                self.relocation = restarted
+                    .towards(PhasePlan::NEW_NODES.into_iter().filter(|_| phase > 2).collect());
             }
             EventKind::PhaseCompleted { phase } => {
                 self.completed = phase;
@@ -55,6 +57,10 @@ impl Phases {
             }
             EventKind::ReplicaStarted { range: Some(range), .. } => {
                 self.keys = self.keys.max(range.width());
+                self.has_child |= is_of_child;
+            }
+            EventKind::MembershipApplied { ref descriptor, .. } if !self.has_child => {
+                self.relocation = self.relocation.inheriting(descriptor);
             }
             EventKind::RoleChanged { node, shard, role: Role::Leader, .. }
                 if shard <= PhasePlan::CHILD =>

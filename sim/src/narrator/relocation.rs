@@ -47,6 +47,11 @@ impl Relocation {
         Self { empty: members.without(self.members), ..self }
     }
 
+    /// The shard will be split off this one, and begin with its members.
+    pub(super) fn inheriting(self, parent: &Descriptor) -> Self {
+        if parent.epoch.conf_ver > self.conf_ver { self.with_members(parent) } else { self }
+    }
+
     fn with_members(self, Descriptor { epoch, members, .. }: &Descriptor) -> Self {
         Self {
             conf_ver: epoch.conf_ver,

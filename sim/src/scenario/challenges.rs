@@ -71,9 +71,8 @@ pub const CHALLENGES: &[Challenge] = &[
         words: ChallengeView {
             name: "challenge-latency",
             title: "Reach 36 ms with two splits",
-            goal: "The hot keys lie at one end. Bring the latency down to **36 ms**, with at most **two splits**.",
-            method: "The test measures the median latency of twelve clients for three seconds. Each shard must keep \
-                     at least three voters.",
+            goal: "Reach a latency of **36 ms**, with at most **two splits** and three voters a shard.",
+            method: "The hot keys lie at one end. The test measures the median latency of twelve clients for three seconds.",
             hint: "Cut where the requests divide into equal parts. Then give each shard its own leader, and let the \
                    idle nodes do the following.",
             next: None,

@@ -133,7 +133,16 @@ impl Phases {
     /// What the next phase does; `None` if the run's options or shards do not fit the phases.
     fn next_view(&self, cluster: &Cluster) -> Option<NextPhaseView> {
         let options = &cluster.options;
-        let next = plan(options).next(self.completed).filter(|_| has_phases(cluster))?;
+        let mut next = plan(options).next(self.completed).filter(|_| has_phases(cluster))?;
+        if self.completed == 2
+            && self.manual.has_own_layout
+            && let Ok(child) = cluster.shard(PhasePlan::CHILD)
+        {
+            next.nodes.retain(|node| child.members.iter().all(|it| it.node.0 != *node));
+            if let [node] = next.nodes[..] {
+                next.about = format!("Add n{node} as a learner");
+            }
+        }
         Some(NextPhaseView {
             key: next.key.map(|key| self.manual.cut.map_or(key, |cut| cut.0)),
             ..next
