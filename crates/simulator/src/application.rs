@@ -49,8 +49,6 @@ pub(crate) struct Setup {
     /// Their addresses, if the test uses the application's own network layer.
     pub(crate) addresses: Vec<String>,
     pub(crate) bounds: Bounds,
-    /// Whether the simulator forms the cluster.
-    pub(crate) initializes: bool,
     /// The wall clock at the start of a run, since 1970.
     pub(crate) date: Duration,
     /// `None` if crashes are like `kill -9`.

@@ -10,7 +10,19 @@ use crate::application::{Setup, TestOption};
 use crate::fault::TimedFault;
 use crate::plan::Plan;
 use crate::system::{PowerLoss, SIMULATES_TOKIO};
-use crate::world::World;
+use crate::world::{Setting, World};
+
+/// What these settings suggest, if the search for a simpler run has kept them.
+const SIZE_HINTS: [(Setting, &str); 2] = [
+    (
+        Setting::SegmentBytes,
+        "With `segment_bytes`, one `read` can return only a part of a message.",
+    ),
+    (
+        Setting::BufferBytes,
+        "With `buffer_bytes`, one `write` or `read` can take only a part of a message.",
+    ),
+];
 
 /// The warning in reports on systems where threads are not simulated.
 const REAL_THREADS: &str = "Threads are not simulated on this system. That matters only if your stores use threads, as `tokio::spawn` \
@@ -90,6 +102,9 @@ impl SavedFailure {
         if !self.world.is_default() {
             let start = if has_faults { "" } else { "\n" };
             details.push(format!("{start}In a world with {}", self.world));
+        }
+        for (setting, hint) in SIZE_HINTS {
+            details.extend(self.world.get(setting).map(|_| hint.to_owned()));
         }
         self.failure.text(heading, &details, advice)
     }

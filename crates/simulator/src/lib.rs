@@ -131,7 +131,7 @@
 //!
 //! | fault | when |
 //! | --- | --- |
-//! | a crash | in each [`StoreCall`]; a truncation counts only if it removes several entries |
+//! | a crash | in each [`StoreCall`]; a truncation counts only if it removes several entries, and is interrupted if it has several steps |
 //! | a crash | in a node's first purge, in its first snapshot build, and soon after a truncation |
 //! | a file error | in each `StoreCall`; calls with a membership do not count separately |
 //! | a restart | before the first entry, before the first purge, after a purge, and with all entries purged |
@@ -177,7 +177,8 @@
 //! # Sockets
 //!
 //! With [`Simulation::sockets`] or [`Simulation::whole_nodes`], all TCP sockets of a run are simulated. They must be
-//! non-blocking, and be used through the C library with `epoll` or `poll`, as tokio's are. Any other socket fails the run.
+//! non-blocking, and be used through the C library with `epoll` or `poll`, as tokio's are. Any other socket is a
+//! [limit](#limits-of-the-simulator).
 //!
 //! * **Addresses.** Only the hosts of the nodes and `localhost` can be resolved and reached. A node can listen on further
 //!   ports. The variables `HTTP_PROXY`, `HTTPS_PROXY`, `ALL_PROXY` and `GRPC_PROXY` are hidden.
@@ -187,7 +188,8 @@
 //! * **Timeouts.** They are those of Linux, and follow `SO_KEEPALIVE`, `TCP_KEEPIDLE`, `TCP_KEEPINTVL`, `TCP_KEEPCNT`,
 //!   `TCP_USER_TIMEOUT` and `TCP_SYNCNT`. The time to [recover](#recovery) grows by the wait for a connection's next
 //!   retransmission or keepalive probe, if that is at most five minutes.
-//! * **Differences from Linux.** Each buffer has 1 MiB. There is no congestion control, no fast retransmit and no Nagle's
+//! * **Sizes.** Seeds draw `segment_bytes` and `buffer_bytes`, so a read or a write can take only a part of a message.
+//! * **Differences from Linux.** A buffer has at most 1 MiB. There is no congestion control, no fast retransmit and no Nagle's
 //!   algorithm. Each successful call of the network layer takes one more link latency, in which the page draws its reply.
 //! * **Real networks.** A seccomp filter refuses real sockets to the threads of the run and to the processes that they
 //!   start, unless the system forbids such filters. It does not affect earlier threads or sockets.
@@ -196,16 +198,17 @@
 //!
 //! * Two nodes begin their logs with different memberships, or a whole node changes its id.
 //! * A call of the network layer fails 1,000 times within 100 ms.
-//! * While no fault affects its nodes, the server rejects a call of 32 KiB or more 20 times in a row, or any call 500
-//!   times and for 2 s. The same goes for a call that has sent 32 MiB more than eight times the data written so far.
+//! * While no fault affects its nodes, the server rejects a call of 32 KiB or more 20 times in a row, or 6 times with
+//!   the same error, or any call 500 times and for 2 s.
+//!   The same goes for a call that has sent 32 MiB more than eight times the data written so far.
 //!
 //! # What your code sees
 //!
 //! On 64-bit Linux with glibc, your stores may use tokio's tasks, timers and files, threads, the clock and random
 //! numbers.
 //!
-//! * **Tokio.** Each node has its own current-thread runtime, so `block_in_place` panics. A call that blocks the
-//!   runtime's thread advances the node's clock.
+//! * **Tokio.** Each node has its own current-thread runtime, unless it needs [worker threads](#worker-threads). A call
+//!   that blocks that runtime's thread advances the node's clock.
 //! * **Threads.** The threads of a node take turns: one runs until it waits or sleeps, and that takes no virtual time.
 //!   Every run sees one processor.
 //! * **Global state.** Nodes share global variables. A thread of a global pool works for the node that woke it.
@@ -224,6 +227,27 @@
 //! * **Memory addresses.** Threads that compete for `parking_lot` locks, as sled's do, can run in a different order
 //!   with the same seed. Other code that depends on addresses can differ too, such as a hash function that is seeded
 //!   from one. The faults stay the same, but a failure may take several tries to repeat.
+//!
+//! ## Worker threads
+//!
+//! With the setting `worker_threads` of [`Simulation::world`], each node has a multi-threaded runtime. Its workers take
+//! turns like other threads, so runs stay deterministic, and no data race can be found. The start of a whole node gets a
+//! thread of its own. Virtual time advances while any of these threads blocks.
+//!
+//! A run starts again with two workers if a node calls `block_in_place`, creates Raft on another thread, or blocks on a
+//! runtime in its start. Its report then includes the setting. [`Simulation::run`] cannot repeat your steps, so it asks
+//! for the setting instead. Clients always have a current-thread runtime.
+//!
+//! ## Limits of the simulator
+//!
+//! A check ends at once if a node does one of these things. The report says that this is no defect, and has no id for it.
+//!
+//! * It uses UDP, Unix sockets or blocking sockets in a test with simulated sockets.
+//! * It uses a pair of sockets, or lets a runtime wait for a pipe.
+//! * It calls [`new_raft`] twice in one start, or shares a static runtime with other nodes that have worker threads.
+//! * It holds RocksDB open after a crash. A crash drops the tasks of the node's runtime and what its start has kept, but
+//!   it only stops the node's other threads.
+//! * Its version of tokio or of `futures` keeps random numbers where the simulator cannot seed them.
 //!
 //! # Defects of OpenRaft that the simulator avoids
 //!

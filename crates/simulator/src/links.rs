@@ -7,18 +7,22 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
-use shardscope_runtime::runtime::{OnThread, on_thread};
 use shardscope_runtime::traffic::MessageKind;
+
+use crate::system::{InRun, in_run};
 
 /// Carries requests from a node or a client to the simulated nodes, in place of sockets. It is cheap to clone.
 ///
-/// Like an HTTP request, each has an address, a path and a body. Use the links only on the runtime's thread.
+/// Like an HTTP request, each has an address, a path and a body.
 /// [`Simulation::network`](crate::Simulation::network) passes them to your network layer.
 #[derive(Clone)]
 pub struct Links {
-    carry: OnThread<Rc<Carry>>,
+    carry: InRun<Rc<Carry>>,
+}
+
+thread_local! {
     /// `None` unless OpenRaft is calling the network layer.
-    purpose: OnThread<Rc<Cell<Option<Purpose>>>>,
+    static PURPOSE: Cell<Option<Purpose>> = const { Cell::new(None) };
 }
 
 /// The kind of message that OpenRaft is sending, and its target node.
@@ -26,6 +30,20 @@ pub struct Links {
 pub(crate) struct Purpose {
     pub(crate) kind: MessageKind,
     pub(crate) to: u16,
+}
+
+impl Purpose {
+    /// Calls `run`, and attributes the requests that it sends to this purpose.
+    pub(crate) fn during<T>(self, run: impl FnOnce() -> T) -> T {
+        struct Restore(Option<Purpose>);
+        impl Drop for Restore {
+            fn drop(&mut self) {
+                PURPOSE.set(self.0);
+            }
+        }
+        let _restore = Restore(PURPOSE.replace(Some(self)));
+        run()
+    }
 }
 
 type Carry = dyn Fn(Request) -> LocalBoxFuture<'static, Result<Vec<u8>, RequestError>>;
@@ -54,15 +72,7 @@ impl Links {
     pub(crate) fn new(
         carry: impl Fn(Request) -> LocalBoxFuture<'static, Result<Vec<u8>, RequestError>> + 'static,
     ) -> Self {
-        Self { carry: OnThread::new(Rc::new(carry)), purpose: OnThread::new(Rc::default()) }
-    }
-
-    /// Calls `run`, and attributes the requests that it sends to `purpose`.
-    pub(crate) fn during<T>(&self, purpose: Purpose, run: impl FnOnce() -> T) -> T {
-        let before = self.purpose.replace(Some(purpose));
-        let result = run();
-        self.purpose.set(before);
-        result
+        Self { carry: InRun::new(Rc::new(carry)) }
     }
 
     /// Sends a request to the node with this address, and waits up to `timeout` for the body of its response.
@@ -77,13 +87,7 @@ impl Links {
         timeout: Duration,
     ) -> impl Future<Output = Result<Vec<u8>, RequestError>> + use<> {
         let (address, path) = (address.to_owned(), path.to_owned());
-        on_thread((self.carry)(Request {
-            address,
-            path,
-            body,
-            timeout,
-            purpose: self.purpose.get(),
-        }))
+        in_run((self.carry)(Request { address, path, body, timeout, purpose: PURPOSE.get() }))
     }
 }
 

@@ -22,6 +22,9 @@ pub(crate) const LATENCY_NS: (u64, u64) = (300_000, 900_000);
 pub(crate) trait Replica: Any {
     fn status(&self) -> Status;
 
+    /// The addresses of the members, if the test knows how to read them.
+    fn addresses(&self) -> Vec<String>;
+
     /// Calls `changed` at once, and after each change of role or vote. Returns the error that stopped Raft.
     fn watch<'a>(&'a self, changed: &'a mut dyn FnMut()) -> LocalBoxFuture<'a, Option<String>>;
 

@@ -7,6 +7,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::system::Panic;
 
+/// How many of an error's causes an id names, and with how many words each.
+const CAUSES_MAX: usize = 4;
+const CAUSE_WORDS_MAX: usize = 6;
+
 /// Identifies a defect: the rule that is broken, and where. Failures with the same id count as the same defect, even on
 /// different nodes or entries.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -73,7 +77,7 @@ rules! {
     /// A call of a network layer with sockets does not return.
     CallHangs = "call-hangs",
     CallFails = "call-fails",
-    /// The application has used a socket in a way that is not simulated.
+    /// The run has reached a limit of the simulator. That is no defect, so no report prints this id.
     Unsupported = "unsupported",
     /// A whole node has changed its id, or has that of another.
     WrongId = "wrong-id",
@@ -135,6 +139,25 @@ impl DefectId {
             (false, Some(Call(call))) => Rule::Panic.at(format!("{call}/{line}")),
             (false, None) => Rule::Panic.at(line),
         }
+    }
+
+    /// A node or its server has exited with this error. Numbers and paths differ between runs, so they are left out.
+    pub(crate) fn of_exit(call: Call<'_>, error: &str) -> Self {
+        let words_of = |cause: &str| {
+            let words = cause
+                .split_whitespace()
+                .filter(|word| !word.contains(|c: char| c.is_numeric() || c == '/'));
+            let words = words.flat_map(|word| word.split(|c: char| !c.is_alphabetic()));
+            words
+                .filter(|word| !word.is_empty())
+                .take(CAUSE_WORDS_MAX)
+                .collect::<Vec<_>>()
+                .join("-")
+                .to_lowercase()
+        };
+        let causes = error.lines().next().unwrap_or_default().split(": ").map(words_of);
+        let causes = causes.filter(|cause| !cause.is_empty()).take(CAUSES_MAX);
+        Rule::Error.at(causes.fold(call.0.to_owned(), |place, cause| format!("{place}/{cause}")))
     }
 
     /// Whether `pattern` is this id, or its start up to a `/` or a `:`.
@@ -220,6 +243,18 @@ mod tests {
         assert!(is_openraft("/checkouts/openraft-1f2e/9a94c08/openraft/src/lib.rs:1:2"));
         assert!(!is_openraft("src/openraft/store.rs:1:2"));
         assert!(!is_openraft("/registry/openraft-memstore-0.9.26/src/lib.rs:1:2"));
+    }
+
+    #[test]
+    fn an_exit_is_named_after_its_cause() {
+        let id = |error| DefectId::of_exit(Call::START, error);
+        let empty = id("cannot read /tmp/aBc/vote: EOF at line 1");
+        assert_eq!(empty.to_string(), "error/start/cannot-read/eof-at-line");
+        assert_eq!(empty, id("cannot read /tmp/xYz/vote: EOF at line 7"));
+        assert!(
+            empty.matches("error/start")
+                && !id("cannot read: no such file").matches(&empty.to_string())
+        );
     }
 
     #[test]

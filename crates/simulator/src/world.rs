@@ -8,6 +8,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use crate::fault::{FAULT_MAX_MS, StoreCall};
+use crate::tcp::{BUFFER_BYTES, SEGMENT_BYTES};
 
 /// The settings of a run. A missing one has its default, so the empty world is that of `repeat`.
 ///
@@ -34,6 +35,9 @@ pub(crate) enum Setting {
     StateBytes,
     ResetPermille,
     RecoveryMs,
+    SegmentBytes,
+    BufferBytes,
+    WorkerThreads,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,7 +54,7 @@ pub(crate) enum Value {
 type Row = (Setting, &'static str, Option<RangeInclusive<u64>>, &'static [Value]);
 
 /// The upper limits keep a mistyped number from making a run endless.
-const SETTINGS: [Row; 15] = {
+const SETTINGS: [Row; 18] = {
     use StoreCall::*;
     use Value::{Call, Never, On, Own};
     const CALLS: [Value; 8] = [
@@ -79,6 +83,9 @@ const SETTINGS: [Row; 15] = {
         (Setting::StateBytes, "state_bytes", Some(STATE_BYTES), &[]),
         (Setting::ResetPermille, "reset_permille", Some(0..=1_000), &[]),
         (Setting::RecoveryMs, "recovery_ms", Some(30_000..=FAULT_MAX_MS), &[]),
+        (Setting::SegmentBytes, "segment_bytes", Some(1..=SEGMENT_BYTES as u64), &[]),
+        (Setting::BufferBytes, "buffer_bytes", Some(1..=BUFFER_BYTES as u64), &[]),
+        (Setting::WorkerThreads, "worker_threads", Some(1..=16), &[]),
     ]
 };
 
@@ -120,6 +127,11 @@ impl World {
     /// The time that a cluster has to recover from all faults, unless its election timeouts are long.
     pub(crate) fn recovery_ms(&self) -> u64 {
         self.number(Setting::RecoveryMs).unwrap_or(30_000)
+    }
+
+    /// This world, for an application that has turned out to need a multi-threaded runtime.
+    pub(crate) fn with_workers(&self) -> Self {
+        Self([(Setting::WorkerThreads, Value::Number(2))].into()).with(self)
     }
 
     /// `None` restores the default.

@@ -4,23 +4,23 @@
 use std::fmt::Display;
 use std::rc::Rc;
 
-use futures::lock::Mutex;
 use openraft::RaftSnapshotBuilder as _;
 use openraft::storage::RaftStateMachine;
-use shardscope_runtime::runtime::OnThread;
 
+use super::shared_machine::SharedMachine;
 use super::version::{DataOf, LogIdOf, MembershipOf, MetaOf, SimulatedTypes, SnapshotOf};
-use super::{Names, OnNode, StateChecks};
+use super::{OnNode, StateChecks};
 use crate::fault::StoreCall;
 use crate::observer::State;
 use crate::raft::{Applied, Entry, entry_text};
 use crate::rule::{Call, Rule};
 use crate::stores::Undropped;
+use crate::system::InRun;
 
 /// The application's state machine on a simulated node.
 pub struct SimulatedMachine<C: SimulatedTypes, S: 'static> {
     /// Shared with its snapshot builders.
-    machine: OnThread<Rc<Mutex<Undropped<S>>>>,
+    pub(super) shared: InRun<Rc<SharedMachine<S>>>,
     pub(super) node: OnNode<C>,
     checks: StateChecks<S>,
 }
@@ -33,8 +33,12 @@ pub struct SimulatedBuilder<C: SimulatedTypes, S: RaftStateMachine<C>> {
 
 impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
     pub(super) fn new(machine: S, node: OnNode<C>, checks: StateChecks<S>) -> Self {
-        let machine = Mutex::new(Undropped::new(machine, &node.stores.crashed));
-        Self { machine: OnThread::new(Rc::new(machine)), node, checks }
+        let shared = SharedMachine::new(Undropped::new(machine, &node.stores.crashed));
+        Self { shared: InRun::new(Rc::new(shared)), node, checks }
+    }
+
+    fn handle(&self) -> Self {
+        Self { shared: self.shared.clone(), node: self.node.clone(), checks: self.checks.clone() }
     }
 
     /// Runs a call of the state machine.
@@ -43,7 +47,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
         name: Call<'static>,
         call: impl AsyncFnOnce(&mut S) -> Result<T, E>,
     ) -> T {
-        let mut machine = self.machine.lock().await;
+        let mut machine = self.shared.machine.lock().await;
         self.node.stores.call(name, call(&mut machine)).await
     }
 
@@ -52,7 +56,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
         name: Call<'static>,
         call: impl AsyncFnOnce(&mut S) -> T,
     ) -> T {
-        let mut machine = self.machine.lock().await;
+        let mut machine = self.shared.machine.lock().await;
         self.node.stores.run(name, call(&mut machine)).await
     }
 
@@ -84,7 +88,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
             all.iter().map(|one| names.entry(entry(one), stores.has_reader())).collect();
         stores.until_durable(known.last().map_or(0, |last| last.id.index)).await;
         for (known, one) in known.iter().zip(&all) {
-            stores.observer.begin_apply(known, || Names::<C>::request_in(entry(one)));
+            stores.observer.begin_apply(known, || names.request_in(entry(one)));
         }
         match stores.splits_batch() {
             true => {
@@ -139,11 +143,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedMachine<C, S> {
     }
 
     pub(super) fn wrap_builder(&self, builder: S::SnapshotBuilder) -> SimulatedBuilder<C, S> {
-        let machine = Self {
-            machine: self.machine.clone(),
-            node: self.node.clone(),
-            checks: self.checks.clone(),
-        };
+        let machine = self.handle();
         SimulatedBuilder { builder: Undropped::new(builder, &self.node.stores.crashed), machine }
     }
 
@@ -194,7 +194,9 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> SimulatedBuilder<C, S> {
         let (stores, names) = (&self.machine.node.stores, &self.machine.node.names);
         let snapshot = stores.build(async { self.builder.build_snapshot().await }).await;
         // The state machine may legitimately keep a newer snapshot that it has installed meanwhile.
-        let current = self.machine.snapshot_end().await;
+        let machine = self.machine.handle();
+        let current =
+            self.machine.shared.read(Box::pin(async move { machine.snapshot_end().await })).await;
         stores.snapshot_built(&names.snapshot(&snapshot.meta), current.as_ref());
         snapshot
     }

@@ -8,6 +8,7 @@ mod machine;
 mod names;
 mod own_network;
 mod replica;
+mod shared_machine;
 mod state_checks;
 mod transport;
 
@@ -20,22 +21,24 @@ pub(crate) mod version;
 
 use std::rc::Rc;
 
-use shardscope_runtime::runtime::OnThread;
-
+use crate::network_calls::NetworkCalls;
 use crate::stores::NodeStores;
+use crate::system::InRun;
 use version::SimulatedTypes;
 
-pub(crate) use names::Names;
+pub(crate) use names::{Names, Readers, RequestIn};
 pub(crate) use own_network::{AddressOf, OwnNetwork, Server};
 pub(crate) use replica::{Stores, start, start_whole};
 pub(crate) use state_checks::StateChecks;
 
-/// The state that all wrappers of one node share. OpenRaft requires it to be `Send`, but it never leaves its thread.
-type OnNode<C> = OnThread<Rc<Node<C>>>;
+/// The state that all wrappers of one node share.
+type OnNode<C> = InRun<Rc<Node<C>>>;
 
 struct Node<C: SimulatedTypes> {
     stores: Rc<NodeStores>,
     names: Rc<Names<C>>,
+    /// `None` unless its network layer uses sockets.
+    calls: Option<Rc<NetworkCalls>>,
 }
 
 /// `T`, for aliases that need their parameter `Unused` only with some versions of OpenRaft.

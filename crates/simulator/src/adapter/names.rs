@@ -4,10 +4,12 @@ use std::any::Any;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
+use std::sync::Arc;
 
 use shardscope_engine::view::LogEntryKind;
 use shardscope_runtime::id::LEADERS_PER_TERM;
 
+use super::AddressOf;
 use super::version::{
     self, LeaderOf, LogIdOf, MembershipOf, MetaOf, PayloadOf, SimulatedTypes, VoteOf,
 };
@@ -26,15 +28,36 @@ pub(crate) struct Names<C: SimulatedTypes> {
     /// Log ids name their leader in a different form than votes do, and the term cannot be read from that form.
     leaders: RefCell<BTreeMap<LeaderOf<C>, Leader>>,
     terms: Rc<Terms>,
+    readers: Readers<C>,
 }
+
+/// The functions with which a test reads its application's own types.
+pub(crate) struct Readers<C: SimulatedTypes> {
+    pub(crate) address: Option<AddressOf<C::Node>>,
+    pub(crate) request: Option<RequestIn<C::Entry, C::D>>,
+}
+
+pub(crate) type RequestIn<E, D> = Arc<dyn Fn(&E) -> Option<D> + Send + Sync>;
 
 impl<C: SimulatedTypes> Names<C> {
     /// With `are_whole`, the nodes may choose other ids.
-    pub(crate) fn new(nodes: Vec<(C::NodeId, C::Node)>, are_whole: bool, terms: Rc<Terms>) -> Self {
+    pub(crate) fn new(
+        nodes: Vec<(C::NodeId, C::Node)>,
+        are_whole: bool,
+        terms: Rc<Terms>,
+        readers: Readers<C>,
+    ) -> Self {
         let ids: BTreeSet<_> =
             nodes.iter().map(|(id, _)| id.clone()).filter(|_| !are_whole).collect();
         let ranks = RefCell::new(ids.into_iter().zip(1..).collect());
-        Self { nodes, own_ids: RefCell::default(), ranks, leaders: RefCell::default(), terms }
+        Self {
+            nodes,
+            own_ids: RefCell::default(),
+            ranks,
+            leaders: RefCell::default(),
+            terms,
+            readers,
+        }
     }
 
     /// The number of a node; 0 if there is none with this id.
@@ -174,8 +197,15 @@ impl<C: SimulatedTypes> Names<C> {
         }
     }
 
-    /// `None` if the entry has no request, or if the application has its own entry type.
-    pub(super) fn request_in(entry: &C::Entry) -> Option<Request> {
+    pub(super) fn address(&self, node: &C::Node) -> Option<String> {
+        self.readers.address.as_ref().map(|read| read(node))
+    }
+
+    /// `None` if the entry has no request, or if the test does not say how to read its type of entry.
+    pub(super) fn request_in(&self, entry: &C::Entry) -> Option<Request> {
+        if let Some(read) = &self.readers.request {
+            return read(entry).map(Self::request);
+        }
         match version::payload_of::<C>(entry)? {
             PayloadOf::<C>::Normal(request) => Some(Self::request(request.clone())),
             _ => None,

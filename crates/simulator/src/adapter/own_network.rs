@@ -3,13 +3,11 @@
 use std::fmt::Display;
 use std::future::poll_fn;
 use std::pin::pin;
-use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use futures::future::{FutureExt, LocalBoxFuture};
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
-use shardscope_runtime::runtime::OnThread;
 use shardscope_runtime::traffic::MessageKind;
 
 use super::OnNode;
@@ -18,8 +16,9 @@ use super::version::{self, NetworkFor, SimulatedRaft, SimulatedTypes, StartError
 use crate::application::Program;
 use crate::links::{Links, Purpose};
 use crate::message::Content;
-use crate::network_calls::{Channel, NetworkCalls, OpenCall};
+use crate::network_calls::{Channel, OpenCall};
 use crate::rule::{Call, Rule};
+use crate::system::InRun;
 
 /// The application's own network layer.
 pub(crate) struct OwnNetwork<C: SimulatedTypes, L: 'static, S: RaftStateMachine<C>> {
@@ -40,7 +39,7 @@ pub(crate) enum Server<C: SimulatedTypes, S: RaftStateMachine<C>> {
 pub(crate) type AddressOf<N> = Arc<dyn Fn(&N) -> String + Send + Sync>;
 /// Starts raft with the network layer.
 type Start<C, L, S> =
-    Arc<dyn Fn(Parts<C, L, S>, Carrier) -> LocalBoxFuture<'static, Started<C, S>> + Send + Sync>;
+    Arc<dyn Fn(Parts<C, L, S>, Links) -> LocalBoxFuture<'static, Started<C, S>> + Send + Sync>;
 pub(super) type Started<C, S> = Result<SimulatedRaft<C, S>, StartError<C>>;
 /// Answers a request with this path and body.
 pub(crate) type Serve<C, S> = Arc<
@@ -51,14 +50,6 @@ type Listen<C, S> = Arc<
         + Send
         + Sync,
 >;
-
-/// What carries the calls of a node's network layer.
-#[derive(Clone)]
-pub(crate) struct Carrier {
-    pub(crate) links: Links,
-    /// `None` unless it uses sockets.
-    pub(super) calls: Option<OnThread<Rc<NetworkCalls>>>,
-}
 
 impl<C: SimulatedTypes, L: 'static, S: RaftStateMachine<C>> Clone for OwnNetwork<C, L, S> {
     fn clone(&self) -> Self {
@@ -76,9 +67,9 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C>> OwnNetwork
         factory: impl Fn(C::NodeId, Links) -> N + Send + Sync + 'static,
         server: Server<C, S>,
     ) -> Self {
-        let start = move |parts: Parts<C, L, S>, carrier: Carrier| -> LocalBoxFuture<'static, _> {
-            let factory = factory(parts.id.clone(), carrier.links.clone());
-            Box::pin(start_with(parts, factory, carrier))
+        let start = move |parts: Parts<C, L, S>, links: Links| -> LocalBoxFuture<'static, _> {
+            let factory = factory(parts.id.clone(), links);
+            Box::pin(start_with(parts, factory))
         };
         Self { address: Arc::new(address), start: Arc::new(start), server }
     }
@@ -88,16 +79,14 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C>> OwnNetwork
 pub(super) async fn start_with<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C>>(
     parts: Parts<C, L, S>,
     factory: impl NetworkFor<C, S>,
-    carrier: Carrier,
 ) -> Started<C, S> {
     let node = parts.log.node.clone();
-    version::new_raft(parts, CheckedFactory { factory, carrier, node }).await
+    version::new_raft(parts, CheckedFactory { factory, node }).await
 }
 
 /// The application's network factory.
 pub(super) struct CheckedFactory<C: SimulatedTypes, N> {
     pub(super) factory: N,
-    carrier: Carrier,
     node: OnNode<C>,
 }
 
@@ -107,8 +96,10 @@ impl<C: SimulatedTypes, N> CheckedFactory<C, N> {
         target: &C::NodeId,
         connection: T,
     ) -> CheckedConnection<C, T> {
-        let (carrier, node) = (self.carrier.clone(), self.node.clone());
-        CheckedConnection { connection, calls: Calls { target: target.clone(), carrier, node } }
+        CheckedConnection {
+            connection,
+            calls: Calls { target: target.clone(), node: self.node.clone() },
+        }
     }
 }
 
@@ -120,7 +111,6 @@ pub(super) struct CheckedConnection<C: SimulatedTypes, N> {
 
 /// The calls of a connection.
 pub(super) struct Calls<C: SimulatedTypes> {
-    carrier: Carrier,
     node: OnNode<C>,
     target: C::NodeId,
 }
@@ -132,12 +122,12 @@ impl<C: SimulatedTypes> Calls<C> {
 
     #[cfg(feature = "alpha-25")]
     pub(super) fn uses_sockets(&self) -> bool {
-        self.carrier.calls.is_some()
+        self.node.calls.is_some()
     }
 
     /// Runs a part of the network layer that sends this kind of message.
     pub(super) fn during<T>(&self, kind: MessageKind, run: impl FnOnce() -> T) -> T {
-        self.carrier.links.during(Purpose { kind, to: self.to() }, run)
+        Purpose { kind, to: self.to() }.during(run)
     }
 
     /// Records the start of a call, if the network layer uses sockets. A call without content opens a stream.
@@ -145,11 +135,11 @@ impl<C: SimulatedTypes> Calls<C> {
         &self,
         method: &'static str,
         content: Option<Content>,
-    ) -> Option<OnThread<OpenCall>> {
-        let (calls, kind) = (self.carrier.calls.as_ref()?, content.as_ref().map(Content::kind));
+    ) -> Option<InRun<OpenCall>> {
+        let (calls, kind) = (self.node.calls.as_ref()?, content.as_ref().map(Content::kind));
         let (from, to) = (self.node.stores.node.0, self.to());
         let channel = Channel { from, to, kind: kind.unwrap_or(MessageKind::Append), method };
-        Some(OnThread::new(calls.begin(channel, content)))
+        Some(InRun::new(calls.begin(channel, content)))
     }
 
     pub(super) fn complete<T, E: Display>(

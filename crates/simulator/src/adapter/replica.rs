@@ -9,19 +9,20 @@ use futures::future::LocalBoxFuture;
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
 use openraft::{ChangeMembers, Config, ServerState};
 use shardscope_runtime::event::Role;
-use shardscope_runtime::runtime::OnThread;
 
 use super::log::SimulatedLog;
 use super::machine::SimulatedMachine;
-use super::own_network::{Carrier, Serve, Server, start_with};
+use super::own_network::{Serve, Server, start_with};
 use super::transport::Transport;
 use super::version::{self, NetworkFor, SimulatedRaft, SimulatedTypes, StartError};
 use super::{Names, Node, OnNode, OwnNetwork, StateChecks};
 use crate::application::NodeStart;
 use crate::message::{MemberChange, Replica};
+use crate::network_calls::NetworkCalls;
 use crate::raft::{Answer, LogId, Request, Status};
 use crate::rule::Call;
 use crate::stores::{Begun, Found, NodeStores, Undropped};
+use crate::system::{InRun, run_program};
 
 /// The open stores of a node, and how the test uses them.
 pub(crate) struct Stores<C: SimulatedTypes, L, S> {
@@ -48,10 +49,10 @@ pub(crate) async fn start<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateM
     own: Stores<C, L, S>,
     network: Option<OwnNetwork<C, L, S>>,
 ) -> Result<Rc<dyn Replica>, String> {
-    let parts = checked_parts(stores, restart, own).await;
+    let parts = checked_parts(stores, restart, calls, own).await;
     let node = parts.log.node.clone();
     let raft = match &network {
-        Some(own) => (own.start)(parts, Carrier { links, calls: calls.map(OnThread::new) }).await,
+        Some(own) => (own.start)(parts, links).await,
         None => version::new_raft(parts, Transport::<C, S>::new(port, node.clone())).await,
     };
     let raft = raft.map_err(|error| error.to_string())?;
@@ -68,14 +69,13 @@ pub(crate) async fn start<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateM
 
 /// Starts raft for a whole node, which gets its own handle.
 pub(crate) async fn start_whole<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C>>(
-    NodeStart { stores, restart, links, calls, .. }: NodeStart,
+    NodeStart { stores, restart, calls, .. }: NodeStart,
     own: Stores<C, L, S>,
     factory: impl NetworkFor<C, S>,
 ) -> Result<(SimulatedRaft<C, S>, Rc<dyn Replica>), StartError<C>> {
-    let parts = checked_parts(stores, restart, own).await;
-    let (node, carrier) =
-        (parts.log.node.clone(), Carrier { links, calls: calls.map(OnThread::new) });
-    let raft = start_with(parts, factory, carrier).await?;
+    let parts = checked_parts(stores, restart, calls, own).await;
+    let node = parts.log.node.clone();
+    let raft = start_with(parts, factory).await?;
     Ok((raft.clone(), Rc::new(Running::<C, S> { raft, node, serve: None })))
 }
 
@@ -83,6 +83,7 @@ pub(crate) async fn start_whole<C: SimulatedTypes, L: RaftLogStorage<C>, S: Raft
 async fn checked_parts<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C>>(
     stores: Rc<NodeStores>,
     restart: Option<Begun>,
+    calls: Option<Rc<NetworkCalls>>,
     Stores { log, machine, names, config, checks, power_loss, compares_on_restart }: Stores<
         C,
         L,
@@ -90,7 +91,7 @@ async fn checked_parts<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMach
     >,
 ) -> Parts<C, L, S> {
     let id = names.node(stores.node.0).0;
-    let node = OnThread::new(Rc::new(Node { stores: Rc::clone(&stores), names }));
+    let node = InRun::new(Rc::new(Node { stores: Rc::clone(&stores), names, calls }));
     let mut log = SimulatedLog { store: Undropped::new(log, &stores.crashed), node: node.clone() };
     let machine = SimulatedMachine::new(machine, node.clone(), checks);
     if let Some(begun) = restart {
@@ -144,6 +145,13 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> Replica for Running<C, S> {
                     .collect(),
                 since_quorum_ack,
             }
+        })
+    }
+
+    fn addresses(&self) -> Vec<String> {
+        version::with_metrics::<C, S, _>(&self.raft, |metrics, _| {
+            let nodes = metrics.membership_config.membership().nodes();
+            nodes.filter_map(|(_, node)| self.node.names.address(node)).collect()
         })
     }
 
@@ -213,7 +221,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> Replica for Running<C, S> {
 
     fn serve(&self, path: String, body: Vec<u8>) -> LocalBoxFuture<'static, Vec<u8>> {
         let serve = self.serve.as_ref().expect("only nodes with a handler get such requests");
-        serve(self.raft.clone(), path, body)
+        Box::pin(run_program(serve(self.raft.clone(), path, body)))
     }
 }
 

@@ -5,24 +5,24 @@ use std::time::Duration;
 
 use openraft::storage::RaftStateMachine;
 use shardscope_runtime::probe::Promise;
-use shardscope_runtime::runtime::OnThread;
 use shardscope_runtime::traffic::MessageKind;
 
 use super::OnNode;
 use super::replica::Running;
 use super::version::{self, SimulatedTypes, VoteOf};
 use crate::message::{CallError, Content, Port};
+use crate::system::InRun;
 
 /// A node's network factory. `S` is the type of the state machines.
 pub(super) struct Transport<C: SimulatedTypes, S> {
-    port: OnThread<Port>,
+    port: InRun<Port>,
     node: OnNode<C>,
     machine: PhantomData<fn() -> S>,
 }
 
 /// A node's connection to another one.
 pub(super) struct Connection<C: SimulatedTypes, S> {
-    port: OnThread<Port>,
+    port: InRun<Port>,
     #[allow(dead_code, reason = "only the errors of chunks name the node")]
     pub(super) target: C::NodeId,
     to: u16,
@@ -31,7 +31,7 @@ pub(super) struct Connection<C: SimulatedTypes, S> {
 
 impl<C: SimulatedTypes, S> Transport<C, S> {
     pub(super) fn new(port: Port, node: OnNode<C>) -> Self {
-        Self { port: OnThread::new(port), node, machine: PhantomData }
+        Self { port: InRun::new(port), node, machine: PhantomData }
     }
 
     pub(super) fn connect(&self, target: C::NodeId) -> Connection<C, S> {

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::tally::count_of;
 use crate::application::{Setup, TestOption};
-use crate::cluster::SocketsTested;
+use crate::cluster::{Remark, SocketsTested};
 use crate::observer::Comparisons;
 use crate::situation::Situation;
 
@@ -140,16 +140,21 @@ impl Coverage {
             );
             lines.push(format!("Not reached: {}.", names.join("; ")));
         }
-        let mut exits =
-            self.sockets.iter().filter_map(|(seed, own)| Some((seed, own.exit.as_ref()?)));
-        if let Some((seed, exit)) = exits.next() {
-            let seeds = count_of(exits.count() as u64 + 1, "seed");
-            lines.push(format!(
-                "A node exited and was restarted in {seeds}. In seed {seed}, {exit}."
-            ));
-        }
+        lines.extend(self.remarks());
         lines.extend(self.gaps(setup).map(str::to_owned));
         lines
+    }
+
+    fn remarks(&self) -> impl Iterator<Item = String> {
+        let mut all: BTreeMap<Remark, (u64, u64, &String)> = BTreeMap::new();
+        for (seed, tested) in &self.sockets {
+            for (remark, example) in &tested.remarks {
+                all.entry(*remark).or_insert((0, *seed, example)).0 += 1;
+            }
+        }
+        all.into_iter().map(|(remark, (count, seed, example))| {
+            format!("{remark} in {}. In seed {seed}, {example}.", count_of(count, "seed"))
+        })
     }
 
     /// `None` without sockets.
@@ -187,7 +192,7 @@ impl Coverage {
                 "Torn and reordered writes were not tested: add `.torn_writes()`.",
             ),
             (
-                setup.bounds.has_sockets && !setup.has(TestOption::LargeState),
+                setup.bounds.has_sockets && setup.bounds.state_bytes.is_none(),
                 "The size limits of your server were not tested: add `.large_state`.",
             ),
             (

@@ -50,6 +50,7 @@ pub(crate) struct Test {
     setup: Setup,
     name: TestName,
     real_sockets_warning: Once,
+    workers_notice: Once,
 }
 
 /// A run with a problem.
@@ -62,6 +63,8 @@ struct Finding {
 
 /// What a run has shown.
 struct Examined {
+    /// With worker threads, if the application has needed them.
+    trial: Trial,
     finding: Option<Finding>,
     events: Vec<String>,
     tested: Tested,
@@ -70,7 +73,7 @@ struct Examined {
 impl Finding {
     /// A run that hangs or ends its process has no film.
     fn can_be_shown(&self) -> bool {
-        !self.problem.id.rule.is_abort()
+        !self.problem.id.rule.is_abort() && !self.problem.is_limit()
     }
 
     /// Keeps only the faults that came before the problem.
@@ -84,7 +87,13 @@ impl Test {
     #[track_caller]
     pub(crate) fn new(application: Arc<dyn Application>) -> Self {
         let (setup, name) = (application.setup(), TestName::current(Location::caller()));
-        Self { application, setup, name, real_sockets_warning: Once::new() }
+        Self {
+            application,
+            setup,
+            name,
+            real_sockets_warning: Once::new(),
+            workers_notice: Once::new(),
+        }
     }
 
     fn trial_of(&self, seed: u64) -> Trial {
@@ -94,6 +103,14 @@ impl Test {
     /// Runs a trial, prints its output, and attributes its problem to the application or to OpenRaft.
     fn examine(&self, trial: &Trial, detail: Detail) -> Examined {
         let mut outcome = trial.run(&self.application, detail);
+        if self.setup.uses_tokio && outcome.problem.as_ref().is_some_and(Problem::needs_workers) {
+            self.workers_notice.call_once(|| self.name.say(
+                "a node needs a multi-threaded runtime, so its run starts again with one. `.world(\"worker_threads=2\")` saves that time.",
+            ));
+            let mut trial = trial.clone();
+            trial.plan.world = trial.plan.world.with_workers();
+            return self.examine(&trial, detail);
+        }
         // A forked process hangs if another test held a lock during the fork. That seldom happens twice.
         let rule = outcome.problem.as_ref().map(|found| found.id.rule);
         if rule == Some(Rule::Stall) {
@@ -121,7 +138,7 @@ impl Test {
             finding.drop_later_faults();
             finding
         };
-        Examined { finding: problem.map(blamed), events, tested }
+        Examined { trial: trial.clone(), finding: problem.map(blamed), events, tested }
     }
 
     fn warn_of_real_sockets(&self, has_real_sockets: bool) {
@@ -196,14 +213,15 @@ impl Test {
 
     /// Shows a run in the browser until the process ends. `shown` is a seed, or the file of a failure.
     fn show(&self, shown: &str) {
-        let (mut trial, is_shortened) = match shown.trim().parse() {
+        let (trial, is_shortened) = match shown.trim().parse() {
             Ok(seed) => (self.trial_of(seed), false),
             Err(_) => {
                 let saved = SavedFailure::read(Path::new(shown), &self.setup);
                 (Trial::new(saved.failure.seed, saved.plan()), true)
             }
         };
-        let failure = self.examine(&trial, Detail::None).finding.map(|mut finding| {
+        let Examined { mut trial, finding, .. } = self.examine(&trial, Detail::None);
+        let failure = finding.map(|mut finding| {
             assert!(
                 finding.can_be_shown(),
                 "this run cannot be shown: {}",

@@ -1,6 +1,6 @@
 //! Chooses the seeds of a check, runs them on all processors, and gives the verdict.
 
-use std::sync::{Mutex, MutexGuard};
+use std::sync::{Mutex, MutexGuard, Once};
 use std::time::{Duration, Instant};
 
 use super::parallel::on_all_processors;
@@ -12,7 +12,7 @@ use crate::rule::Rule;
 use crate::situation::Situation;
 
 /// How often a check prints its progress.
-const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(7);
 
 /// How many seeds that end in a defect of OpenRaft a check describes. It only counts the rest.
 const MENTIONS_MAX: u64 = 3;
@@ -61,6 +61,10 @@ impl Test {
                 .say(format_args!("check {number} is skipped, because SHOW_CHECK is {wanted}."));
             return;
         }
+        if cfg!(unoptimized) {
+            static NOTICE: Once = Once::new();
+            NOTICE.call_once(|| self.name.say("this build is not optimized, so seeds take several times as long as with `--release`."));
+        }
         let started = Instant::now();
         let check =
             Check { test: self, seeds, started, tally: Mutex::default(), reported: started.into() };
@@ -75,6 +79,9 @@ impl Test {
             None => check.run_all(),
         };
         let mut tally = check.tally();
+        if let Some(limit) = &tally.limit {
+            panic!("{}", self.failure(limit).headline());
+        }
         if self.setup.fails_fast {
             tally.keep_first_failure();
         }
@@ -104,7 +111,12 @@ impl Test {
                 .push(format!("Known defect {id} ended {seeds}, first seed {}.", first.trial.seed));
         }
         lines.extend(tally.missing(&self.setup.known_defects));
-        self.name.say(lines.join("\n  "));
+        let summary = lines.join("\n  ");
+        assert!(
+            passed > 0,
+            "no seed ran to its end, so this check has no grounds to pass: {summary}"
+        );
+        self.name.say(summary);
     }
 }
 
@@ -134,7 +146,8 @@ impl Check<'_> {
     fn is_promising(&self, tally: &Tally) -> bool {
         let stops = |rule| self.test.setup.fails_fast || rule == Rule::Stall;
         let early = tally.blamed_on_openraft;
-        !tally.failures().any(|finding| stops(finding.problem.id.rule))
+        tally.limit.is_none()
+            && !tally.failures().any(|finding| stops(finding.problem.id.rule))
             && early < tally.ended() - early + DEFECTS_AHEAD_MAX
     }
 
@@ -200,6 +213,7 @@ impl Check<'_> {
                 tally.passed += 1;
                 tally.coverage.add(seed, tested);
             }
+            Some(finding) if finding.problem.is_limit() => _ = tally.limit.get_or_insert(finding),
             Some(finding) if !test.counts(&finding) => {
                 tally.blamed_on_openraft += 1;
                 if tally.blamed_on_openraft <= MENTIONS_MAX {

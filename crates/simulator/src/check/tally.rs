@@ -13,6 +13,8 @@ pub(super) struct Tally {
     pub(super) passed: u64,
     /// The number of seeds that ended in a defect of OpenRaft, which does not fail the test.
     pub(super) blamed_on_openraft: u64,
+    /// The first limit of the simulator that a seed has reached.
+    pub(super) limit: Option<Finding>,
     defects: BTreeMap<DefectId, Defect>,
     /// What the seeds that passed have tested.
     pub(super) coverage: Coverage,

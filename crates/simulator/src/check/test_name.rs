@@ -2,7 +2,6 @@
 
 use std::cell::Cell;
 use std::fmt;
-use std::io::Write as _;
 use std::panic::Location;
 use std::path::PathBuf;
 use std::thread;
@@ -45,9 +44,9 @@ impl TestName {
         cargo_test() + &filter.unwrap_or_default()
     }
 
-    /// Prints to the terminal at once. The test harness would capture the output of `eprintln!` until the test ends.
+    /// Prints to the terminal at once.
     pub(super) fn say(&self, text: impl fmt::Display) {
-        drop(std::io::stderr().write_all(format!("{}: {text}\n", self.label()).as_bytes()));
+        crate::system::say(&format!("{}: {text}", self.label()));
     }
 
     /// Writes a file into the system's temporary folder, which has a folder for each test.

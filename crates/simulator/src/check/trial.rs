@@ -19,7 +19,7 @@ use crate::record::Record;
 use crate::rule::{Call, Rule};
 use crate::run::options::Options;
 use crate::run::{Run, Start};
-use crate::system::{AbortReason, Aborted, Isolated, RunThread, STEP_MAX, isolated};
+use crate::system::{AbortReason, Aborted, Isolated, Limit, RunThread, STEP_MAX, isolated};
 
 /// How long a script waits for an event.
 const WAIT_MAX: Duration = Duration::from_secs(60);
@@ -73,7 +73,7 @@ impl Trial {
                 report(outcome);
             });
         };
-        let Isolated { result, output } = isolated(run, folder::remove_all_of);
+        let Isolated { result, output } = isolated(self.seed, run, folder::remove_all_of);
         let problem =
             |aborted| Outcome { problem: Some(problem_of(aborted, &output)), ..Outcome::default() };
         let outcome = result.unwrap_or_else(problem);
@@ -109,7 +109,11 @@ impl Trial {
         run.advance(if let Detail::Until(limit) = detail { limit } else { Time::MAX }, || {
             load.is_over()
         });
-        let problem = run.group.observer().check();
+        let problem = run.group.observer().check().map(|found| {
+            let is_held = found.text.contains("lock hold by current process")
+                && run.group.observer().applied_count() > 0;
+            if is_held { Problem::of_limit(found.time, 0, Limit::HeldDatabase) } else { found }
+        });
         let events = run.record.events.take().unwrap_or_default();
         let events =
             events.iter().map(|event| format!("{} {:?}", event.time, event.kind)).collect();
@@ -133,27 +137,29 @@ fn problem_of(Aborted { time, node, call, reason }: Aborted, output: &str) -> Pr
         (_, Some(call)) => format!("n{node}, in {call},"),
         (_, None) => format!("n{node}"),
     };
-    let text = match &reason {
-        AbortReason::Stalled => format!(
-            "{who} made no progress for {} s of real time. It is in an endless loop, or it waits for something that is not \
+    let (rule, text) = match reason {
+        AbortReason::Limit(limit) => return Problem::of_limit(time, node, limit),
+        AbortReason::Stalled => (
+            Rule::Stall,
+            format!(
+                "{who} made no progress for {} s of real time. It is in an endless loop, or it waits for something that is not \
              simulated, such as a socket, a pipe or another process",
-            STEP_MAX.as_secs()
+                STEP_MAX.as_secs()
+            ),
         ),
-        AbortReason::Deadlock => format!(
-            "{who} blocks the thread of its runtime, and none of its other threads can release it. It may wait for a lock that \
+        AbortReason::Deadlock => (
+            Rule::Deadlock,
+            format!(
+                "{who} blocks the thread of its runtime, and none of its other threads can release it. It may wait for a lock that \
              another task holds across an `await`, for a task, or for a thread that was started before the run"
+            ),
         ),
         AbortReason::Exited(status) => {
             let lines: Vec<_> = output.lines().filter(|line| !line.trim().is_empty()).collect();
             let last = lines[lines.len().saturating_sub(QUOTED_LINES)..].join("\n  ");
             let quote = if last.is_empty() { last } else { format!(". It had printed:\n  {last}") };
-            format!("{who} ended the process of the run ({status}){quote}")
+            (Rule::Exit, format!("{who} ended the process of the run ({status}){quote}"))
         }
-    };
-    let rule = match reason {
-        AbortReason::Stalled => Rule::Stall,
-        AbortReason::Deadlock => Rule::Deadlock,
-        AbortReason::Exited(_) => Rule::Exit,
     };
     Problem { time, id: rule.at(call.unwrap_or_default()), text }
 }

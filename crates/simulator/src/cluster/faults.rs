@@ -105,7 +105,10 @@ impl Group {
             Fault::MoveClock(node, ms) => {
                 self.set_node_clock(NodeId(node), i64::from(ms) * 1_000_000, 0);
             }
-            Fault::Demote(node) => self.change_voter(node, false),
+            Fault::Demote(node) => {
+                self.node(node).was_demoted.set(true);
+                self.change_voter(node, false);
+            }
             Fault::Join(node) => self.change_voter(node, true),
             Fault::IsolateLeader => {
                 if let Some(leader) = self.leader() {

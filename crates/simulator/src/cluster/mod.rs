@@ -5,6 +5,7 @@ pub(crate) mod commands;
 mod faults;
 mod load;
 mod nodes;
+mod remarks;
 mod requests;
 mod socket_links;
 mod sockets;
@@ -30,10 +31,11 @@ use crate::situation::Situation;
 use crate::stores::{CallFaults, NodeStores};
 use crate::system::{Environment, Host, Processes, catch_panic, with_real_names};
 use crate::tcp::{self, Addresses};
-use crate::world::World;
+use crate::world::{Setting, World};
 use sockets::Sockets;
 
 pub(crate) use load::{Load, POLL_INTERVAL};
+pub(crate) use remarks::Remark;
 pub(crate) use sockets::SocketsTested;
 
 /// The cluster of a run: a handle, cheap to clone.
@@ -66,6 +68,8 @@ struct Node {
     is_up: Cell<bool>,
     is_paused: Cell<bool>,
     is_disk_full: Cell<bool>,
+    /// Whether a fault has ever made it a learner.
+    was_demoted: Cell<bool>,
     /// The number of times that the node has started.
     starts: Cell<u32>,
     /// The last entry that the node had applied when it was last running.
@@ -123,6 +127,7 @@ impl Group {
                 stores: Rc::new(stores),
                 replica,
                 has_had_replica: Cell::default(),
+                was_demoted: Cell::default(),
                 is_up,
                 is_paused,
                 is_disk_full,
@@ -135,9 +140,13 @@ impl Group {
             Sockets::new(addresses, &world, &observer, &wire)
         });
         let tcp = sockets.as_ref().map(|sockets| Rc::clone(&sockets.tcp));
+        let worker_threads = world.number(Setting::WorkerThreads).map(|count| count as usize);
         let group = Self(Rc::new(Inner {
             nodes: (1..=setup.node_count()).map(node).collect(),
-            processes: Processes::new(&runtime, Environment { date: setup.date, tcp }),
+            processes: Processes::new(
+                &runtime,
+                Environment { date: setup.date, tcp, worker_threads },
+            ),
             setup,
             world,
             elections,

@@ -14,8 +14,10 @@ use shardscope_runtime::traffic::Endpoint;
 use super::{Group, POLL_INTERVAL};
 use crate::application::{NodeStart, Program, TestOption};
 use crate::message::{Message, Replica};
+use crate::problem::Problem;
 use crate::rule::{Call, Rule};
 use crate::situation::Situation;
+use crate::system::run_program;
 
 /// How long a node is down if it restarts by itself.
 const DOWN: Duration = Duration::from_millis(100);
@@ -74,7 +76,10 @@ impl Group {
         state.has_had_replica.set(true);
         self.serve(node, Rc::clone(&raft));
         // This has no effect after a restart, unless the node crashed before it was initialized.
-        match (node == 1 && self.setup().initializes, self.setup().has(TestOption::WholeNodes)) {
+        match (
+            node == 1 && !self.setup().bounds.has_own_bootstrap,
+            self.setup().has(TestOption::WholeNodes),
+        ) {
             (false, _) => {}
             (true, false) => raft.initialize(self.setup().member_count()).await,
             (true, true) => {
@@ -115,12 +120,13 @@ impl Group {
 
     fn spawn_program(&self, node: u16, call: Call<'static>, program: Program) {
         let group = self.clone();
-        self.runtime().spawn(self.node(node).stores.owner(), async move {
+        let run = Box::pin(async move {
             match program.await {
                 Ok(_kept) => std::future::pending().await,
                 Err(error) => group.exit_node(node, call, error),
             }
         });
+        self.runtime().spawn(self.node(node).stores.owner(), run_program(run));
     }
 
     /// Answers the requests of other nodes.
@@ -178,6 +184,9 @@ impl Group {
     pub(crate) fn settle(&self) {
         loop {
             self.processes().settle();
+            if let Some((node, limit)) = self.processes().take_limit() {
+                self.observer().record.report(Problem::of_limit(self.runtime().now(), node, limit));
+            }
             self.check_sockets();
             let is_stopping = |(_, state): &(u16, &super::Node)| state.stores.host.is_stopping();
             let Some((node, _)) = self.nodes().find(is_stopping) else { return };

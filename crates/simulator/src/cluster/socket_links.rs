@@ -12,9 +12,9 @@ use shardscope_runtime::traffic::ExternalPeer;
 use shardscope_runtime::wire::{LinkFault, SimulatedWire};
 
 use crate::message::Message;
-use crate::network_calls::{NetworkCalls, latency};
+use crate::network_calls::NetworkCalls;
 use crate::observer::Observer;
-use crate::tcp::{Link, Underlay, Unsupported};
+use crate::tcp::{Link, Underlay};
 use crate::world::{Setting, World};
 
 /// If a cluster fails to recover, the faults do not explain what has happened within this time.
@@ -29,8 +29,6 @@ pub(super) struct SocketLinks {
     /// The last connection that no socket has accepted: when, from whom, and to where.
     refused: Cell<Option<(Time, u16, SocketAddr)>>,
     unreachable: RefCell<Option<(u16, String)>>,
-    /// It is reported after the step, because any thread can set it.
-    pub(super) unsupported: Cell<Option<(u16, Unsupported)>>,
 }
 
 impl SocketLinks {
@@ -41,8 +39,8 @@ impl SocketLinks {
         calls: Rc<NetworkCalls>,
     ) -> Self {
         let reset_permille = Cell::new(world.number(Setting::ResetPermille).unwrap_or(0) as u16);
-        let (resets, refused, unreachable, unsupported) = Default::default();
-        Self { observer, wire, calls, reset_permille, resets, refused, unreachable, unsupported }
+        let (resets, refused, unreachable) = Default::default();
+        Self { observer, wire, calls, reset_permille, resets, refused, unreachable }
     }
 
     /// Sentences about addresses at which nothing answers, each preceded by a full stop.
@@ -64,7 +62,7 @@ impl SocketLinks {
 
 impl Underlay for SocketLinks {
     fn get(&self, from: u16, to: u16) -> Link {
-        let latency = latency(&self.observer.runtime, from, to);
+        let latency = self.calls.latency(from, to);
         let link = Link { latency, reset_permille: self.reset_permille.get(), ..Link::default() };
         if from == to {
             return Link { latency, ..Link::default() };
@@ -108,10 +106,6 @@ impl Underlay for SocketLinks {
 
     fn on_unreachable(&self, from: u16, destination: &str) {
         self.unreachable.replace(Some((from, destination.to_owned())));
-    }
-
-    fn on_unsupported(&self, node: u16, what: Unsupported) {
-        self.unsupported.update(|first| first.or(Some((node, what))));
     }
 }
 

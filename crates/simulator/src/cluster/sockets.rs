@@ -11,14 +11,14 @@ use shardscope_runtime::id::NodeId;
 use shardscope_runtime::runtime::Time;
 use shardscope_runtime::wire::SimulatedWire;
 
-use super::Group;
-use super::socket_links::{RECENT, SocketLinks, name_of};
+use super::socket_links::{RECENT, SocketLinks};
+use super::{Group, Remark};
 use crate::message::Message;
 use crate::network_calls::NetworkCalls;
 use crate::observer::Observer;
-use crate::rule::{Call, DefectId, Rule};
+use crate::rule::{Call, DefectId};
 use crate::stores::FLUSH;
-use crate::tcp::{Addresses, Tcp, Underlay, Unsupported};
+use crate::tcp::{Addresses, Sizes, Tcp, Underlay};
 use crate::world::{Setting, World};
 
 /// A cluster gets the time until TCP's next attempt on top of its time to recover, up to this much.
@@ -30,9 +30,9 @@ pub(super) struct Sockets {
     pub(super) calls: Rc<NetworkCalls>,
     links: Rc<SocketLinks>,
     /// The last error with which each node has exited.
-    exits: RefCell<BTreeMap<u16, (Time, Call<'static>, String)>>,
+    exits: RefCell<BTreeMap<u16, (Time, DefectId, String)>>,
     /// The first one that no file error explains.
-    first_exit: RefCell<Option<String>>,
+    pub(super) first_exit: RefCell<Option<String>>,
 }
 
 /// What a run has tested with its sockets.
@@ -40,8 +40,7 @@ pub(super) struct Sockets {
 pub(crate) struct SocketsTested {
     pub(crate) largest_call_bytes: u64,
     pub(crate) resets: u64,
-    /// An error with which a node has exited, although no file operation had failed.
-    pub(crate) exit: Option<String>,
+    pub(crate) remarks: BTreeMap<Remark, String>,
 }
 
 impl Sockets {
@@ -54,8 +53,17 @@ impl Sockets {
         let calls = NetworkCalls::new(observer.runtime.clone(), observer.trace.clone());
         let links =
             Rc::new(SocketLinks::new(world, Rc::clone(observer), wire.clone(), Rc::clone(&calls)));
-        let tcp =
-            Tcp::new(observer.runtime.clone(), addresses, Rc::clone(&links) as Rc<dyn Underlay>);
+        let size = |setting| world.number(setting).map(|bytes| bytes as usize);
+        let sizes = Sizes {
+            first_segment: size(Setting::SegmentBytes),
+            send_buffer: size(Setting::BufferBytes),
+        };
+        let tcp = Tcp::new(
+            observer.runtime.clone(),
+            addresses,
+            sizes,
+            Rc::clone(&links) as Rc<dyn Underlay>,
+        );
         Self { tcp, calls, links, exits: RefCell::default(), first_exit: RefCell::default() }
     }
 
@@ -81,11 +89,8 @@ impl Sockets {
     pub(super) fn obstacle(&self) -> Option<(DefectId, String)> {
         let (now, exits) = (self.links.observer.runtime.now(), self.exits.borrow());
         let exit = exits.iter().find(|(_, (time, ..))| now.since(*time) < RECENT);
-        let exit = exit.map(|(node, (_, call, error))| {
-            (
-                Rule::Error.at(call.0),
-                format!("n{node} keeps exiting, because {call} returns an error: {error}"),
-            )
+        let exit = exit.map(|(node, (_, id, reason))| {
+            (id.clone(), format!("n{node} keeps exiting, because {reason}"))
         });
         exit.or_else(|| self.calls.stuck())
     }
@@ -101,23 +106,13 @@ impl Sockets {
 }
 
 impl Group {
-    /// Reports a socket that is not simulated, and calls that are retried in vain.
+    /// Reports calls that are retried in vain.
     pub(super) fn check_sockets(&self) {
         let Some(sockets) = &self.0.sockets else { return };
-        if let Some((node, what)) = sockets.links.unsupported.take() {
-            let (place, text) = match what {
-                Unsupported::Udp => ("udp", "opened a UDP socket, but only TCP is simulated, and not UDP or QUIC".into()),
-                Unsupported::OtherProtocol => {
-                    ("protocol", "opened a socket for another protocol than TCP, such as a Unix socket, but only TCP is simulated".into())
-                }
-                Unsupported::Blocking(call) => {
-                    ("blocking", format!("would block in `{call}` on a socket, but only non-blocking sockets such as tokio's are simulated"))
-                }
-            };
-            self.observer()
-                .report(Rule::Unsupported.at(place), format!("{} {text}", name_of(node)));
-        }
-        if let Some((id, text)) = sockets.calls.futile(|one, other| self.has_fault(one, other)) {
+        let has_fault = |one, other| self.has_fault(one, other);
+        let is_down = |node| self.nodes().any(|(own, state)| own == node && !state.is_up.get());
+        sockets.calls.rates.borrow_mut().update(self.runtime().now(), is_down, has_fault);
+        if let Some((id, text)) = sockets.calls.futile(has_fault) {
             self.observer().report(id, text);
         }
     }
@@ -145,6 +140,7 @@ impl Group {
         if host.is_stopping() {
             return;
         }
+        let id = DefectId::of_exit(call, &error);
         let error = match host.files.is_opening() {
             true => error + &host.files.hint_for_error(Call::OPEN.0, "it"),
             false => error,
@@ -155,7 +151,10 @@ impl Group {
             sockets.first_exit.borrow_mut().get_or_insert_with(|| format!("{text}: {error}"));
         }
         self.observer().trace.record(EventKind::Noted { text });
-        sockets.exits.borrow_mut().insert(node, (self.runtime().now(), call, error));
+        sockets
+            .exits
+            .borrow_mut()
+            .insert(node, (self.runtime().now(), id, format!("{call} returns an error: {error}")));
         host.files.crash();
     }
 
@@ -178,7 +177,7 @@ impl Group {
         self.0.sockets.as_ref().map(|sockets| SocketsTested {
             largest_call_bytes: sockets.calls.largest_bytes.get(),
             resets: sockets.links.resets.get(),
-            exit: sockets.first_exit.borrow().clone(),
+            remarks: self.remarks(sockets),
         })
     }
 }

@@ -12,6 +12,8 @@ const REJECTIONS: (u32, Duration) = (500, Duration::from_secs(2));
 /// Fewer are enough if each call has sent this much. OpenRaft 0.9 needs up to nine attempts to find a batch size that
 /// fits.
 const LARGE_REJECTIONS: (u32, u64) = (20, 32 << 10);
+/// Even fewer are enough if such calls arrive, and get exactly the same error. Each can take seconds of real time.
+const SAME_REJECTIONS: u32 = 6;
 /// One call needs at most this many times the size of the cluster's data, plus this much. JSON takes four bytes for one.
 const TRANSFER_MAX: (u64, u64) = (8, 32 << 20);
 /// Errors of gRPC can quote whole messages.
@@ -34,6 +36,7 @@ pub(super) struct Waste {
     /// The errors of calls that had sent something, and when the first one came.
     rejections: u32,
     large_rejections: u32,
+    same_rejections: u32,
     since: Option<Time>,
 }
 
@@ -43,10 +46,19 @@ impl Failures {
     }
 
     /// A call has ended without a reply, after sending these bytes. It has no error if OpenRaft has stopped waiting.
-    pub(super) fn add(&mut self, now: Time, error: Option<&dyn Display>, bytes: u64) {
+    pub(super) fn add(
+        &mut self,
+        now: Time,
+        error: Option<&dyn Display>,
+        bytes: u64,
+        has_arrived: bool,
+    ) {
         self.last = Some(now);
         let Some(error) = error else { return };
-        self.last_error = Some(error.to_string());
+        if self.last_error.replace(error.to_string()) != self.last_error {
+            self.waste.same_rejections = 0;
+        }
+        self.waste.same_rejections += u32::from(has_arrived && bytes >= LARGE_REJECTIONS.1);
         let (count, began) = self.burst;
         self.burst = if now.since(began) < SPIN.1 { (count + 1, began) } else { (1, now) };
         if bytes > 0 {
@@ -57,11 +69,13 @@ impl Failures {
     }
 
     pub(super) fn describe_if_futile(&self, now: Time, data_bytes: u64) -> Option<String> {
-        let Waste { bytes, rejections, large_rejections, since } = self.waste;
+        let Waste { bytes, rejections, large_rejections, same_rejections, since } = self.waste;
         let has_lasted = since.is_some_and(|since| now.since(since) >= REJECTIONS.1);
         let what = if self.burst.0 >= SPIN.0 {
             format!("failed {} times within {:?}, without a pause", SPIN.0, SPIN.1)
-        } else if large_rejections >= LARGE_REJECTIONS.0 || rejections >= REJECTIONS.0 && has_lasted
+        } else if same_rejections >= SAME_REJECTIONS
+            || large_rejections >= LARGE_REJECTIONS.0
+            || rejections >= REJECTIONS.0 && has_lasted
         {
             format!(
                 "has been failing since {}, the last {rejections} times without a fault",
@@ -105,7 +119,7 @@ mod tests {
         let mut failures = Failures::new(Time::ZERO);
         (1..=5_000).find(|count| {
             let now = Time::ZERO + interval * *count;
-            failures.add(now, Some(&"no"), bytes);
+            failures.add(now, Some(&"no"), bytes, false);
             failures.describe_if_futile(now, 0).is_some()
         })
     }
@@ -119,6 +133,18 @@ mod tests {
         assert_eq!(errors_until_futile(pause / 5, 100), Some(2_001));
         // The server may not be listening yet.
         assert_eq!(errors_until_futile(pause, 0), None);
+    }
+
+    #[test]
+    fn a_large_call_that_arrives_and_gets_the_same_error_is_soon_futile() {
+        let attempts = |error: fn(u32) -> u32| {
+            let mut failures = Failures::new(Time::ZERO);
+            (1..).find(|count| {
+                failures.add(Time::ZERO, Some(&error(*count)), 1 << 20, true);
+                failures.describe_if_futile(Time::ZERO, 0).is_some()
+            })
+        };
+        assert_eq!([attempts(|_| 413), attempts(|count| count)], [Some(6), Some(20)]);
     }
 
     #[test]

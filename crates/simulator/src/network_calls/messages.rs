@@ -20,18 +20,13 @@ const LOOPBACK: Duration = Duration::from_micros(20);
 /// A message that is this late is shown as held.
 const OVERDUE: Duration = Duration::from_millis(1);
 
-/// The latency of a healthy link for sockets.
-pub(crate) fn latency(runtime: &Runtime, from: u16, to: u16) -> Duration {
-    let ((low, high), mut rng) = (LATENCY_NS, runtime.rng("latency", &[from.into(), to.into()]));
-    if from == to { LOOPBACK } else { Duration::from_nanos(low + rng.below(high - low)) }
-}
-
 /// The messages in flight.
 pub(super) struct Messages {
     runtime: Runtime,
     trace: Trace,
     next_id: Cell<u64>,
     in_flight: RefCell<BTreeMap<u64, Message>>,
+    latencies: RefCell<BTreeMap<(u16, u16), Duration>>,
 }
 
 struct Message {
@@ -43,7 +38,21 @@ struct Message {
 
 impl Messages {
     pub(super) fn new(runtime: Runtime, trace: Trace) -> Self {
-        Self { runtime, trace, next_id: Cell::new(FIRST_ID), in_flight: RefCell::default() }
+        Self {
+            runtime,
+            trace,
+            next_id: Cell::new(FIRST_ID),
+            in_flight: RefCell::default(),
+            latencies: RefCell::default(),
+        }
+    }
+
+    pub(super) fn latency(&self, from: u16, to: u16) -> Duration {
+        *self.latencies.borrow_mut().entry((from, to)).or_insert_with(|| {
+            let ((low, high), mut rng) =
+                (LATENCY_NS, self.runtime.rng("latency", &[from.into(), to.into()]));
+            if from == to { LOOPBACK } else { Duration::from_nanos(low + rng.below(high - low)) }
+        })
     }
 
     pub(super) fn send(&self, channel: Channel, content: Content, is_reply: bool) -> u64 {
@@ -83,7 +92,7 @@ impl Messages {
     pub(super) fn views(&self) -> Vec<MessageView> {
         let view = |(id, Message { channel, content, is_reply, sent }): (&u64, &Message)| {
             let [from, to] = ends(*channel).map(|end| end.to_string());
-            let due = *sent + latency(&self.runtime, channel.from, channel.to);
+            let due = *sent + self.latency(channel.from, channel.to);
             let now = self.runtime.now();
             MessageView {
                 id: *id,

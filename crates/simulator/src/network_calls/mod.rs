@@ -3,6 +3,7 @@
 
 mod failures;
 mod messages;
+mod rates;
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,7 +21,7 @@ use crate::message::Content;
 use crate::rule::{Call, DefectId, Rule};
 use failures::{Failures, Waste};
 use messages::Messages;
-pub(crate) use messages::latency;
+use rates::Rates;
 
 /// How long a call can run, or fail without one success, before a report names it.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -42,6 +43,7 @@ pub(crate) struct NetworkCalls {
     written: RefCell<BTreeMap<u16, u64>>,
     /// The most bytes that a node has sent to another during a call that succeeded.
     pub(crate) largest_bytes: Cell<u64>,
+    pub(crate) rates: RefCell<Rates>,
 }
 
 /// The calls of one kind from one node to another.
@@ -72,8 +74,18 @@ pub(crate) struct OpenCall {
 impl NetworkCalls {
     pub(crate) fn new(runtime: Runtime, trace: Trace) -> Rc<Self> {
         let messages = Messages::new(runtime.clone(), trace);
-        let (open, begun, failures, changed, written, largest_bytes) = Default::default();
-        Rc::new(Self { runtime, messages, open, begun, failures, changed, written, largest_bytes })
+        let (open, begun, failures, changed, written, largest_bytes, rates) = Default::default();
+        Rc::new(Self {
+            runtime,
+            messages,
+            open,
+            begun,
+            failures,
+            changed,
+            written,
+            largest_bytes,
+            rates,
+        })
     }
 
     /// A call without content only opens a stream, and is no message.
@@ -178,6 +190,11 @@ impl NetworkCalls {
         Some((rule.at(first.method), texts.collect::<Vec<_>>().join(". ")))
     }
 
+    /// The latency of a healthy link.
+    pub(crate) fn latency(&self, from: u16, to: u16) -> Duration {
+        self.messages.latency(from, to)
+    }
+
     pub(crate) fn message_views(&self) -> Vec<MessageView> {
         self.messages.views()
     }
@@ -206,13 +223,14 @@ impl OpenCall {
         let (calls, (sender, receiver)) = (Rc::clone(&self.calls), oneshot::channel());
         request.inspect(|id| calls.messages.deliver(*id));
         calls.failures.borrow_mut().remove(&channel);
+        calls.rates.borrow_mut().count(channel.from, channel.to, true);
         if channel.kind == MessageKind::Append {
             *calls.written.borrow_mut().entry(channel.to).or_default() += bytes;
         }
         calls.largest_bytes.update(|largest| largest.max(bytes));
         let back = Channel { from: channel.to, to: channel.from, ..channel };
         let reply = calls.messages.send(back, Content::Other(channel.kind), true);
-        let due = calls.runtime.now() + latency(&calls.runtime, back.from, back.to);
+        let due = calls.runtime.now() + calls.latency(back.from, back.to);
         self.calls.runtime.at(due, Owner::WORLD, move || match sender.send(()) {
             Ok(()) => calls.messages.deliver(reply),
             Err(()) => calls.messages.drop(reply),
@@ -234,7 +252,10 @@ impl OpenCall {
         let (calls, Some(open)) = (&self.calls, self.close()) else { return };
         open.request.inspect(|id| calls.messages.drop(*id));
         let (now, bytes) = (calls.runtime.now(), if open.has_met_reset { 0 } else { open.bytes });
-        calls.update_failures(open.channel, |failures| failures.add(now, error, bytes));
+        calls.rates.borrow_mut().count(open.channel.from, open.channel.to, false);
+        let has_arrived = open.request.is_none();
+        calls
+            .update_failures(open.channel, |failures| failures.add(now, error, bytes, has_arrived));
     }
 }
 

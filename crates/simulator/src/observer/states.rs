@@ -9,13 +9,44 @@ use shardscope_runtime::id::NodeId;
 
 /// Number of equal values that a report shows before and after a difference.
 const EQUAL_SHOWN: usize = 2;
+/// How many values it shows at most, and how many bytes of each.
+const VALUES_SHOWN: usize = 12;
+const BYTES_SHOWN: usize = 64;
 
 /// What a test compares of a node's state.
 #[derive(Clone)]
 pub(crate) struct State {
     pub(crate) digest: u64,
     /// The values in it. Empty if no report will show them.
-    values: Vec<String>,
+    values: Vec<Value>,
+}
+
+#[derive(Clone, PartialEq)]
+enum Value {
+    Number(String),
+    Bytes(Vec<u8>),
+}
+
+impl Value {
+    /// Of many bytes, it shows only those around this offset.
+    fn text(&self, offset: usize) -> String {
+        let bytes = match self {
+            Self::Number(number) => return number.clone(),
+            Self::Bytes(bytes) => bytes,
+        };
+        let from =
+            offset.saturating_sub(BYTES_SHOWN / 2).min(bytes.len().saturating_sub(BYTES_SHOWN));
+        let to = bytes.len().min(from + BYTES_SHOWN);
+        let shown = match str::from_utf8(&bytes[from..to]) {
+            Ok(text) => format!("{text:?}"),
+            Err(_) => format!("b\"{}\"", bytes[from..to].escape_ascii()),
+        };
+        format!(
+            "{}{shown}{}",
+            if from > 0 { "…" } else { "" },
+            if to < bytes.len() { "…" } else { "" }
+        )
+    }
 }
 
 impl State {
@@ -34,24 +65,20 @@ impl State {
 /// Lists the values that are hashed.
 #[derive(Default)]
 struct Values {
-    list: Vec<String>,
+    list: Vec<Value>,
     text: Vec<u8>,
 }
 
 impl Values {
     fn end_text(&mut self) {
         if !self.text.is_empty() {
-            let text = std::mem::take(&mut self.text);
-            self.list.push(match String::from_utf8(text) {
-                Ok(text) => format!("{text:?}"),
-                Err(bytes) => format!("{:?}", bytes.as_bytes()),
-            });
+            self.list.push(Value::Bytes(std::mem::take(&mut self.text)));
         }
     }
 
     fn add(&mut self, number: impl fmt::Display + Copy) {
         self.end_text();
-        self.list.push(number.to_string());
+        self.list.push(Value::Number(number.to_string()));
     }
 }
 
@@ -158,17 +185,27 @@ fn difference(one: (&str, &State), other: (&str, &State)) -> String {
     if a == b {
         return String::new();
     }
-    let same = |(a, b): &(&String, &String)| a == b;
+    let same = |(a, b): &(&Value, &Value)| a == b;
     let before = a.iter().zip(b).take_while(same).count();
     let rest = a.len().min(b.len()) - before;
     let after = a.iter().rev().zip(b.iter().rev()).take(rest).take_while(same).count();
-    let mut text = String::new();
+    let offset = match (a.get(before), b.get(before)) {
+        (Some(Value::Bytes(a)), Some(Value::Bytes(b))) if a.len().max(b.len()) > BYTES_SHOWN => {
+            Some(a.iter().zip(b).take_while(|(a, b)| a == b).count())
+        }
+        _ => None,
+    };
+    let mut text = offset
+        .map_or(String::new(), |at| format!("\n  They first differ at byte {at} of a value:"));
     for (node, State { values, .. }) in [one, other] {
         let from = before.saturating_sub(EQUAL_SHOWN);
-        let to = (values.len() - after + EQUAL_SHOWN).min(values.len());
+        let to = (values.len() - after + EQUAL_SHOWN).min(values.len()).min(from + VALUES_SHOWN);
+        let shown: Vec<_> = (from..to)
+            .map(|at| values[at].text(offset.filter(|_| at == before).unwrap_or(0)))
+            .collect();
         let (start, end) =
             (if from > 0 { "… " } else { "" }, if to < values.len() { " …" } else { "" });
-        write!(text, "\n  {node}: {start}{}{end}", values[from..to].join(" "))
+        write!(text, "\n  {node}: {start}{}{end}", shown.join(" "))
             .expect("writing to a String cannot fail");
     }
     text
@@ -177,6 +214,16 @@ fn difference(one: (&str, &State), other: (&str, &State)) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn long_values_are_shown_where_they_first_differ() {
+        let state =
+            |middle: &[u8]| State::new(&[&[b'a'; 5_000], middle, &[b'z'; 5_000]].concat(), true);
+        let text = difference(("n1", &state(b"old")), ("n2", &state(b"\xfe")));
+        for part in ["first differ at byte 5000", "aaoldzz", "aa\\xfezz"] {
+            assert!(text.contains(part) && text.len() < 250, "{text}");
+        }
+    }
 
     #[test]
     fn a_difference_shows_both_states() {

@@ -9,7 +9,7 @@ use crate::fault::{Fault, TimedFault};
 ///
 /// Discovery takes a few round trips however long the election timeout is, so `stretch` applies only to the later times.
 pub(super) fn draw(rng: &mut Rng, member_count: u16, stretch: u64) -> Vec<TimedFault> {
-    let (mut faults, first) = (Vec::new(), rng.below(member_count.into()) as u16 + 1);
+    let (mut faults, first) = (Vec::new(), super::pick_member(rng, member_count));
     for node in 1..=member_count {
         if node != first && rng.chance(1, 2) {
             continue;

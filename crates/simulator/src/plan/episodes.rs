@@ -111,7 +111,7 @@ impl Episodes {
     }
 
     fn member(&mut self) -> u16 {
-        self.rng.below(self.member_count.into()) as u16 + 1
+        super::pick_member(&mut self.rng, self.member_count)
     }
 
     /// Later episodes can overlap with this one, unless it is aimed.

@@ -35,7 +35,7 @@ pub(super) fn world(seed: u64, bounds: &Bounds) -> Option<World> {
 
 /// A node is down from before the state is written, after a quarter of the run, until all faults end.
 pub(super) fn outage(rng: &mut Rng, bounds: &Bounds, end_ms: u64) -> Vec<TimedFault> {
-    let node = rng.below(bounds.member_count.into()) as u16 + 1;
+    let node = super::pick_member(rng, bounds.member_count);
     let mut outages = [Fault::Crash(node), Fault::Isolate(node)].into_iter();
     let fault = outages.find(|fault| !bounds.leaves_out(*fault));
     fault.map(|fault| TimedFault { at_ms: end_ms / 5, fault }).into_iter().collect()

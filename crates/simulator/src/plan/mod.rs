@@ -15,7 +15,7 @@ use shardscope_runtime::runtime::{Rng, Runtime, WakeOrder};
 
 use crate::fault::{FAULT_MAX_MS, Fault, StoreCall, TimedFault};
 use crate::situation::Situation;
-use crate::world::{Setting, Value, World};
+use crate::world::World;
 use episodes::Episodes;
 
 /// How long a fault lasts that begins after the time at which its world ends all faults.
@@ -24,9 +24,6 @@ const LATE_FAULT_MS: u64 = 2_000;
 const ELECTION_TIMEOUT_MS: u64 = 300;
 /// With this, stretched times stay within the limits of their settings.
 const STRETCH_MAX: u64 = 100;
-
-/// How many segments of a thousand reset their connection. Some seeds need connections that last.
-const RESET_PERMILLES: [Option<u64>; 4] = [None, None, Some(2), Some(20)];
 
 /// Most seeds also aim at one of these. They are seldom reached by chance, and their bugs need a crash at one step.
 const SECOND_AIMS: [Option<Situation>; 8] = {
@@ -85,8 +82,7 @@ impl Plan {
         let mut world =
             large.unwrap_or_else(|| worlds::draw(&mut runtime.rng("world", &[]), &aims, bounds));
         if bounds.has_sockets && !is_large {
-            let permille = pick(&mut runtime.rng("resets", &[]), &RESET_PERMILLES);
-            world.set(Setting::ResetPermille, permille.map(Value::Number));
+            worlds::draw_sockets(&mut runtime.rng("resets", &[]), &mut world);
         }
         let world = worlds::stretched(world, stretch).with(&bounds.world);
         let (end_ms, mut rng) = (world.end_ms(), runtime.rng("faults", &[]));
@@ -142,6 +138,10 @@ impl Bounds {
     }
 }
 
+fn pick_member(rng: &mut Rng, member_count: u16) -> u16 {
+    rng.below(member_count.into()) as u16 + 1
+}
+
 fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
     choices[rng.index(choices.len())]
 }
@@ -149,6 +149,7 @@ fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::world::{Setting, Value};
 
     fn bounds(election_timeout_ms: u64, world: &str) -> Bounds {
         Bounds {

@@ -29,6 +29,14 @@ const ANY: [Choices; 8] = [
     (Setting::PauseMs, &[None, None, None, number(200)]),
 ];
 
+/// Some seeds need connections that last. Ethernet carries 1,448 bytes in a segment, and the smaller sizes do to a test's
+/// short messages what that does to long ones.
+const SOCKETS: [Choices; 3] = [
+    (Setting::ResetPermille, &[None, None, number(2), number(20)]),
+    (Setting::SegmentBytes, &[None, None, number(1_448), number(100), number(3)]),
+    (Setting::BufferBytes, &[None, number(65_536), number(4_096), number(100)]),
+];
+
 /// Clients write enough that a leader always has new entries.
 const BUSY: [Choices; 2] = [(Setting::Clients, &[None]), (Setting::PauseMs, &[None])];
 
@@ -94,6 +102,10 @@ pub(super) fn draw(rng: &mut Rng, aims: &[Situation], bounds: &Bounds) -> World 
         world.set(Setting::RequestBytes, number(bytes_max >> pick(rng, &[0, 0, 3, 6])));
     }
     world
+}
+
+pub(super) fn draw_sockets(rng: &mut Rng, world: &mut World) {
+    SOCKETS.into_iter().for_each(|(setting, choices)| world.set(setting, pick(rng, choices)));
 }
 
 /// Multiplies all times by `stretch`.

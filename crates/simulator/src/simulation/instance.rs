@@ -15,7 +15,7 @@ use shardscope_runtime::runtime::Rng;
 use super::config::{self, Snapshots};
 use super::{MakeClient, Nodes, Open, Simulation, whole_nodes};
 use crate::adapter::version::{self, SimulatedTypes};
-use crate::adapter::{self, Names, StateChecks, Stores};
+use crate::adapter::{self, Names, Readers, StateChecks, Stores};
 use crate::application::{
     Application, ElectionChanges, Instance, NodeStart, OwnClient, Setup, TestOption,
 };
@@ -72,11 +72,8 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
 {
     fn setup(&self) -> Setup {
         let nodes = self.nodes();
-        let address = match &self.nodes {
-            Nodes::Whole { address, .. } => Some(address),
-            Nodes::Stores(_) => self.network.as_ref().map(|own| &own.address),
-        };
-        let addresses = address.into_iter().flat_map(|of| nodes.iter().map(|(_, node)| of(node)));
+        let addresses =
+            self.address().into_iter().flat_map(|of| nodes.iter().map(|(_, node)| of(node)));
         let count = |count: usize| u16::try_from(count).expect("a cluster has few nodes");
         let options = [
             (TestOption::SameState, self.checks.compares_states()),
@@ -104,7 +101,6 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
                 world: self.world.clone(),
                 left_out: self.left_out.clone(),
             },
-            initializes: self.initializes,
             date: self.date,
             power_loss: self.power_loss,
             options: options
@@ -136,8 +132,10 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     ) -> Rc<dyn Instance> {
         let nodes = self.nodes();
         let disks = nodes.iter().map(|_| OnceCell::new()).collect();
+        let readers =
+            Readers { address: self.address().cloned(), request: self.request_in.clone() };
         let settings = Rc::new(NodeSettings {
-            names: Rc::new(Names::new(nodes, self.has_whole_nodes(), terms)),
+            names: Rc::new(Names::new(nodes, self.has_whole_nodes(), terms, readers)),
             first_own: OnceCell::new(),
             world: world.clone(),
             snapshots: self.snapshots,

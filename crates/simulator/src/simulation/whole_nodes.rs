@@ -1,9 +1,8 @@
 //! Nodes that start themselves, and hand their stores to the simulator in [`new_raft`].
 
-use std::any::Any;
-use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::fmt::Display;
+use std::future::{pending, poll_fn};
+use std::pin::pin;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,7 +11,7 @@ use futures::channel::oneshot;
 use openraft::storage::{RaftLogStorage, RaftStateMachine};
 use openraft::{Config, SnapshotPolicy};
 use serde::{Deserialize, Serialize};
-use shardscope_runtime::runtime::{Owner, Rng, Time, on_thread};
+use shardscope_runtime::runtime::{Rng, Time};
 
 use super::instance::{NodeSettings, TypedInstance};
 use super::{Nodes, Open, Simulation};
@@ -24,20 +23,21 @@ use crate::record::Record;
 use crate::rule::{Call, Rule};
 use crate::run::options::Options;
 use crate::run::{Run, Start};
-use crate::system::{RunThread, is_in_node, isolated};
+use crate::system::{
+    AbortReason, Aborted, Host, Limit, RunThread, current_node, in_run, isolated, refuse,
+};
+use crate::world::World;
 use crate::{adapter, folder};
 
 /// How long a check waits for the first node's configuration.
 const FIRST_START_MAX: Duration = Duration::from_secs(60);
 
-thread_local! {
-    /// The [`Starting`] of each node that has not called [`new_raft`] yet.
-    static STARTING: RefCell<BTreeMap<u16, Box<dyn Any>>> = RefCell::default();
-}
-
+/// What a node's host holds until the node calls [`new_raft`].
 struct Starting<C: SimulatedTypes, S> {
     node: NodeStart,
     settings: Rc<NodeSettings<C, S>>,
+    /// The node's runtime, whose tasks a crash drops.
+    tokio: tokio::runtime::Handle,
     started: oneshot::Sender<Result<Rc<dyn Replica>, String>>,
 }
 
@@ -90,11 +90,25 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     /// Starts the nodes once, to learn their configuration. The faults of a seed depend on it. If no node gets that
     /// far, the runs say why.
     pub(super) fn with_own_config(self) -> Self {
+        let timing = self.own_timing(&self.world).or_else(|aborted| match aborted.reason {
+            AbortReason::Limit(Limit::OneThread) if version::uses_tokio::<C>() => {
+                self.own_timing(&self.world.with_workers())
+            }
+            _ => Err(aborted),
+        });
+        match timing {
+            Ok(Some(timing)) => Self { config: Arc::new(timing.config()), ..self },
+            _ => self,
+        }
+    }
+
+    fn own_timing(&self, world: &World) -> Result<Option<Timing>, Aborted> {
+        let plan = Plan { world: world.clone(), faults: Vec::new() };
         let run = |report: &mut dyn FnMut(Option<Timing>)| {
             let thread = Rc::new(RunThread::start(1, true));
             thread.call(|| {
                 let (application, options) =
-                    (Arc::new(self.duplicate()), Options::new(1, Some(Plan::default())));
+                    (Arc::new(self.duplicate()), Options::new(1, Some(plan)));
                 let start =
                     Start { application, options, record: Record::default(), catches_panics: true };
                 let (mut run, settings) = Run::start(&thread, start, |group| {
@@ -104,10 +118,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
                 report(settings.first_own.get().map(Timing::of));
             });
         };
-        match isolated(run, folder::remove_all_of).result {
-            Ok(Some(timing)) => Self { config: Arc::new(timing.config()), ..self },
-            _ => self,
-        }
+        isolated(1, run, folder::remove_all_of).result
     }
 }
 
@@ -117,27 +128,30 @@ pub(super) async fn start<C: SimulatedTypes, S: 'static>(
     settings: Rc<NodeSettings<C, S>>,
     program: Program,
 ) -> Result<Rc<dyn Replica>, String> {
-    struct Forget(u16);
+    struct Forget(Arc<Host>);
     impl Drop for Forget {
         fn drop(&mut self) {
-            drop(STARTING.with_borrow_mut(|all| all.remove(&self.0)));
+            drop(self.0.replace_starting(None));
         }
     }
-    let (number, (started, replica)) = (node.stores.node.0, oneshot::channel());
+    let (host, (started, replica)) = (Arc::clone(&node.stores.host), oneshot::channel());
     node.stores.begin_own_opening();
     (node.spawn)(Call::START, program);
-    STARTING
-        .with_borrow_mut(|all| all.insert(number, Box::new(Starting { node, settings, started })));
-    let _forget = Forget(number);
+    let tokio = tokio::runtime::Handle::current();
+    host.replace_starting(Some(Box::new(Starting { node, settings, tokio, started })));
+    let _forget = Forget(host);
     match replica.await {
         Ok(started) => started,
         // The node has cancelled the call, or has panicked in it.
-        Err(_) => std::future::pending().await,
+        Err(_) => pending().await,
     }
 }
 
 /// Takes the place of `Raft::new` in the nodes of [`Simulation::whole_nodes`], so that the simulator can check their
 /// stores and their network layer.
+///
+/// A node may call it once in each start, on any of its threads. OpenRaft's tasks run on the runtime that the simulator
+/// has built for the node, even if the caller is in another one.
 ///
 /// Outside a simulation it calls `Raft::new`, so your other tests keep working. On OpenRaft 0.10 the result is a
 /// [`SimulatedRaft`], so your code needs a type alias for it.
@@ -146,7 +160,7 @@ pub(super) async fn start<C: SimulatedTypes, S: 'static>(
 /// Those of `Raft::new`.
 ///
 /// # Panics
-/// Panics if a simulated node calls it twice, from another thread, or with types that differ from the simulation's.
+/// Panics if a simulated node calls it with types that differ from the simulation's.
 pub async fn new_raft<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C>>(
     id: C::NodeId,
     config: Arc<Config>,
@@ -154,18 +168,28 @@ pub async fn new_raft<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachi
     log_store: L,
     state_machine: S,
 ) -> Result<SimulatedRaft<C, S>, StartError<C>> {
-    if !is_in_node() {
+    let Some(host) = current_node() else {
         return version::new_real_raft(id, config, network, log_store, state_machine).await;
-    }
-    on_thread(async move {
-        let Starting::<C, S> { node, settings, started } = take_starting();
+    };
+    in_run(async move {
+        let Some(Starting::<C, S> { node, settings, tokio, started }) =
+            host.and_then(|host| take_starting(&host))
+        else {
+            refuse(Limit::SecondRaft);
+            return pending().await;
+        };
         let stores = Rc::clone(&node.stores);
         stores.end_own_opening();
         if let Err(problem) = settings.names.adopt(stores.node.0, id) {
             stores.observer.report(Rule::WrongId, format!("{} {problem}", stores.node));
         }
         let own = settings.stores(log_store, state_machine, &config);
-        let result = adapter::start_whole(node, own, network).await;
+        let mut start = pin!(adapter::start_whole(node, own, network));
+        let result = poll_fn(|task| {
+            let _tokio = tokio.enter();
+            start.as_mut().poll(task)
+        })
+        .await;
         let replica = result.as_ref().map(|(_, replica)| Rc::clone(replica));
         drop(started.send(replica.map_err(ToString::to_string)));
         result.map(|(raft, _)| raft)
@@ -173,21 +197,14 @@ pub async fn new_raft<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachi
     .await
 }
 
-fn take_starting<C: SimulatedTypes, S: 'static>() -> Starting<C, S> {
-    // The map is empty on other threads, where `Owner::current` must not be called.
-    let starting = STARTING.with_borrow_mut(|all| match all.is_empty() {
-        true => None,
-        false => all.remove(&Owner::current().node),
-    });
-    let starting = starting.expect(
-        "`new_raft` must be called once in each start of `Simulation::whole_nodes`, and not on a thread or a runtime of the node's own",
-    );
-    *starting.downcast().unwrap_or_else(|_| {
+fn take_starting<C: SimulatedTypes, S: 'static>(host: &Host) -> Option<Starting<C, S>> {
+    let Ok(starting) = host.replace_starting(None)?.downcast() else {
         panic!(
             "`new_raft` got the state machine {}, but the `Simulation` has another type",
             std::any::type_name::<S>()
         )
-    })
+    };
+    Some(*starting)
 }
 
 /// The settings of a `Config` that decide the faults of a seed, and what the reference stores do. Only with OpenRaft's

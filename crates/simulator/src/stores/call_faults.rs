@@ -118,7 +118,15 @@ impl NodeStores {
     pub(crate) async fn end(&self, Begun(change, crash): Begun) {
         let own = &self.own_faults;
         match crash {
-            Some(Fault::CrashIn(..)) => self.crash_now().await,
+            Some(Fault::CrashIn(_, steps)) => {
+                // A truncation in several steps can leave a hole only if the crash comes between them.
+                if change.call == StoreCall::Truncate
+                    && self.host.files.steps_left() < Some(u32::from(steps).saturating_sub(1))
+                {
+                    own.changes.borrow_mut().retain(|open| *open != change);
+                }
+                self.crash_now().await;
+            }
             Some(_) => own.crashes_after.set(Some(change.call)),
             None => {}
         }

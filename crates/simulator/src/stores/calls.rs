@@ -3,6 +3,7 @@
 use std::convert::Infallible;
 use std::fmt::Display;
 use std::future::{pending, poll_fn};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::pin::pin;
 use std::task::Poll;
 use std::time::Duration;
@@ -56,9 +57,12 @@ impl NodeStores {
                 if records_reads {
                     files.set_reader(Some(name.0));
                 }
-                self.polled_call.set(Some(name));
-                let poll = in_call(name.0, || call.as_mut().poll(context));
-                self.polled_call.take();
+                let poll = catch_unwind(AssertUnwindSafe(|| {
+                    in_call(name.0, || call.as_mut().poll(context))
+                }));
+                self.panicked_call
+                    .set(Some(name).filter(|_| poll.is_err() && !files.has_crashed()));
+                let poll = poll.unwrap_or_else(|panic| resume_unwind(panic));
                 if records_reads && poll.is_ready() {
                     files.set_reader(None);
                 }
@@ -110,7 +114,7 @@ impl NodeStores {
     /// Reports the panic that ends the node's process, if there is one. A store may panic if a file operation fails.
     pub(crate) fn report_panic(&self) {
         let (files, node) = (&self.host.files, self.node);
-        let call = self.polled_call.take().or(files.is_opening().then_some(Call::OPEN));
+        let call = self.panicked_call.take().or(files.is_opening().then_some(Call::OPEN));
         let Some(panic) = self.host.take_panic().filter(|_| !files.has_failed()) else { return };
         let id = DefectId::of_panic(&panic, call);
         let who = match call {

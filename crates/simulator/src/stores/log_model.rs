@@ -259,25 +259,12 @@ impl LogModel {
             );
             return Err((Rule::PurgedTooMuch, Call::LOG_STATE, text));
         }
-        let found: BTreeMap<u64, &Entry> =
-            entries.iter().map(|entry| (entry.id.index, entry)).collect();
-        self.check_entries(first, &found)?;
-        let last_found = found.keys().next_back().copied();
-        if let Some(hole) =
-            last_found.and_then(|last| (first..last).find(|at| !found.contains_key(at)))
-        {
-            let up_to = |last| format!("up to entry {last}");
-            let says = purged.map_or("nothing".to_owned(), up_to);
-            let called = self.purged.filter(|_| self.purged > *purged).map(up_to);
-            let called = called.map(|last| format!(". `purge` had been called {last}"));
-            let text = format!(
-                "lacks entry {hole} after a restart, although it has later ones, and `get_log_state` says that it has purged {says}: its \
-                 log has a hole{}",
-                called.unwrap_or_default()
-            );
-            return Err((Rule::LogHole, Call::READ_ENTRIES, text));
-        }
-        let end = found.values().next_back().map(|entry| entry.id).filter(|id| id.index >= first);
+        self.check_contents(*purged, entries)?;
+        let end = entries
+            .iter()
+            .map(|entry| entry.id)
+            .max_by_key(|id| id.index)
+            .filter(|id| id.index >= first);
         let is_repaired = repairs_end && end.is_none() && last < purged;
         let is_right = end.map_or(next_index(*last) == first, |end| *last == Some(end));
         if !is_right && !is_repaired {
@@ -293,6 +280,34 @@ impl LogModel {
                     entry_text(*last)
                 ),
             ));
+        }
+        Ok(())
+    }
+
+    /// Checks the entries that a store has after a restart.
+    pub(crate) fn check_contents(
+        &self,
+        purged: Option<LogId>,
+        entries: &[Entry],
+    ) -> Result<(), Breach> {
+        let first = next_index(purged);
+        let found: BTreeMap<u64, &Entry> =
+            entries.iter().map(|entry| (entry.id.index, entry)).collect();
+        self.check_entries(first, &found)?;
+        let last_found = found.keys().next_back().copied();
+        if let Some(hole) =
+            last_found.and_then(|last| (first..last).find(|at| !found.contains_key(at)))
+        {
+            let up_to = |last| format!("up to entry {last}");
+            let says = purged.map_or("nothing".to_owned(), up_to);
+            let called = self.purged.filter(|_| self.purged > purged).map(up_to);
+            let called = called.map(|last| format!(". `purge` had been called {last}"));
+            let text = format!(
+                "lacks entry {hole} after a restart, although it has later ones, and `get_log_state` says that it has purged {says}: its \
+                 log has a hole{}",
+                called.unwrap_or_default()
+            );
+            return Err((Rule::LogHole, Call::READ_ENTRIES, text));
         }
         Ok(())
     }

@@ -57,8 +57,8 @@ pub(crate) struct NodeStores {
     own_faults: NodeFaults,
     /// The calls in progress, with their start times, oldest first.
     open_calls: RefCell<Vec<(Call<'static>, Time)>>,
-    /// The call that is being polled. A panic leaves it set.
-    polled_call: Cell<Option<Call<'static>>>,
+    /// The call from which the node's panic has unwound.
+    panicked_call: Cell<Option<Call<'static>>>,
     /// Whether the node has restarted, and its stores have not been checked yet.
     is_restarting: Cell<bool>,
     /// The tasks that wait for entries or snapshots to become durable. Each continues when its sender is dropped.
@@ -100,7 +100,7 @@ impl NodeStores {
             committed: Cell::default(),
             committed_max: Cell::default(),
             own_faults: NodeFaults::default(),
-            polled_call: Cell::default(),
+            panicked_call: Cell::default(),
             is_restarting: Cell::default(),
             waiting: RefCell::default(),
             unflushed: RefCell::default(),
@@ -146,6 +146,8 @@ impl NodeStores {
     pub(crate) fn crash(&self) {
         self.disk.crash();
         self.interrupt_calls();
+        // A thread that stays blocked never drops its call.
+        self.open_calls.take();
         self.unsure_until.set(self.given.get());
         self.unflushed.borrow_mut().clear();
         self.observer.probe.record(|| Fact::Crashed { node: self.node });

@@ -10,7 +10,7 @@ use std::mem::ManuallyDrop;
 use std::ops::{Deref, DerefMut};
 use std::rc::Rc;
 
-use shardscope_runtime::runtime::OnThread;
+use crate::system::InRun;
 
 /// The stores of one node that crashes have left in memory.
 #[derive(Default)]
@@ -31,12 +31,12 @@ impl Crashed {
 /// A store, or a part of one.
 pub(crate) struct Undropped<T: 'static> {
     value: ManuallyDrop<T>,
-    crashed: OnThread<Rc<Crashed>>,
+    crashed: InRun<Rc<Crashed>>,
 }
 
 impl<T> Undropped<T> {
     pub(crate) fn new(value: T, crashed: &Rc<Crashed>) -> Self {
-        Self { value: ManuallyDrop::new(value), crashed: OnThread::new(Rc::clone(crashed)) }
+        Self { value: ManuallyDrop::new(value), crashed: InRun::new(Rc::clone(crashed)) }
     }
 }
 

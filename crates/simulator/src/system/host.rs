@@ -1,5 +1,6 @@
 //! The machine of a node. It outlives the node's processes.
 
+use std::any::Any;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::thread::{self, ThreadId};
@@ -7,6 +8,7 @@ use std::thread::{self, ThreadId};
 use shardscope_runtime::runtime::Rng;
 
 use super::files::{Files, PowerLoss};
+use super::in_run::InRun;
 use super::panics::Panic;
 
 /// The files of a node, and whether its process is about to end.
@@ -15,13 +17,21 @@ pub(crate) struct Host {
     /// The first panic in any task or thread of its process.
     panic: Mutex<Option<(Panic, ThreadId)>>,
     has_panicked: AtomicBool,
+    /// What a whole node needs to create Raft, on whichever thread it does that.
+    starting: Mutex<Option<InRun<Box<dyn Any>>>>,
 }
 
 impl Host {
     /// With `power_loss`, its crashes are power losses, and `rng` decides what they keep.
     pub(crate) fn new(power_loss: Option<PowerLoss>, rng: Rng) -> Arc<Self> {
         let files = Files::new(power_loss, rng);
-        Arc::new(Self { files, panic: Mutex::default(), has_panicked: AtomicBool::default() })
+        let (panic, has_panicked, starting) = Default::default();
+        Arc::new(Self { files, panic, has_panicked, starting })
+    }
+
+    pub(crate) fn replace_starting(&self, new: Option<Box<dyn Any>>) -> Option<Box<dyn Any>> {
+        let mut starting = self.starting.lock().expect("nothing panics with this lock");
+        std::mem::replace(&mut *starting, new.map(InRun::new)).map(InRun::into_inner)
     }
 
     /// Whether its process has crashed or panicked in this step. Anything that the process does afterwards is ignored.

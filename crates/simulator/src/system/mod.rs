@@ -10,9 +10,14 @@
 #[macro_use]
 mod replace;
 
+#[cfg(any(all(target_os = "linux", target_env = "gnu"), target_os = "macos"))]
+mod buffers;
 mod files;
 mod host;
+mod in_run;
+mod limit;
 mod panics;
+mod terminal;
 mod watchdog;
 
 #[cfg(all(
@@ -36,17 +41,20 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
 use shardscope_runtime::runtime::Time;
 
 use crate::tcp::Tcp;
 
 pub(crate) use files::PowerLoss;
 pub(crate) use host::Host;
+pub(crate) use in_run::{InRun, in_run};
+pub(crate) use limit::Limit;
 pub(crate) use panics::{Panic, catch_panic};
 pub(crate) use platform::{
-    Processes, RunThread, SIMULATES_TOKIO, complete, in_call, isolated, with_real_names,
+    Processes, RunThread, SIMULATES_TOKIO, complete, current_node, in_call, is_on_worker, isolated,
+    refuse, run_program, with_real_names,
 };
+pub(crate) use terminal::say;
 pub(crate) use watchdog::STEP_MAX;
 
 /// The default wall clock at the start of a run, since 1970: 2027-01-01 00:00:00 UTC.
@@ -59,17 +67,14 @@ pub(crate) struct Environment {
     pub(crate) date: Duration,
     /// `None` unless the run simulates sockets.
     pub(crate) tcp: Option<Rc<Tcp>>,
+    /// `None` if each node has a single-threaded runtime.
+    pub(crate) worker_threads: Option<usize>,
 }
 
 impl Default for Environment {
     fn default() -> Self {
-        Self { date: DATE, tcp: None }
+        Self { date: DATE, tcp: None, worker_threads: None }
     }
-}
-
-/// Whether the code of a node runs on this thread.
-pub(crate) fn is_in_node() -> bool {
-    platform::current_node().is_some()
 }
 
 thread_local! {
@@ -107,7 +112,7 @@ pub(crate) struct Aborted {
 }
 
 /// Why a run ended without a result.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[allow(dead_code, reason = "only Linux can abort a run")]
 pub(crate) enum AbortReason {
     /// A step took longer than [`STEP_MAX`].
     Stalled,
@@ -115,4 +120,5 @@ pub(crate) enum AbortReason {
     Deadlock,
     /// The process exited with this status.
     Exited(String),
+    Limit(Limit),
 }

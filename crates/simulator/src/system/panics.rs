@@ -43,8 +43,10 @@ pub(super) fn install_hook() {
         let usual = take_hook();
         set_hook(Box::new(move |panic| {
             if let Some(node) = platform::current_node() {
+                let panic = Panic::from(panic);
+                platform::note_panic(&panic);
                 // A process that has ended has no host.
-                node.inspect(|host| bypass(|| host.panicked(panic.into())));
+                node.inspect(|host| bypass(|| host.panicked(panic)));
             } else if IS_QUIET.get() {
                 LAST.set(Some(panic.into()));
             } else {

@@ -1,11 +1,14 @@
-//! Aborts the test program if a run stalls in real time.
+//! Watches a run in the test's own process: prints its progress, and aborts the program if it stalls in real time.
 
-use std::io::Write as _;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::thread;
 use std::time::Duration;
+
+use shardscope_runtime::runtime::Time;
+
+use super::terminal;
 
 /// A step of a run takes microseconds, and opening a database less than a second.
 pub(crate) const STEP_MAX: Duration = Duration::from_secs(30);
@@ -13,30 +16,41 @@ const LOOK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Watches a run until it is dropped.
 pub(super) struct Watchdog {
-    steps: Arc<AtomicU64>,
+    progress: Arc<Progress>,
     _stop: Sender<()>,
+}
+
+#[derive(Default)]
+struct Progress {
+    steps: AtomicU64,
+    time_ns: AtomicU64,
 }
 
 impl Watchdog {
     pub(super) fn start(seed: u64) -> Self {
-        let steps = Arc::new(AtomicU64::new(0));
+        let progress = Arc::new(Progress::default());
         let (stop, stopped) = channel();
-        let watched = Arc::clone(&steps);
+        let watched = Arc::clone(&progress);
         thread::spawn(move || {
             let looks = std::iter::from_fn(|| {
                 let goes_on = stopped.recv_timeout(LOOK_INTERVAL) == Err(RecvTimeoutError::Timeout);
-                goes_on.then(|| watched.load(Ordering::Relaxed))
+                terminal::break_silence(
+                    seed,
+                    Time::from_nanos(watched.time_ns.load(Ordering::Relaxed)),
+                );
+                goes_on.then(|| watched.steps.load(Ordering::Relaxed))
             });
             if comes_to_a_stop(looks) {
                 end_process(seed);
             }
         });
-        Self { steps, _stop: stop }
+        Self { progress, _stop: stop }
     }
 
     /// Records that the run has made progress.
-    pub(super) fn step(&self) {
-        self.steps.fetch_add(1, Ordering::Relaxed);
+    pub(super) fn step(&self, time: Time) {
+        self.progress.time_ns.store(time.as_nanos(), Ordering::Relaxed);
+        self.progress.steps.fetch_add(1, Ordering::Relaxed);
     }
 }
 
@@ -54,11 +68,10 @@ fn end_process(seed: u64) -> ! {
     let text = format!(
         "The run with seed {seed} has made no progress for {} s of real time. The test, a store or one of their threads is in an \
          endless loop, or it waits for something that does not come, such as a socket, or a lock that another task holds across an \
-         `await`.\n",
+         `await`.",
         STEP_MAX.as_secs()
     );
-    // The test harness would capture the output of `eprintln!`.
-    drop(std::io::stderr().write_all(text.as_bytes()));
+    terminal::say(&text);
     std::process::abort()
 }
 

@@ -10,12 +10,12 @@ use std::time::Duration;
 
 use shardscope_runtime::runtime::Time;
 
-use super::{Error, Options, Readiness};
+use super::{Error, Options, Readiness, Sizes};
 
-/// The size of the send buffer, and of the receive buffer.
-pub(super) const BUFFER_BYTES: usize = 1 << 20;
+/// The size of the receive buffer, and the largest size of the send buffer.
+pub(crate) const BUFFER_BYTES: usize = 1 << 20;
 /// The kernel also hands over this much at once to a network card.
-const SEGMENT_BYTES: usize = 64 << 10;
+pub(crate) const SEGMENT_BYTES: usize = 64 << 10;
 
 /// The first timeout of a handshake, and of data. Each further one is twice as long, up to the maximum.
 const OPEN_TIMEOUT: Duration = Duration::from_secs(1);
@@ -81,6 +81,8 @@ pub(super) struct Connection {
     transmitted: usize,
     /// The bytes in `unsent` and `unacked`.
     buffered: usize,
+    buffer_bytes: usize,
+    first_segment_bytes: usize,
     sent_bytes: u64,
     window_end: u64,
     retry: Option<Retry>,
@@ -106,8 +108,14 @@ struct Retry {
 
 impl Connection {
     /// Both ends begin by sending `Open`.
-    pub(super) fn new(options: Options) -> Self {
-        Self { options, unacked: [Body::Open].into(), ..Self::default() }
+    pub(super) fn new(options: Options, sizes: Sizes) -> Self {
+        Self {
+            options,
+            buffer_bytes: sizes.send_buffer.unwrap_or(BUFFER_BYTES),
+            first_segment_bytes: sizes.first_segment.unwrap_or(SEGMENT_BYTES),
+            unacked: [Body::Open].into(),
+            ..Self::default()
+        }
     }
 
     /// Whether the handshake has been completed.
@@ -129,7 +137,7 @@ impl Connection {
         let has_peer_ended = self.has_peer_ended || self.is_broken;
         Readiness {
             is_readable: !self.inbox.is_empty() || has_peer_ended,
-            is_writable: self.is_broken || self.is_open() && self.buffered < BUFFER_BYTES,
+            is_writable: self.is_broken || self.is_open() && self.buffered < self.buffer_bytes,
             has_peer_ended,
             is_closed: self.is_broken || has_peer_ended && self.has_shut_down,
             has_error: self.error.is_some(),
@@ -154,7 +162,7 @@ impl Connection {
         }
         let before = self.buffered;
         for part in parts {
-            let part = &part[..part.len().min(BUFFER_BYTES - self.buffered)];
+            let part = &part[..part.len().min(self.buffer_bytes - self.buffered)];
             self.unsent.extend(part);
             self.buffered += part.len();
         }
@@ -254,6 +262,9 @@ impl Connection {
     fn acknowledge(&mut self, now: Time, ack: u64, window_end: u64) {
         let count = ack.saturating_sub(self.acked) as usize;
         if count > 0 || window_end > self.window_end && self.unacked.is_empty() {
+            if self.buffered == self.buffer_bytes {
+                self.buffer_bytes = (self.buffer_bytes * 4).min(BUFFER_BYTES);
+            }
             self.buffered -= self.unacked.drain(..count).map(|body| body.size()).sum::<usize>();
             self.acked += count as u64;
             self.transmitted = self.transmitted.saturating_sub(count);
@@ -289,7 +300,9 @@ impl Connection {
     fn cut_segments(&mut self) -> usize {
         let count = self.unsent.len().min((self.window_end - self.sent_bytes) as usize);
         if count > 0 {
-            let chunks = self.unsent.make_contiguous()[..count].chunks(SEGMENT_BYTES);
+            let (first, rest) = self.unsent.make_contiguous()[..count]
+                .split_at(count.min(self.first_segment_bytes));
+            let chunks = [first].into_iter().chain(rest.chunks(SEGMENT_BYTES));
             self.unacked.extend(chunks.map(|bytes| Body::Data(bytes.into())));
             self.unsent.drain(..count);
             self.sent_bytes += count as u64;

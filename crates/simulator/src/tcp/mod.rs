@@ -27,6 +27,7 @@ use shardscope_runtime::runtime::{Runtime, Time};
 
 pub(crate) use addresses::Addresses;
 use connection::Connection;
+pub(crate) use connection::{BUFFER_BYTES, SEGMENT_BYTES};
 use transit::Route;
 pub(crate) use transit::{BYTE_NS, JITTER_NS};
 
@@ -39,22 +40,19 @@ pub(crate) trait Underlay {
     fn get(&self, from: u16, to: u16) -> Link;
 
     /// A node has sent new bytes, on a connection that it has opened.
-    fn on_sent(&self, from: u16, to: u16, bytes: usize);
+    fn on_sent(&self, _from: u16, _to: u16, _bytes: usize) {}
 
     /// Some of these bytes have arrived. They were sent at this time.
-    fn on_delivered(&self, from: u16, to: u16, sent: Time);
+    fn on_delivered(&self, _from: u16, _to: u16, _sent: Time) {}
 
     /// The link has reset a connection.
-    fn on_reset(&self, from: u16, to: u16);
+    fn on_reset(&self, _from: u16, _to: u16) {}
 
     /// A node has tried to connect to an address at which nothing listens.
-    fn on_refused(&self, from: u16, to: SocketAddr);
+    fn on_refused(&self, _from: u16, _to: SocketAddr) {}
 
     /// A node has tried to reach a name or an address that no node has.
-    fn on_unreachable(&self, from: u16, destination: &str);
-
-    /// A node has used a socket in a way that is not simulated.
-    fn on_unsupported(&self, node: u16, what: Unsupported);
+    fn on_unreachable(&self, _from: u16, _destination: &str) {}
 }
 
 #[derive(Clone, Copy, Default)]
@@ -66,13 +64,13 @@ pub(crate) struct Link {
     pub(crate) reset_permille: u16,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Unsupported {
-    Udp,
-    /// Such as a Unix socket.
-    OtherProtocol,
-    /// A call with this name would have had to wait.
-    Blocking(&'static str),
+/// The sizes that make reads and writes partial. `None` is the maximum.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Sizes {
+    /// The first segment of the bytes that are sent together. One split shows a bug, and more would only cost time.
+    pub(crate) first_segment: Option<usize>,
+    /// The send buffer of a new connection. It grows whenever it was full, as on Linux.
+    pub(crate) send_buffer: Option<usize>,
 }
 
 /// Why a call fails. Each has an `errno`.
@@ -103,6 +101,8 @@ pub(crate) struct Options {
     pub(crate) open_retries: u32,
     pub(crate) resets_on_close: bool,
     pub(crate) shares_port: bool,
+    /// It only decides a remark, because Nagle's algorithm is not simulated.
+    pub(crate) has_no_delay: bool,
 }
 
 impl Default for Options {
@@ -116,6 +116,7 @@ impl Default for Options {
             open_retries: 6,
             resets_on_close: false,
             shares_port: false,
+            has_no_delay: false,
         }
     }
 }
@@ -150,7 +151,7 @@ impl SocketId {
 pub(crate) struct Tcp {
     runtime: Runtime,
     addresses: Addresses,
-    pub(crate) underlay: Rc<dyn Underlay>,
+    underlay: Rc<dyn Underlay>,
     state: RefCell<State>,
     has_fired: Cell<bool>,
 }
@@ -159,7 +160,9 @@ pub(crate) struct Tcp {
 struct State {
     sockets: BTreeMap<SocketId, Socket>,
     opened: u64,
+    sizes: Sizes,
     has_seen_tls: bool,
+    first_delayed_write: Option<(u16, bool)>,
     /// The connections that may have something to send.
     touched: BTreeSet<SocketId>,
     /// The sockets with news for their applications.
@@ -197,9 +200,11 @@ impl Tcp {
     pub(crate) fn new(
         runtime: Runtime,
         addresses: Addresses,
+        sizes: Sizes,
         underlay: Rc<dyn Underlay>,
     ) -> Rc<Self> {
-        let (state, has_fired) = Default::default();
+        let (state, has_fired) =
+            (RefCell::new(State { sizes, ..State::default() }), Cell::default());
         Rc::new(Self { runtime, addresses, underlay, state, has_fired })
     }
 
@@ -280,7 +285,8 @@ impl Tcp {
         };
         let source = SocketAddr::new(self.addresses.source(from, to.ip()), address.port());
         let route = Route { from: (from, with_port(id, source)), to: (node, to) };
-        state.socket(id)?.kind = Kind::Connected(Box::new(Connection::new(options)), route);
+        state.socket(id)?.kind =
+            Kind::Connected(Box::new(Connection::new(options, state.sizes)), route);
         state.touched.insert(id);
         Err(Error::InProgress)
     }
@@ -322,8 +328,18 @@ impl Tcp {
 
     pub(crate) fn write(&self, id: SocketId, parts: &[&[u8]]) -> Result<usize, Error> {
         let is_hello = parts.first().is_some_and(|part| matches!(part, [0x16, 3, _, _, _, 1, ..]));
-        self.state.borrow_mut().has_seen_tls |= is_hello;
+        let mut state = self.state.borrow_mut();
+        state.has_seen_tls |= is_hello;
+        let socket = state.socket(id)?;
+        let delayed = (!socket.options().has_no_delay).then_some((socket.node, id.is_caller()));
+        state.first_delayed_write = state.first_delayed_write.or(delayed);
+        drop(state);
         self.with_connection(id, |connection| connection.write(parts))?
+    }
+
+    /// The first node that has written without `TCP_NODELAY`, and whether it had opened that connection.
+    pub(crate) fn first_delayed_write(&self) -> Option<(u16, bool)> {
+        self.state.borrow().first_delayed_write
     }
 
     /// Whether a socket has sent what looks like the first message of TLS.
@@ -485,11 +501,14 @@ impl State {
             && let Some(Socket { kind: Kind::Listening { backlog, .. }, .. }) =
                 self.sockets.remove(&id)
         {
-            for waiting in backlog {
-                self.update(waiting, Connection::abort);
-                self.close(waiting, now);
-            }
+            backlog.into_iter().for_each(|waiting| self.reject(waiting, now));
         }
+    }
+
+    /// Resets a connection that no application will accept.
+    fn reject(&mut self, id: SocketId, now: Time) {
+        self.update(id, Connection::abort);
+        self.close(id, now);
     }
 }
 

@@ -2,7 +2,6 @@
 
 use shardscope_runtime::runtime::WakeOrder;
 
-use super::connection::BUFFER_BYTES;
 use super::*;
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -15,12 +14,6 @@ impl Underlay for TwoLinks {
     fn get(&self, from: u16, _: u16) -> Link {
         Link { latency: Duration::from_millis(1), ..self.0[usize::from(from) - 1].get() }
     }
-    fn on_sent(&self, _: u16, _: u16, _: usize) {}
-    fn on_delivered(&self, _: u16, _: u16, _: Time) {}
-    fn on_reset(&self, _: u16, _: u16) {}
-    fn on_refused(&self, _: u16, _: SocketAddr) {}
-    fn on_unreachable(&self, _: u16, _: &str) {}
-    fn on_unsupported(&self, _: u16, _: Unsupported) {}
 }
 
 struct Pair {
@@ -38,7 +31,12 @@ impl Pair {
     fn new(seed: u64, options: Options) -> Self {
         let addresses = Addresses::parse(&["10.0.0.1:80".into(), "10.0.0.2:80".into()]);
         let (runtime, links) = (Runtime::new(seed, WakeOrder::Fifo), Rc::new(TwoLinks::default()));
-        let tcp = Tcp::new(runtime, addresses.expect("they are valid"), Rc::clone(&links) as _);
+        let tcp = Tcp::new(
+            runtime,
+            addresses.expect("they are valid"),
+            Sizes::default(),
+            Rc::clone(&links) as _,
+        );
         let [client, listener] = [1, 2].map(|node| tcp.open(node, [0; 4].into()));
         tcp.bind(listener, server_address())
             .and_then(|()| tcp.listen(listener))

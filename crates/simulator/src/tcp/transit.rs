@@ -149,7 +149,7 @@ impl State {
         let Some(Socket { kind: Kind::Listening { options, .. }, .. }) = listener else {
             return false;
         };
-        let kind = Kind::Connected(Box::new(Connection::new(*options)), route);
+        let kind = Kind::Connected(Box::new(Connection::new(*options, self.sizes)), route);
         self.sockets.entry(id).or_insert(Socket { node: route.from.0, kind, timer: None });
         true
     }
@@ -164,8 +164,7 @@ impl State {
             backlog.push_back(id);
             self.changed.push(listener);
         } else {
-            self.update(id, Connection::abort);
-            self.close(id, now);
+            self.reject(id, now);
         }
     }
 

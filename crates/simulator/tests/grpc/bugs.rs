@@ -3,6 +3,7 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
+use crate::framed::framed;
 use crate::kv;
 use crate::network::Network;
 
@@ -18,12 +19,21 @@ pub(crate) enum Bug {
     MixesTransfers,
     /// Each node forms a cluster with the nodes that answer.
     LeavesOutSilentNodes,
+    /// A frame is read with `read` instead of `read_exact`.
+    ReadsOnce,
+    /// A frame is written with `write` instead of `write_all`.
+    WritesOnce,
+    /// A failed append returns the error `Network` instead of `Unreachable`.
+    NoBackoff,
 }
 
 /// Asserts that a check finds the bug within 50 seeds, and that the first line of its report has these parts.
 #[track_caller]
 fn assert_found(bug: Bug, parts: &[&str]) {
-    let simulation = kv(Network { bug: Some(bug), keepalive: None }).power_loss();
+    let simulation = match bug {
+        Bug::ReadsOnce | Bug::WritesOnce => framed(Some(bug)),
+        _ => kv(Network { bug: Some(bug), keepalive: None }).power_loss(),
+    };
     let check = || simulation.fail_fast().shorten_for(Duration::ZERO).check(50);
     let panic = catch_unwind(AssertUnwindSafe(check)).expect_err("the bug is found");
     let report: &String = panic.downcast_ref().expect("it is a report");
@@ -74,4 +84,16 @@ fn mixed_transfers_damage_a_snapshot() {
 #[ignore = "long: runs with `cargo xtask test --all`"]
 fn a_bootstrap_without_the_silent_nodes_forms_two_clusters() {
     assert_found(Bug::LeavesOutSilentNodes, &["the nodes have formed two clusters"]);
+}
+
+#[test]
+#[ignore = "long: runs with `cargo xtask test --all`"]
+fn one_read_gets_a_part_of_a_frame() {
+    assert_found(Bug::ReadsOnce, &["still no answer"]);
+}
+
+#[test]
+#[ignore = "long: runs with `cargo xtask test --all`"]
+fn one_write_sends_a_part_of_a_frame() {
+    assert_found(Bug::WritesOnce, &["still no answer"]);
 }

@@ -4,11 +4,17 @@
 #![cfg(all(target_os = "linux", feature = "openraft-0.10", not(feature = "single-threaded")))]
 
 mod bugs;
+mod framed;
+mod limits;
 mod network;
 mod node;
+#[path = "../suite/printed.rs"]
+mod printed;
+mod remarks;
 mod rpc;
 mod runs;
 mod store;
+mod workers;
 
 use std::fmt;
 use std::sync::Arc;

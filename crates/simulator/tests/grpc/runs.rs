@@ -4,28 +4,29 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
-use openraft::{BasicNode, Config};
+use openraft::alias::EntryOf;
+use openraft::{BasicNode, Config, EntryPayload};
 use openraft_simulator::{Fault, Folder, Simulation, StoreCall, new_raft};
 use tokio::io::AsyncWriteExt;
 
 use crate::network::Network;
-use crate::store::Store;
+use crate::store::{Data, Store};
 use crate::{ADDRESSES, Bug, Request, TypeConfig, kv, node, seeds};
 
-type Kv = Simulation<TypeConfig, Store, Store, Store>;
+pub(crate) type Kv = Simulation<TypeConfig, Store, Store, Store>;
 
-const SECOND: Duration = Duration::from_secs(1);
+pub(crate) const SECOND: Duration = Duration::from_secs(1);
 
-fn members() -> impl Iterator<Item = (u64, BasicNode)> {
+pub(crate) fn members() -> impl Iterator<Item = (u64, BasicNode)> {
     (1..).zip(ADDRESSES.map(BasicNode::new))
 }
 
-fn request(id: u64) -> Request {
+pub(crate) fn request(id: u64) -> Request {
     Request { id, key: id % 8, value: "small".into() }
 }
 
 /// The stores alone, with the simulator's own network.
-fn stores() -> Kv {
+pub(crate) fn stores() -> Kv {
     Kv::new(members(), |disk| (disk.clone(), disk.clone()), |rng| request(rng.next_u64()))
 }
 
@@ -37,8 +38,24 @@ fn with_sockets() -> Kv {
     )
 }
 
-/// Nodes that form no cluster themselves. `prepare` runs first, and returns the id and the configuration of a node.
-fn nodes(
+/// Whole nodes that form no cluster themselves.
+pub(crate) fn whole<T: 'static>(
+    start: impl AsyncFn(u64, &Store) -> Result<T, String> + Send + Sync + 'static,
+) -> Kv {
+    Kv::whole_nodes(members(), |node| node.addr.clone(), start, |rng| request(rng.next_u64()))
+}
+
+/// Starts Raft and its server.
+pub(crate) async fn spawn_node(id: u64, store: Store) -> node::Raft {
+    let raft = new_raft(id, Arc::default(), Network::default(), store.clone(), store)
+        .await
+        .expect("it starts");
+    tokio::spawn(node::serve(raft.clone()));
+    raft
+}
+
+/// `prepare` runs first, and returns the id and the configuration of a node.
+pub(crate) fn nodes(
     prepare: impl AsyncFn(u64) -> Result<(u64, Config), String> + Send + Sync + 'static,
 ) -> Kv {
     let start = async move |id, disk: &Store| {
@@ -47,17 +64,17 @@ fn nodes(
             new_raft(id, Arc::new(config), Network::default(), disk.clone(), disk.clone()).await;
         node::serve(raft.expect("it starts")).await.map_err(|error| error.to_string())
     };
-    Kv::whole_nodes(members(), |node| node.addr.clone(), start, |rng| request(rng.next_u64()))
+    whole(start)
 }
 
 #[track_caller]
-fn assert_fails(simulation: &Kv, faults: &[(u64, Fault)], text: &str) {
+pub(crate) fn assert_fails(simulation: &Kv, faults: &[(u64, Fault)], text: &str) {
     let problem = simulation.repeat(1, faults).expect_err(text).problem;
     assert!(problem.contains(text), "{problem}");
 }
 
 #[track_caller]
-fn assert_refused(run: impl FnOnce(), text: &str) {
+pub(crate) fn assert_refused(run: impl FnOnce(), text: &str) {
     let panic = catch_unwind(AssertUnwindSafe(run)).expect_err(text);
     let found = panic
         .downcast_ref::<String>()
@@ -222,22 +239,46 @@ fn a_report_suggests_the_date_if_tls_never_works() {
 }
 
 #[test]
-fn other_sockets_are_refused() {
-    let with = |open: fn() -> std::io::Result<()>| {
-        nodes(async move |_| Err(open().expect_err("it is refused").to_string()))
+fn a_node_reads_its_own_state_machine() {
+    let reading = || {
+        whole::<()>(async |id, disk| {
+            let raft = spawn_node(id, disk.clone()).await;
+            loop {
+                let read = raft.with_state_machine(|machine| {
+                    Box::pin(async move {
+                        let before = machine.data();
+                        tokio::time::sleep(Duration::from_millis(3)).await;
+                        before == machine.data()
+                    })
+                });
+                assert!(read.await.expect("Raft runs"), "nothing is applied during a read");
+                tokio::time::sleep(Duration::from_millis(20)).await;
+            }
+        })
+        .initialize()
+        .world("snapshot_every=5 end_ms=1500")
     };
-    assert_fails(
-        &with(|| std::net::UdpSocket::bind("127.0.0.1:0").map(drop)),
-        &[],
-        "n1 opened a UDP socket",
-    );
-    assert_fails(
-        &with(|| std::os::unix::net::UnixDatagram::unbound().map(drop)),
-        &[],
-        "such as a Unix socket",
-    );
-    let blocking = with(|| std::net::TcpStream::connect(ADDRESSES[1]).map(drop));
-    assert_fails(&blocking, &[], "n1 would block in `connect`");
+    reading().repeat(1, &[(700, Fault::Crash(2))]).expect("no check fails");
+    reading()
+        .world("worker_threads=2")
+        .repeat(1, &[(700, Fault::Crash(2))])
+        .expect("no check fails");
+}
+
+#[test]
+fn a_model_gets_the_requests_that_the_test_reads_from_entries() {
+    let with = |change: fn(Request) -> Request| {
+        let read = move |entry: &EntryOf<TypeConfig>| match &entry.payload {
+            EntryPayload::Normal(request) => Some(change(request.clone())),
+            _ => None,
+        };
+        stores()
+            .model(|data: &mut Data, request, _| data.apply(request))
+            .request_in(read)
+            .world("end_ms=1000")
+    };
+    with(|request| request).repeat(1, &[]).expect("the model agrees");
+    assert_fails(&with(|_| request(0)), &[], "model");
 }
 
 #[test]

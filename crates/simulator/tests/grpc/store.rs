@@ -30,7 +30,7 @@ struct Disk {
     snapshot: Option<Snapshot>,
 }
 
-#[derive(Clone, Default, Hash, Serialize, Deserialize)]
+#[derive(Clone, Default, PartialEq, Hash, Serialize, Deserialize)]
 pub(crate) struct Data {
     values: BTreeMap<u64, Arc<str>>,
     /// The response to each request, so that a retry has no effect.

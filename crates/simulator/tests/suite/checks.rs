@@ -57,21 +57,43 @@ fn a_new_defect_fails_a_check_with_known_ones() {
 /// `a_check_says_what_became_of_its_known_defects` reads what this prints.
 #[test]
 fn a_known_defect_does_not_fail_a_check() {
-    let known = counters(Variant::ForgottenVote).known_defect("vote-lost").known_defect("log-hole");
-    known.check(2);
-    assert!(known.repeat(1, &[(1_000, openraft_simulator::Fault::Crash(1))]).is_err());
+    counters(Variant::TruncatedInSteps).known_defect("vote-lost").known_defect("log-hole").check(8);
 }
 
 #[test]
 fn a_check_says_what_became_of_its_known_defects() {
     let printed = printed_by("checks::a_known_defect_does_not_fail_a_check", &[]);
     for text in [
-        ": 0 of 2 seeds passed in",
+        " of 10 seeds passed in",
+        "Known defect log-hole/try_get_log_entries ended ",
+        "Known defect vote-lost did not occur",
+    ] {
+        assert!(printed.contains(text), "{printed}");
+    }
+}
+
+#[test]
+fn a_check_fails_if_every_seed_ends_in_a_known_defect() {
+    let known = counters(Variant::ForgottenVote).known_defect("vote-lost").known_defect("log-hole");
+    let report = report_of(|| known.check(2));
+    for text in [
+        "no grounds to pass: 0 of 2 seeds passed in",
         "Known defect vote-lost/read_vote ended 2 seeds, first seed 1.",
         "Known defect log-hole did not occur",
     ] {
-        assert!(printed.contains(text) && !printed.contains("Checked"), "{printed}");
+        assert!(report.contains(text) && !report.contains("Checked"), "{report}");
     }
+    assert!(known.repeat(1, &[(1_000, openraft_simulator::Fault::Crash(1))]).is_err());
+}
+
+#[test]
+fn more_options_do_not_hide_a_hole() {
+    let config =
+        Config { election_timeout_min: 300, election_timeout_max: 600, ..Config::default() };
+    let simulation =
+        counters(Variant::TruncatedInSteps).power_loss().joining([(6, BasicNode::default())]);
+    let report = found_in!(simulation.model(crate::app::model).config(config));
+    assert!(report.contains("its log has a hole"), "{report}");
 }
 
 #[test]

@@ -17,6 +17,8 @@ mod checks;
 #[cfg(all(target_os = "linux", feature = "alpha-25"))]
 mod own_network;
 #[cfg(target_os = "linux")]
+mod printed;
+#[cfg(target_os = "linux")]
 mod reports;
 #[cfg(target_os = "linux")]
 mod stores;
@@ -25,9 +27,14 @@ mod stores_with_files;
 #[cfg(all(target_os = "linux", not(feature = "alpha-25")))]
 mod whole_nodes_0_9;
 #[cfg(target_os = "linux")]
+mod workers;
+#[cfg(target_os = "linux")]
 mod worlds;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
+
+#[cfg(target_os = "linux")]
+use printed::printed_by;
 
 #[cfg(target_os = "linux")]
 type Runtime = openraft::impls::TokioRuntime;
@@ -61,18 +68,4 @@ fn within_wrong_seeds(report: String) -> String {
 fn report_of(check: impl FnOnce()) -> String {
     let panic = catch_unwind(AssertUnwindSafe(check)).expect_err("the bug is found");
     panic.downcast_ref::<String>().expect("it is a report").clone()
-}
-
-/// Runs another test in a child process, and returns what it printed to the terminal.
-#[cfg(target_os = "linux")]
-fn printed_by(test: &str, variables: &[(&str, &str)]) -> String {
-    let mut command =
-        std::process::Command::new(std::env::current_exe().expect("this is a program"));
-    let output = command
-        .args(["--exact", "--include-ignored", test])
-        .envs(variables.iter().copied())
-        .output();
-    let output = output.expect("it starts");
-    assert!(String::from_utf8_lossy(&output.stdout).contains("1 passed"), "{output:?}");
-    String::from_utf8_lossy(&output.stderr).into_owned()
 }

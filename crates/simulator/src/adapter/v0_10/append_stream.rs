@@ -7,7 +7,6 @@ use std::task::{Context, Poll, ready};
 use futures::channel::{mpsc, oneshot};
 use futures::stream::{self, Stream, StreamExt};
 use futures::{FutureExt, future};
-use shardscope_runtime::runtime::OnThread;
 use shardscope_runtime::traffic::MessageKind;
 
 use super::{AppendRequest, SimulatedTypes};
@@ -15,6 +14,7 @@ use crate::adapter::own_network::Calls;
 use crate::adapter::transport::indices_in;
 use crate::message::Content;
 use crate::network_calls::OpenCall;
+use crate::system::InRun;
 
 const METHOD: &str = "stream_append";
 
@@ -23,7 +23,7 @@ pub(super) struct AppendStream<'s, C: SimulatedTypes> {
     calls: &'s Calls<C>,
     /// The indices in each request that the network layer has taken. It may take them in another task or thread.
     taken: mpsc::UnboundedReceiver<Option<(u64, u64)>>,
-    open: VecDeque<OnThread<OpenCall>>,
+    open: VecDeque<InRun<OpenCall>>,
 }
 
 impl<'s, C: SimulatedTypes> AppendStream<'s, C> {

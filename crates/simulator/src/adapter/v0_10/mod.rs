@@ -22,7 +22,7 @@ use openraft::{Config, Instant, Membership, Raft, RaftLogReader, RaftMetrics, Ra
 use super::replica::Parts;
 use crate::rule::Call;
 use crate::stores::Repairs;
-use node_machine::{Either, NodeMachine};
+use node_machine::NodeMachine;
 
 pub(crate) use alias::{
     CommittedLeaderIdOf as LeaderOf, EntryPayloadOf as PayloadOf, LogIdOf,
@@ -120,6 +120,8 @@ impl<C: SimulatedTypes<AsyncRuntime = crate::RaftRuntime, Node: Default>> Simula
 
 /// The `Raft` of a simulated node. The simulator wraps the state machine `S` to observe it, so code that takes this
 /// type must be generic over the state machine, or name it through an alias.
+///
+/// In `Raft::with_state_machine`, the wrapper dereferences to `S`. The closure must not name the type of its argument.
 pub type SimulatedRaft<C, S> = Raft<C, NodeMachine<C, S>>;
 
 // Before alpha.29, the type configuration says what a snapshot contains.
@@ -234,7 +236,11 @@ pub(super) async fn new_raft<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftSta
     Parts { id, config, log, machine }: Parts<C, L, S>,
     network: impl NetworkFor<C, S>,
 ) -> Result<SimulatedRaft<C, S>, StartError<C>> {
-    Raft::new(id, config, network, log, NodeMachine(Either::Simulated(machine))).await
+    let shared = machine.shared.clone();
+    let raft = Raft::new(id, config, network, log, NodeMachine::simulated(machine)).await?;
+    let own = raft.clone();
+    shared.queue.get_or_init(|| Box::new(move || Box::pin(node_machine::queue_read(own.clone()))));
+    Ok(raft)
 }
 
 pub(crate) async fn new_real_raft<C: SimulatedTypes, S: RaftStateMachine<C>>(
@@ -244,7 +250,7 @@ pub(crate) async fn new_real_raft<C: SimulatedTypes, S: RaftStateMachine<C>>(
     log: impl RaftLogStorage<C>,
     machine: S,
 ) -> Result<SimulatedRaft<C, S>, StartError<C>> {
-    Raft::new(id, config, network, log, NodeMachine(Either::Real(machine))).await
+    Raft::new(id, config, network, log, NodeMachine::real(machine)).await
 }
 
 /// `read` also gets the time since a quorum last acknowledged the leader.

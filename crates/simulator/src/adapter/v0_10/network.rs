@@ -5,7 +5,6 @@ use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse};
 use openraft::storage::RaftStateMachine;
-use shardscope_runtime::runtime::on_thread;
 use shardscope_runtime::traffic::MessageKind;
 
 use super::{
@@ -14,6 +13,7 @@ use super::{
 use crate::adapter::replica::Running;
 use crate::adapter::transport::{Connection, Transport, unless_cancelled};
 use crate::message::{CallError, Content};
+use crate::system::in_run;
 
 type Reply<T, C> = Result<T, RPCError<C>>;
 
@@ -41,7 +41,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftNetworkV2<C> for Connection<
         request: AppendRequest<C>,
         option: RPCOption,
     ) -> Reply<AppendResponse<C>, C> {
-        on_thread(self.append(request, option.soft_ttl())).await.map_err(error)
+        in_run(self.append(request, option.soft_ttl())).await.map_err(error)
     }
 
     async fn vote(
@@ -49,7 +49,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftNetworkV2<C> for Connection<
         request: VoteRequest<C>,
         option: RPCOption,
     ) -> Reply<VoteResponse<C>, C> {
-        on_thread(self.request_vote(request, option.soft_ttl())).await.map_err(error)
+        in_run(self.request_vote(request, option.soft_ttl())).await.map_err(error)
     }
 
     async fn pre_vote(
@@ -58,7 +58,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftNetworkV2<C> for Connection<
         option: RPCOption,
     ) -> Reply<VoteResponse<C>, C> {
         let serve = async move |other: &Running<C, S>| other.raft.pre_vote(request).await.ok();
-        on_thread(self.ask(Content::Other(MessageKind::PreVote), option.soft_ttl(), serve))
+        in_run(self.ask(Content::Other(MessageKind::PreVote), option.soft_ttl(), serve))
             .await
             .map_err(error)
     }
@@ -74,7 +74,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftNetworkV2<C> for Connection<
             other.raft.install_full_snapshot(vote, snapshot).await.ok()
         };
         let sent = unless_cancelled(cancel, self.send_snapshot(option.soft_ttl(), serve));
-        Ok(on_thread(sent).await?.map_err(error)?)
+        Ok(in_run(sent).await?.map_err(error)?)
     }
 
     async fn transfer_leader(
@@ -85,7 +85,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftNetworkV2<C> for Connection<
         let serve = async move |other: &Running<C, S>| {
             other.raft.handle_transfer_leader(request).await.ok()
         };
-        on_thread(self.ask(Content::Other(MessageKind::Transfer), option.soft_ttl(), serve))
+        in_run(self.ask(Content::Other(MessageKind::Transfer), option.soft_ttl(), serve))
             .await
             .map_err(error)
     }

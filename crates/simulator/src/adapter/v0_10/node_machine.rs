@@ -1,32 +1,103 @@
 //! The state machine in the type of a whole node's `Raft`. That type is the same inside a simulation and outside of it.
 #![allow(unreachable_pub, reason = "`SimulatedRaft` names these types")]
 
+use std::cell::OnceCell;
 use std::io::Result;
+use std::ops::{Deref, DerefMut};
 
 use futures::Stream;
 use openraft::storage::{EntryResponder, RaftStateMachine};
 use openraft::{OptionalSend, RaftSnapshotBuilder};
 
-use super::{DataOf, LogIdOf, MembershipOf, MetaOf, SimulatedTypes, SnapshotOf};
+use super::{DataOf, LogIdOf, MembershipOf, MetaOf, SimulatedRaft, SimulatedTypes, SnapshotOf};
 use crate::adapter::machine::{SimulatedBuilder, SimulatedMachine};
+use crate::adapter::shared_machine::Loan;
+use crate::raft::Applied;
+use crate::system::{InRun, in_run};
 
 /// The application's state machine, which the simulator observes if the node is simulated.
-pub struct NodeMachine<C: SimulatedTypes, S: 'static>(pub(super) Either<SimulatedMachine<C, S>, S>);
+pub struct NodeMachine<C: SimulatedTypes, S: 'static>(Either<Lender<C, S>, S>);
+
+struct Lender<C: SimulatedTypes, S: 'static> {
+    /// The application's own access, which lasts until OpenRaft's next call.
+    loan: InRun<OnceCell<Loan<S>>>,
+    machine: SimulatedMachine<C, S>,
+}
 
 /// Its snapshot builder.
 pub struct NodeBuilder<C: SimulatedTypes, S: RaftStateMachine<C>>(
     Either<SimulatedBuilder<C, S>, S::SnapshotBuilder>,
 );
 
-pub(super) enum Either<A, B> {
+enum Either<A, B> {
     Simulated(A),
     Real(B),
+}
+
+impl<C: SimulatedTypes, S> NodeMachine<C, S> {
+    pub(super) fn simulated(machine: SimulatedMachine<C, S>) -> Self {
+        Self(Either::Simulated(Lender { loan: InRun::new(OnceCell::new()), machine }))
+    }
+
+    pub(super) fn real(machine: S) -> Self {
+        Self(Either::Real(machine))
+    }
+
+    /// Ends the loan.
+    fn either(&mut self) -> Either<&mut SimulatedMachine<C, S>, &mut S> {
+        match &mut self.0 {
+            Either::Simulated(Lender { loan, machine }) => {
+                loan.take();
+                Either::Simulated(machine)
+            }
+            Either::Real(machine) => Either::Real(machine),
+        }
+    }
+}
+
+impl<C: SimulatedTypes, S> Deref for NodeMachine<C, S> {
+    type Target = S;
+
+    fn deref(&self) -> &S {
+        match &self.0 {
+            Either::Simulated(Lender { loan, machine }) => {
+                loan.get_or_init(|| machine.shared.lend())
+            }
+            Either::Real(machine) => machine,
+        }
+    }
+}
+
+impl<C: SimulatedTypes, S> DerefMut for NodeMachine<C, S> {
+    fn deref_mut(&mut self) -> &mut S {
+        match &mut self.0 {
+            Either::Simulated(Lender { loan, machine }) => {
+                loan.get_or_init(|| machine.shared.lend());
+                loan.get_mut().expect("it was just set")
+            }
+            Either::Real(machine) => machine,
+        }
+    }
+}
+
+/// Reads the end of the current snapshot between two calls of OpenRaft. It never returns if Raft stops.
+pub(super) async fn queue_read<C: SimulatedTypes, S: RaftStateMachine<C>>(
+    raft: SimulatedRaft<C, S>,
+) -> Option<Applied> {
+    let read = raft.with_state_machine(|machine| match machine.either() {
+        Either::Simulated(own) => Box::pin(in_run(own.snapshot_end())),
+        Either::Real(_) => unreachable!("only simulated nodes are checked"),
+    });
+    match read.await {
+        Ok(found) => found,
+        Err(_) => std::future::pending().await,
+    }
 }
 
 /// Calls the same method of either.
 macro_rules! forward {
     ($own:ident.$method:ident($($argument:expr),*)) => {
-        match &mut $own.0 {
+        match $own.either() {
             Either::Simulated(own) => own.$method($($argument),*).await,
             Either::Real(own) => own.$method($($argument),*).await,
         }
@@ -50,7 +121,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftStateMachine<C> for NodeMach
     }
 
     async fn try_create_snapshot_builder(&mut self, force: bool) -> Option<Self::SnapshotBuilder> {
-        Some(NodeBuilder(match &mut self.0 {
+        Some(NodeBuilder(match self.either() {
             Either::Simulated(own) => {
                 Either::Simulated(own.try_create_snapshot_builder(force).await?)
             }
@@ -59,7 +130,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftStateMachine<C> for NodeMach
     }
 
     async fn get_snapshot_builder(&mut self) -> Self::SnapshotBuilder {
-        NodeBuilder(match &mut self.0 {
+        NodeBuilder(match self.either() {
             Either::Simulated(own) => Either::Simulated(own.get_snapshot_builder().await),
             Either::Real(own) => Either::Real(own.get_snapshot_builder().await),
         })
@@ -84,6 +155,9 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftSnapshotBuilder<C> for NodeB
     type SnapshotData = S::SnapshotData;
 
     async fn build_snapshot(&mut self) -> Result<SnapshotOf<C, S>> {
-        forward!(self.build_snapshot())
+        match &mut self.0 {
+            Either::Simulated(own) => own.build_snapshot().await,
+            Either::Real(own) => own.build_snapshot().await,
+        }
     }
 }

@@ -9,36 +9,36 @@ use futures::stream::{self, Stream, StreamExt, TryStreamExt};
 use openraft::storage::{EntryResponder, IOFlushed, LogState, RaftLogStorage, RaftStateMachine};
 use openraft::type_config::TypeConfigExt;
 use openraft::{OptionalSend, RaftLogReader, RaftSnapshotBuilder};
-use shardscope_runtime::runtime::on_thread;
 
 use super::{DataOf, LogIdOf, MembershipOf, MetaOf, SimulatedTypes, SnapshotOf, VoteOf};
 use crate::adapter::log::{Needed, SimulatedLog, SimulatedReader, checked_read};
 use crate::adapter::machine::{SimulatedBuilder, SimulatedMachine};
 use crate::rule::Call;
+use crate::system::in_run;
 
 impl<C: SimulatedTypes, L: RaftLogStorage<C>> RaftLogStorage<C> for SimulatedLog<C, L> {
     type LogReader = SimulatedReader<C, L::LogReader>;
 
     async fn get_log_state(&mut self) -> Result<LogState<C>> {
-        Ok(on_thread(self.state()).await)
+        Ok(in_run(self.state()).await)
     }
 
     async fn get_log_reader(&mut self) -> Self::LogReader {
-        on_thread(self.reader()).await
+        in_run(self.reader()).await
     }
 
     async fn save_vote(&mut self, vote: &VoteOf<C>) -> Result<()> {
-        on_thread(self.store_vote(vote)).await;
+        in_run(self.store_vote(vote)).await;
         Ok(())
     }
 
     async fn save_committed(&mut self, committed: Option<LogIdOf<C>>) -> Result<()> {
-        on_thread(self.store_committed(committed)).await;
+        in_run(self.store_committed(committed)).await;
         Ok(())
     }
 
     async fn read_committed(&mut self) -> Result<Option<LogIdOf<C>>> {
-        Ok(on_thread(self.committed()).await)
+        Ok(in_run(self.committed()).await)
     }
 
     async fn append<I>(&mut self, entries: I, callback: IOFlushed<C>) -> Result<()>
@@ -47,7 +47,7 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>> RaftLogStorage<C> for SimulatedLog
         I::IntoIter: OptionalSend,
     {
         let entries = entries.into_iter().collect();
-        on_thread(async move {
+        in_run(async move {
             let ((entries, append), stores) =
                 (self.begin_append(entries), Rc::clone(&self.node.stores));
             let (reported, report) = C::oneshot();
@@ -77,12 +77,12 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>> RaftLogStorage<C> for SimulatedLog
 
     async fn truncate_after(&mut self, last: Option<LogIdOf<C>>) -> Result<()> {
         let from = last.as_ref().map_or(0, |last| last.index + 1);
-        on_thread(self.remove_from(from, async |store| store.truncate_after(last).await)).await;
+        in_run(self.remove_from(from, async |store| store.truncate_after(last).await)).await;
         Ok(())
     }
 
     async fn purge(&mut self, last: LogIdOf<C>) -> Result<()> {
-        on_thread(self.remove_until(last)).await;
+        in_run(self.remove_until(last)).await;
         Ok(())
     }
 }
@@ -97,8 +97,7 @@ impl<C: SimulatedTypes, R: RaftLogReader<C>> RaftLogReader<C> for SimulatedReade
     {
         let needed = (range.clone(), Needed::All);
         let read = async { self.reader.entries_stream(range).await.try_collect().await };
-        let entries =
-            on_thread(checked_read(&self.node, Call("entries_stream"), needed, read)).await;
+        let entries = in_run(checked_read(&self.node, Call("entries_stream"), needed, read)).await;
         stream::iter(entries).map(Ok)
     }
 
@@ -108,18 +107,18 @@ impl<C: SimulatedTypes, R: RaftLogReader<C>> RaftLogReader<C> for SimulatedReade
     {
         let needed = (range.clone(), Needed::All);
         let read = async { self.reader.try_get_log_entries(range).await };
-        Ok(on_thread(checked_read(&self.node, Call::READ_ENTRIES, needed, read)).await)
+        Ok(in_run(checked_read(&self.node, Call::READ_ENTRIES, needed, read)).await)
     }
 
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> Result<Vec<C::Entry>> {
         let needed = (start..end, Needed::FirstEntry);
         let read = async { self.reader.limited_get_log_entries(start, end).await };
-        Ok(on_thread(checked_read(&self.node, Call("limited_get_log_entries"), needed, read)).await)
+        Ok(in_run(checked_read(&self.node, Call("limited_get_log_entries"), needed, read)).await)
     }
 
     async fn read_vote(&mut self) -> Result<Option<VoteOf<C>>> {
         let read = async { self.reader.read_vote().await };
-        Ok(on_thread(async { self.node.stores.call(Call::READ_VOTE, read).await }).await)
+        Ok(in_run(async { self.node.stores.call(Call::READ_VOTE, read).await }).await)
     }
 
     async fn get_key_log_ids(
@@ -127,7 +126,7 @@ impl<C: SimulatedTypes, R: RaftLogReader<C>> RaftLogReader<C> for SimulatedReade
         range: RangeInclusive<LogIdOf<C>>,
     ) -> Result<Vec<LogIdOf<C>>> {
         let read = async { self.reader.get_key_log_ids(range).await };
-        Ok(on_thread(async { self.node.stores.call(Call("get_key_log_ids"), read).await }).await)
+        Ok(in_run(async { self.node.stores.call(Call("get_key_log_ids"), read).await }).await)
     }
 }
 
@@ -137,14 +136,14 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftStateMachine<C> for Simulate
     type SnapshotBuilder = SimulatedBuilder<C, S>;
 
     async fn applied_state(&mut self) -> Result<(Option<LogIdOf<C>>, MembershipOf<C>)> {
-        Ok(on_thread(self.applied()).await)
+        Ok(in_run(self.applied()).await)
     }
 
     async fn apply<E>(&mut self, entries: E) -> Result<()>
     where
         E: Stream<Item = Result<EntryResponder<C>>> + Unpin + OptionalSend,
     {
-        on_thread(async move {
+        in_run(async move {
             let entries: Vec<EntryResponder<C>> = entries.try_collect().await?;
             for (batch, known) in self.batches(entries, |(entry, _)| entry).await {
                 let apply = async |machine: &mut S| {
@@ -160,7 +159,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftStateMachine<C> for Simulate
     }
 
     async fn try_create_snapshot_builder(&mut self, force: bool) -> Option<Self::SnapshotBuilder> {
-        on_thread(async move {
+        in_run(async move {
             let create = async |machine: &mut S| machine.try_create_snapshot_builder(force).await;
             Some(self.wrap_builder(self.run(Call("try_create_snapshot_builder"), create).await?))
         })
@@ -168,22 +167,22 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftStateMachine<C> for Simulate
     }
 
     async fn get_snapshot_builder(&mut self) -> Self::SnapshotBuilder {
-        on_thread(self.builder()).await
+        in_run(self.builder()).await
     }
 
     #[cfg(not(feature = "alpha-32"))]
     async fn begin_receiving_snapshot(&mut self) -> Result<DataOf<C, S>> {
         let begin = async |machine: &mut S| machine.begin_receiving_snapshot().await;
-        Ok(on_thread(self.call(Call("begin_receiving_snapshot"), begin)).await)
+        Ok(in_run(self.call(Call("begin_receiving_snapshot"), begin)).await)
     }
 
     async fn install_snapshot(&mut self, meta: &MetaOf<C>, data: DataOf<C, S>) -> Result<()> {
-        on_thread(self.install(meta, data)).await;
+        in_run(self.install(meta, data)).await;
         Ok(())
     }
 
     async fn get_current_snapshot(&mut self) -> Result<Option<SnapshotOf<C, S>>> {
-        Ok(on_thread(self.current_snapshot()).await)
+        Ok(in_run(self.current_snapshot()).await)
     }
 }
 
@@ -192,6 +191,6 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftSnapshotBuilder<C> for Simul
     type SnapshotData = S::SnapshotData;
 
     async fn build_snapshot(&mut self) -> Result<SnapshotOf<C, S>> {
-        Ok(on_thread(self.build()).await)
+        Ok(in_run(self.build()).await)
     }
 }

@@ -5,7 +5,6 @@ use std::error::Error;
 use openraft::error::{Infallible, NetworkError, RPCError, RaftError, Unreachable};
 use openraft::network::{RPCOption, RaftNetwork, RaftNetworkFactory};
 use openraft::storage::RaftStateMachine;
-use shardscope_runtime::runtime::on_thread;
 
 use super::{
     AppendRequest, AppendResponse, IdOf, NodeOf, SimulatedTypes, VoteRequest, VoteResponse,
@@ -13,6 +12,7 @@ use super::{
 use crate::adapter::replica::Running;
 use crate::adapter::transport::{Connection, Transport};
 use crate::message::CallError;
+use crate::system::in_run;
 
 pub(super) type Reply<T, C, E = Infallible> =
     Result<T, RPCError<IdOf<C>, NodeOf<C>, RaftError<IdOf<C>, E>>>;
@@ -38,7 +38,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftNetwork<C> for Connection<C,
         request: AppendRequest<C>,
         option: RPCOption,
     ) -> Reply<AppendResponse<C>, C> {
-        on_thread(self.append(request, option.soft_ttl())).await.map_err(error)
+        in_run(self.append(request, option.soft_ttl())).await.map_err(error)
     }
 
     async fn vote(
@@ -46,7 +46,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftNetwork<C> for Connection<C,
         request: VoteRequest<C>,
         option: RPCOption,
     ) -> Reply<VoteResponse<C>, C> {
-        on_thread(self.request_vote(request, option.soft_ttl())).await.map_err(error)
+        in_run(self.request_vote(request, option.soft_ttl())).await.map_err(error)
     }
 
     /// OpenRaft sends a snapshot in chunks.
@@ -65,7 +65,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftNetwork<C> for Connection<C,
                 Err(RaftError::Fatal(_)) => None,
                 response => Some(response),
             };
-        let response = on_thread(self.send_snapshot(option.soft_ttl(), serve)).await;
+        let response = in_run(self.send_snapshot(option.soft_ttl(), serve)).await;
         let remote =
             |refusal| openraft::error::RemoteError::new(self.target.clone(), refusal).into();
         match response {
@@ -88,6 +88,6 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftNetwork<C> for Connection<C,
             other.raft.install_full_snapshot(vote, snapshot).await.ok()
         };
         let sent = self.send_snapshot(option.soft_ttl(), serve);
-        on_thread(crate::adapter::transport::unless_cancelled(cancel, sent)).await?.map_err(error)
+        in_run(crate::adapter::transport::unless_cancelled(cancel, sent)).await?.map_err(error)
     }
 }

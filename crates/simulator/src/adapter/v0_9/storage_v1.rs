@@ -6,11 +6,11 @@ use std::ops::RangeBounds;
 
 use openraft::storage::{Adaptor, LogState, RaftLogStorage, RaftStateMachine, RaftStorage};
 use openraft::{OptionalSend, RaftLogReader, Snapshot};
-use shardscope_runtime::runtime::on_thread;
 
 use super::{LogIdOf, MembershipOf, MetaOf, SimulatedTypes, Stored, VoteOf};
 use crate::adapter::log::{SimulatedLog, SimulatedReader};
 use crate::adapter::machine::{SimulatedBuilder, SimulatedMachine};
+use crate::system::in_run;
 
 /// One of the two stores. An `Adaptor` locks its store for each call, and the simulator lets a call of one wait for the
 /// other. So each has an `Adaptor` of its own.
@@ -62,29 +62,29 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C>> RaftStorag
     type SnapshotBuilder = SimulatedBuilder<C, S>;
 
     async fn save_vote(&mut self, vote: &VoteOf<C>) -> Stored<(), C> {
-        on_thread(self.log().store_vote(vote)).await;
+        in_run(self.log().store_vote(vote)).await;
         Ok(())
     }
 
     async fn read_vote(&mut self) -> Stored<Option<VoteOf<C>>, C> {
-        Ok(on_thread(self.log().vote()).await)
+        Ok(in_run(self.log().vote()).await)
     }
 
     async fn save_committed(&mut self, committed: Option<LogIdOf<C>>) -> Stored<(), C> {
-        on_thread(self.log().store_committed(committed)).await;
+        in_run(self.log().store_committed(committed)).await;
         Ok(())
     }
 
     async fn read_committed(&mut self) -> Stored<Option<LogIdOf<C>>, C> {
-        Ok(on_thread(self.log().committed()).await)
+        Ok(in_run(self.log().committed()).await)
     }
 
     async fn get_log_state(&mut self) -> Stored<LogState<C>, C> {
-        Ok(on_thread(self.log().state()).await)
+        Ok(in_run(self.log().state()).await)
     }
 
     async fn get_log_reader(&mut self) -> Self::LogReader {
-        on_thread(self.log().reader()).await
+        in_run(self.log().reader()).await
     }
 
     async fn append_to_log<I>(&mut self, entries: I) -> Stored<(), C>
@@ -92,34 +92,34 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C>> RaftStorag
         I: IntoIterator<Item = C::Entry> + OptionalSend,
     {
         let entries = entries.into_iter().collect();
-        on_thread(self.log().append_durably(entries)).await;
+        in_run(self.log().append_durably(entries)).await;
         Ok(())
     }
 
     async fn delete_conflict_logs_since(&mut self, first: LogIdOf<C>) -> Stored<(), C> {
-        on_thread(self.log().remove_since(first)).await;
+        in_run(self.log().remove_since(first)).await;
         Ok(())
     }
 
     async fn purge_logs_upto(&mut self, last: LogIdOf<C>) -> Stored<(), C> {
-        on_thread(self.log().remove_until(last)).await;
+        in_run(self.log().remove_until(last)).await;
         Ok(())
     }
 
     async fn last_applied_state(&mut self) -> Stored<(Option<LogIdOf<C>>, MembershipOf<C>), C> {
-        Ok(on_thread(self.machine().applied()).await)
+        Ok(in_run(self.machine().applied()).await)
     }
 
     async fn apply_to_state_machine(&mut self, entries: &[C::Entry]) -> Stored<Vec<C::R>, C> {
-        Ok(on_thread(self.machine().apply_all(entries.to_vec())).await)
+        Ok(in_run(self.machine().apply_all(entries.to_vec())).await)
     }
 
     async fn get_snapshot_builder(&mut self) -> Self::SnapshotBuilder {
-        on_thread(self.machine().builder()).await
+        in_run(self.machine().builder()).await
     }
 
     async fn begin_receiving_snapshot(&mut self) -> Stored<Box<C::SnapshotData>, C> {
-        Ok(on_thread(self.machine().begin_receiving()).await)
+        Ok(in_run(self.machine().begin_receiving()).await)
     }
 
     async fn install_snapshot(
@@ -127,11 +127,11 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>, S: RaftStateMachine<C>> RaftStorag
         meta: &MetaOf<C>,
         data: Box<C::SnapshotData>,
     ) -> Stored<(), C> {
-        on_thread(self.machine().install(meta, data)).await;
+        in_run(self.machine().install(meta, data)).await;
         Ok(())
     }
 
     async fn get_current_snapshot(&mut self) -> Stored<Option<Snapshot<C>>, C> {
-        Ok(on_thread(self.machine().current_snapshot()).await)
+        Ok(in_run(self.machine().current_snapshot()).await)
     }
 }

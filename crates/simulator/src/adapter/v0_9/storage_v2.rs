@@ -2,39 +2,39 @@
 
 use openraft::storage::{LogFlushed, LogState, RaftLogStorage, RaftStateMachine};
 use openraft::{OptionalSend, Snapshot};
-use shardscope_runtime::runtime::on_thread;
 
 use super::{LogIdOf, MembershipOf, MetaOf, SimulatedTypes, Stored, VoteOf};
 use crate::adapter::log::{SimulatedLog, SimulatedReader};
 use crate::adapter::machine::{SimulatedBuilder, SimulatedMachine};
+use crate::system::in_run;
 
 impl<C: SimulatedTypes, L: RaftLogStorage<C>> RaftLogStorage<C> for SimulatedLog<C, L> {
     type LogReader = SimulatedReader<C, L::LogReader>;
 
     async fn get_log_state(&mut self) -> Stored<LogState<C>, C> {
-        Ok(on_thread(self.state()).await)
+        Ok(in_run(self.state()).await)
     }
 
     async fn get_log_reader(&mut self) -> Self::LogReader {
-        on_thread(self.reader()).await
+        in_run(self.reader()).await
     }
 
     async fn save_vote(&mut self, vote: &VoteOf<C>) -> Stored<(), C> {
-        on_thread(self.store_vote(vote)).await;
+        in_run(self.store_vote(vote)).await;
         Ok(())
     }
 
     async fn read_vote(&mut self) -> Stored<Option<VoteOf<C>>, C> {
-        Ok(on_thread(self.vote()).await)
+        Ok(in_run(self.vote()).await)
     }
 
     async fn save_committed(&mut self, committed: Option<LogIdOf<C>>) -> Stored<(), C> {
-        on_thread(self.store_committed(committed)).await;
+        in_run(self.store_committed(committed)).await;
         Ok(())
     }
 
     async fn read_committed(&mut self) -> Stored<Option<LogIdOf<C>>, C> {
-        Ok(on_thread(self.committed()).await)
+        Ok(in_run(self.committed()).await)
     }
 
     async fn append<I>(&mut self, entries: I, callback: LogFlushed<C>) -> Stored<(), C>
@@ -42,18 +42,18 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>> RaftLogStorage<C> for SimulatedLog
         I: IntoIterator<Item = C::Entry> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
-        on_thread(self.append_durably(entries.into_iter().collect())).await;
+        in_run(self.append_durably(entries.into_iter().collect())).await;
         callback.log_io_completed(Ok(()));
         Ok(())
     }
 
     async fn truncate(&mut self, first: LogIdOf<C>) -> Stored<(), C> {
-        on_thread(self.remove_since(first)).await;
+        in_run(self.remove_since(first)).await;
         Ok(())
     }
 
     async fn purge(&mut self, last: LogIdOf<C>) -> Stored<(), C> {
-        on_thread(self.remove_until(last)).await;
+        in_run(self.remove_until(last)).await;
         Ok(())
     }
 }
@@ -62,7 +62,7 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftStateMachine<C> for Simulate
     type SnapshotBuilder = SimulatedBuilder<C, S>;
 
     async fn applied_state(&mut self) -> Stored<(Option<LogIdOf<C>>, MembershipOf<C>), C> {
-        Ok(on_thread(self.applied()).await)
+        Ok(in_run(self.applied()).await)
     }
 
     async fn apply<I>(&mut self, entries: I) -> Stored<Vec<C::R>, C>
@@ -70,15 +70,15 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftStateMachine<C> for Simulate
         I: IntoIterator<Item = C::Entry> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
-        Ok(on_thread(self.apply_all(entries.into_iter().collect())).await)
+        Ok(in_run(self.apply_all(entries.into_iter().collect())).await)
     }
 
     async fn get_snapshot_builder(&mut self) -> Self::SnapshotBuilder {
-        on_thread(self.builder()).await
+        in_run(self.builder()).await
     }
 
     async fn begin_receiving_snapshot(&mut self) -> Stored<Box<C::SnapshotData>, C> {
-        Ok(on_thread(self.begin_receiving()).await)
+        Ok(in_run(self.begin_receiving()).await)
     }
 
     async fn install_snapshot(
@@ -86,11 +86,11 @@ impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftStateMachine<C> for Simulate
         meta: &MetaOf<C>,
         data: Box<C::SnapshotData>,
     ) -> Stored<(), C> {
-        on_thread(self.install(meta, data)).await;
+        in_run(self.install(meta, data)).await;
         Ok(())
     }
 
     async fn get_current_snapshot(&mut self) -> Stored<Option<Snapshot<C>>, C> {
-        Ok(on_thread(self.current_snapshot()).await)
+        Ok(in_run(self.current_snapshot()).await)
     }
 }

@@ -7,12 +7,12 @@ use std::rc::Rc;
 use futures::TryFutureExt;
 use openraft::storage::{RaftLogStorage, RaftLogStorageExt, RaftStateMachine};
 use openraft::{OptionalSend, RaftLogReader, RaftSnapshotBuilder, Snapshot};
-use shardscope_runtime::runtime::on_thread;
 
 use super::{LogIdOf, SimulatedTypes, Stored, VoteOf};
 use crate::adapter::log::{Needed, SimulatedLog, SimulatedReader, checked_read};
 use crate::adapter::machine::{SimulatedBuilder, SimulatedMachine};
 use crate::rule::Call;
+use crate::system::in_run;
 
 /// This version merges the results of the call and of its callback.
 const APPEND: Call<'_> =
@@ -83,7 +83,7 @@ macro_rules! reader {
             {
                 let needed = (range.clone(), Needed::All);
                 let read = async { self.$field.try_get_log_entries(range).await };
-                Ok(on_thread(checked_read(&self.node, Call::READ_ENTRIES, needed, read)).await)
+                Ok(in_run(checked_read(&self.node, Call::READ_ENTRIES, needed, read)).await)
             }
 
             async fn limited_get_log_entries(
@@ -93,13 +93,8 @@ macro_rules! reader {
             ) -> Stored<Vec<C::Entry>, C> {
                 let needed = (start..end, Needed::FirstEntry);
                 let read = async { self.$field.limited_get_log_entries(start, end).await };
-                Ok(on_thread(checked_read(
-                    &self.node,
-                    Call("limited_get_log_entries"),
-                    needed,
-                    read,
-                ))
-                .await)
+                Ok(in_run(checked_read(&self.node, Call("limited_get_log_entries"), needed, read))
+                    .await)
             }
         }
     };
@@ -110,6 +105,6 @@ reader!(SimulatedReader.reader);
 
 impl<C: SimulatedTypes, S: RaftStateMachine<C>> RaftSnapshotBuilder<C> for SimulatedBuilder<C, S> {
     async fn build_snapshot(&mut self) -> Stored<Snapshot<C>, C> {
-        Ok(on_thread(self.build()).await)
+        Ok(in_run(self.build()).await)
     }
 }

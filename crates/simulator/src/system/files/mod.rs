@@ -269,6 +269,11 @@ impl Files {
         self.state().steps_left = Some(steps);
     }
 
+    /// The number of steps until the planned crash.
+    pub(crate) fn steps_left(&self) -> Option<u32> {
+        self.state().steps_left
+    }
+
     /// Counts a step of a store without files.
     pub(crate) fn count_step(&self) {
         self.step(&mut self.state());

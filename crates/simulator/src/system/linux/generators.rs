@@ -2,10 +2,13 @@
 //!
 //! Both crates keep a thread-local generator, and seed it from a global counter that other tests and earlier runs
 //! advance. Neither has a stable API to set it. So this module finds the bytes of thread-local storage that change when
-//! a number is drawn, and overwrites them. If a future version keeps its state elsewhere, nothing is written, and the
-//! determinism check fails.
+//! a number is drawn, and overwrites them. If a future version keeps its state elsewhere, nothing is written, and runs
+//! are refused.
+//!
+//! tokio seeds the workers of each runtime from the same counter, which is found and overwritten in the same way.
 
 use std::ffi::{c_int, c_void};
+use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 use std::sync::{Once, OnceLock};
 
 use futures::FutureExt as _;
@@ -42,14 +45,57 @@ pub(super) static FUTURES: Generator = Generator::new(|| {
     .now_or_never();
 });
 
-/// Finds both generators. It must be called before a run starts, and outside of it.
+static RUNTIME_COUNTER: OnceLock<Option<&AtomicU32>> = OnceLock::new();
+
+/// Finds both generators and the counter. It must be called before a run starts, and outside of it.
 pub(super) fn locate() {
     for generator in [&TOKIO, &FUTURES] {
         let find = || std::thread::spawn(|| find_state(generator.draw)).join().ok().flatten();
         generator.state.get_or_init(find);
     }
+    // Another test that uses tokio meanwhile spoils an attempt.
+    RUNTIME_COUNTER.get_or_init(|| (0..100).find_map(|_| find_counter()));
     static FORKED: Once = Once::new();
     FORKED.call_once(fork_after_rand);
+}
+
+/// The crate whose random numbers were not found, if there is one.
+pub(super) fn missing(has_workers: bool) -> Option<&'static str> {
+    let is_missing = |generator: &Generator| generator.state.get() == Some(&None);
+    let lacks_counter = has_workers && matches!(RUNTIME_COUNTER.get(), Some(None));
+    (is_missing(&TOKIO) || lacks_counter)
+        .then_some("tokio")
+        .or(is_missing(&FUTURES).then_some("futures"))
+}
+
+/// Runtimes still get different seeds, because tokio hashes the counter with a new `RandomState`.
+pub(super) fn reset_runtime_counter() {
+    RUNTIME_COUNTER.get().copied().flatten().inspect(|counter| counter.store(1, Relaxed));
+}
+
+/// The only global variable that counts the builders of runtimes. It starts at 1, so it is among the initialized ones.
+fn find_counter() -> Option<&'static AtomicU32> {
+    let program = program()?;
+    let headers = program
+        .headers
+        .iter()
+        .filter(|own| own.p_type == libc::PT_LOAD && own.p_flags & libc::PF_W != 0);
+    let addresses = headers.flat_map(|header| {
+        let start = program.base + header.p_vaddr as usize;
+        (start.next_multiple_of(4)..(start + header.p_filesz as usize) / 4 * 4).step_by(4)
+    });
+    // SAFETY: the addresses are aligned, and mapped for as long as the program runs.
+    let at =
+        |address| unsafe { AtomicU32::from_ptr(std::ptr::with_exposed_provenance_mut(address)) };
+    let mut candidates: Vec<_> = addresses.map(at).map(|number| (number, 0)).collect();
+    for count in [3, 7, 13] {
+        candidates.iter_mut().for_each(|(number, before)| *before = number.load(Relaxed));
+        (0..count).for_each(|_| {
+            drop(std::hint::black_box(tokio::runtime::Builder::new_current_thread()))
+        });
+        candidates.retain(|(number, before)| number.load(Relaxed).wrapping_sub(*before) == count);
+    }
+    if let [(counter, _)] = candidates[..] { Some(counter) } else { None }
 }
 
 /// Once a program has used `rand` 0.8 and then forked, that crate seeds each new generator twice, so a run would depend
@@ -109,7 +155,19 @@ fn find_state(draw: fn()) -> Option<[isize; STATE_BYTES]> {
 
 /// The start and the length of the program's thread-local storage in this thread.
 fn local_storage() -> Option<(*const u8, usize)> {
-    type Found = Option<(*const u8, usize)>;
+    let program = program().filter(|program| !program.local_storage.is_null())?;
+    let header = program.headers.iter().find(|header| header.p_type == libc::PT_TLS)?;
+    Some((program.local_storage, header.p_memsz as usize))
+}
+
+/// Where the test program is in memory.
+struct Program {
+    base: usize,
+    headers: &'static [libc::Elf64_Phdr],
+    local_storage: *const u8,
+}
+
+fn program() -> Option<Program> {
     unsafe extern "C" fn read(
         info: *mut libc::dl_phdr_info,
         _: usize,
@@ -117,16 +175,25 @@ fn local_storage() -> Option<(*const u8, usize)> {
     ) -> c_int {
         // SAFETY: the C library describes an object with this many headers, and passes the pointer on.
         unsafe {
-            let headers = std::slice::from_raw_parts((*info).dlpi_phdr, (*info).dlpi_phnum.into());
-            let storage = headers.iter().find(|header| header.p_type == libc::PT_TLS);
-            let start = (*info).dlpi_tls_data.cast_const().cast();
-            *found.cast::<Found>() = storage.map(|storage| (start, storage.p_memsz as usize));
+            *found.cast() = Some(Program {
+                base: (*info).dlpi_addr as usize,
+                headers: std::slice::from_raw_parts((*info).dlpi_phdr, (*info).dlpi_phnum.into()),
+                local_storage: (*info).dlpi_tls_data.cast_const().cast(),
+            });
         }
         // The first object is the program.
         1
     }
-    let mut found: Found = None;
+    let mut found: Option<Program> = None;
     // SAFETY: `read` expects this type.
     unsafe { libc::dl_iterate_phdr(Some(read), (&raw mut found).cast()) };
-    found.filter(|(start, _)| !start.is_null())
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_generator_without_thread_local_state_is_not_found() {
+        assert_eq!(super::find_state(|| ()), None);
+    }
 }

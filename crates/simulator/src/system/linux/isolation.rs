@@ -3,6 +3,7 @@
 //! Every run therefore starts with the same global variables, and its changes to them end with it. A store that hangs
 //! or aborts ends only the copy.
 
+use std::cell::Cell;
 use std::ffi::{c_int, c_void};
 use std::fs::{self, File};
 use std::io::{self, Read, Seek, Write};
@@ -13,13 +14,14 @@ use std::os::unix::process::ExitStatusExt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::ExitStatus;
 use std::sync::atomic::{AtomicBool, AtomicPtr, AtomicU8, AtomicU16, AtomicU64, Ordering::Relaxed};
+use std::time::{Duration, Instant};
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use shardscope_runtime::runtime::Time;
 
 use super::generators;
-use crate::system::{AbortReason, Aborted, Isolated, STEP_MAX, bypass, panics};
+use crate::system::{AbortReason, Aborted, Isolated, Limit, STEP_MAX, bypass, panics, terminal};
 
 /// How long a copy may take to start its run, or to clean up after it. It hangs at its start if another thread of the
 /// test program held a lock during the fork.
@@ -40,6 +42,8 @@ struct Progress {
     /// The name of the store's call that is being polled, terminated by a zero byte.
     call: [AtomicU8; CALL_BYTES_MAX],
     is_deadlocked: AtomicBool,
+    /// It is read after the copy has ended. Its texts have the same addresses in both processes.
+    limit: Cell<Option<Limit>>,
 }
 
 fn progress() -> Option<&'static Progress> {
@@ -89,6 +93,15 @@ pub(super) fn end_in_deadlock() {
     }
 }
 
+/// Ends this process if it is a copy.
+pub(super) fn end_at_limit(node: u16, limit: Limit) {
+    if let Some(progress) = progress() {
+        note_node(node);
+        progress.limit.set(Some(limit));
+        exit(1);
+    }
+}
+
 fn end_after(seconds: u32) {
     // SAFETY: it takes no pointer.
     unsafe { libc::alarm(seconds) };
@@ -102,15 +115,17 @@ fn exit(code: c_int) -> ! {
 /// Calls `run` in a copy of this process. `run` passes its result to a function, and may clean up after that. `ended`
 /// gets the id of the copy when it is gone.
 pub(crate) fn isolated<T: Serialize + DeserializeOwned>(
+    seed: u64,
     run: impl FnOnce(&mut dyn FnMut(T)) + Send,
     ended: impl FnOnce(u32),
 ) -> Isolated<T> {
     panics::install_hook();
     generators::locate();
-    try_isolated(run, ended).unwrap_or_else(|error| panic!("cannot start a process: {error}"))
+    try_isolated(seed, run, ended).unwrap_or_else(|error| panic!("cannot start a process: {error}"))
 }
 
 fn try_isolated<T: Serialize + DeserializeOwned>(
+    seed: u64,
     run: impl FnOnce(&mut dyn FnMut(T)) + Send,
     ended: impl FnOnce(u32),
 ) -> io::Result<Isolated<T>> {
@@ -132,7 +147,7 @@ fn try_isolated<T: Serialize + DeserializeOwned>(
             exit(if has_panicked { 101 } else { 0 })
         });
     }
-    let status = wait_for(copy)?;
+    let status = wait_for(copy, || terminal::break_silence(seed, shared.time()))?;
     ended(copy.cast_unsigned());
     let result = serde_json::from_slice(&read_end(&mut result, u64::MAX)?);
     let output = String::from_utf8_lossy(&read_end(&mut output, OUTPUT_BYTES_MAX)?).into_owned();
@@ -201,15 +216,17 @@ fn on_bare_thread(mut run: &mut dyn FnMut()) -> ! {
     exit(1)
 }
 
-fn wait_for(process: libc::pid_t) -> io::Result<ExitStatus> {
-    let mut status = 0;
-    loop {
-        // SAFETY: the status is an integer.
-        match checked(unsafe { libc::waitpid(process, &mut status, 0) }) {
-            Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
-            result => return result.map(|_| ExitStatus::from_raw(status)),
-        }
+/// `waitpid` has no timeout, so this polls. That adds about a hundredth to the time of a run.
+fn wait_for(process: libc::pid_t, meanwhile: impl Fn()) -> io::Result<ExitStatus> {
+    let (mut status, started) = (0, Instant::now());
+    // SAFETY: the status is an integer.
+    while checked(unsafe { libc::waitpid(process, &mut status, libc::WNOHANG) })? == 0 {
+        meanwhile();
+        std::thread::sleep(
+            (started.elapsed() / 50).clamp(Duration::from_millis(1), Duration::from_millis(100)),
+        );
     }
+    Ok(ExitStatus::from_raw(status))
 }
 
 fn checked(result: c_int) -> io::Result<c_int> {
@@ -232,7 +249,7 @@ fn read_end(file: &mut File, bytes: u64) -> io::Result<Vec<u8>> {
     Ok(end)
 }
 
-/// The mapping with a [`Progress`], which starts as zeros.
+/// The mapping with a [`Progress`].
 struct Shared(*mut Progress);
 
 impl Shared {
@@ -244,22 +261,36 @@ impl Shared {
             libc::mmap(std::ptr::null_mut(), size_of::<Progress>(), access, flags, -1, 0)
         } {
             libc::MAP_FAILED => Err(io::Error::last_os_error()),
-            start => Ok(Self(start.cast())),
+            start => {
+                let progress = start.cast::<Progress>();
+                // SAFETY: the mapping has this size. Its zeros are valid for the other fields.
+                unsafe { (&raw mut (*progress).limit).write(Cell::new(None)) };
+                Ok(Self(progress))
+            }
         }
     }
 
+    fn progress(&self) -> &Progress {
+        // SAFETY: it is mapped and initialized.
+        unsafe { &*self.0 }
+    }
+
+    fn time(&self) -> Time {
+        Time::from_nanos(self.progress().time_ns.load(Relaxed))
+    }
+
     fn aborted(&self, status: ExitStatus) -> Aborted {
-        // SAFETY: it is mapped, and zeros are valid for all fields.
-        let Progress { time_ns, node, call, is_deadlocked } = unsafe { &*self.0 };
-        let reason = match status.signal() {
+        let Progress { node, call, is_deadlocked, limit, .. } = self.progress();
+        let reason = match (limit.get(), status.signal()) {
+            (Some(limit), _) => AbortReason::Limit(limit),
             _ if is_deadlocked.load(Relaxed) => AbortReason::Deadlock,
-            Some(libc::SIGALRM) => AbortReason::Stalled,
+            (_, Some(libc::SIGALRM)) => AbortReason::Stalled,
             _ => AbortReason::Exited(status.to_string()),
         };
         let call = call.iter().map(|byte| char::from(byte.load(Relaxed)));
         let call = Some(call.take_while(|letter| *letter != '\0').collect::<String>());
         Aborted {
-            time: Time::from_nanos(time_ns.load(Relaxed)),
+            time: self.time(),
             node: node.load(Relaxed),
             call: call.filter(|name| !name.is_empty()),
             reason,

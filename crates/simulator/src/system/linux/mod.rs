@@ -5,10 +5,12 @@
 //! run_thread  … and a new thread, on which all nodes run
 //! processes   each node has a tokio runtime, which runs until it would sleep
 //! scheduler   the threads that stores start take turns with that thread
+//! workers     a node can have a multi-threaded runtime instead
 //! context     each node has a clock and random numbers
 //! generators  seeds the random numbers of `select!`
 //! descriptors the application's sockets, if the run simulates them
 //! offline     … and then the kernel refuses real ones
+//! real_files  the other descriptors that wake a runtime
 //! c_library   connects all this to the application
 //! ```
 
@@ -19,22 +21,27 @@ mod generators;
 mod isolation;
 mod offline;
 mod processes;
+mod real_files;
 mod run_thread;
 mod scheduler;
 #[cfg(test)]
 mod socket_tests;
 #[cfg(test)]
 mod tests;
+mod workers;
 
 use std::sync::Arc;
 
-use super::Host;
-use scheduler::{Key, Simulated};
+use super::{Host, Limit};
+use scheduler::Simulated;
 
 pub(super) use c_library::sockets::transfer::{receive, transmit};
 pub(crate) use isolation::{in_call, isolated};
 pub(crate) use processes::Processes;
+pub(super) use real_files::wake_pollers;
 pub(crate) use run_thread::RunThread;
+pub(super) use workers::{RunId, note_panic, note_shared_state, poll_in_node};
+pub(crate) use workers::{is_on_worker, run_program};
 
 pub(crate) const SIMULATES_TOKIO: bool = true;
 
@@ -47,18 +54,14 @@ pub(crate) fn complete<F: Future>(call: F) -> F {
 }
 
 /// `None` unless the code of a node runs on this thread. Its host is `None` if its process has ended.
-pub(super) fn current_node() -> Option<Option<Arc<Host>>> {
+pub(crate) fn current_node() -> Option<Option<Arc<Host>>> {
     let context = Simulated::even_if_bypassed()?.context();
     (context.node > 0).then(|| context.host.borrow().clone())
 }
 
-/// A write may make something ready for a runtime that the application has built itself.
-pub(super) fn wake_pollers() {
-    Simulated::with(|own| match own.scheduler.descriptors.borrow().is_some() {
-        // The threads of other nodes' servers must not begin to work for this node.
-        true => own.scheduler.wake_pollers_of(own.context()),
-        false => _ = own.wake(Key::Readiness, usize::MAX),
-    });
+/// Ends the run, because the calling thread has reached a limit.
+pub(crate) fn refuse(limit: Limit) {
+    Simulated::even_if_bypassed().inspect(|own| own.refuse(limit));
 }
 
 pub(super) fn wait_for_flush() {

@@ -13,9 +13,10 @@ use shardscope_runtime::runtime::{Owner, Runtime, Sleep};
 
 use super::context::{Context, RuntimeTurn, TurnEnd};
 use super::descriptors::Descriptors;
+use super::run_thread::STACK_BYTES;
 use super::scheduler::Simulated;
 use super::{generators, isolation, offline};
-use crate::system::{Environment, Host, bypass};
+use crate::system::{Environment, Host, Limit, bypass};
 
 const MILLISECOND_NS: u64 = 1_000_000;
 /// How much virtual time passes while the tasks of a runtime keep waking each other.
@@ -25,6 +26,7 @@ const BUSY_NS: u64 = 100_000;
 pub(crate) struct Processes {
     runtime: Runtime,
     own: Simulated,
+    worker_threads: Option<usize>,
     /// Indexed by node.
     running: RefCell<Vec<Option<Rc<Process>>>>,
     /// The contexts of all processes that were started.
@@ -34,6 +36,8 @@ pub(crate) struct Processes {
 struct Process {
     context: &'static Context,
     host: Option<Arc<Host>>,
+    /// Whether its tasks run on its own threads. Otherwise the driver runs them.
+    has_workers: bool,
     handle: tokio::runtime::Handle,
     metrics: tokio::runtime::RuntimeMetrics,
     tokio: RefCell<Option<tokio::runtime::Runtime>>,
@@ -49,15 +53,22 @@ struct Process {
 
 impl Processes {
     /// From now on, each task of `runtime` runs in the process of its node. It must be called on the run's thread.
-    pub(crate) fn new(runtime: &Runtime, Environment { date, tcp }: Environment) -> Rc<Self> {
+    pub(crate) fn new(
+        runtime: &Runtime,
+        Environment { date, tcp, worker_threads }: Environment,
+    ) -> Rc<Self> {
         let own = Simulated::even_if_bypassed().expect("a run has its own thread");
         own.scheduler.date.set(date);
+        own.scheduler.shared_runtime.replace(worker_threads.map(|_| runtime.clone()));
+        generators::missing(worker_threads.is_some())
+            .inspect(|name| own.refuse(Limit::Generator(name)));
         if let Some(tcp) = tcp {
             offline::forbid_real_sockets();
             own.scheduler.descriptors.replace(Some(Descriptors::new(tcp, own.scheduler)));
         }
         let (running, contexts) = Default::default();
-        let processes = Rc::new(Self { runtime: runtime.clone(), own, running, contexts });
+        let processes =
+            Rc::new(Self { runtime: runtime.clone(), own, worker_threads, running, contexts });
         let weak = Rc::downgrade(&processes);
         runtime.set_poll_hook(move |owner, poll| {
             weak.upgrade().inspect(|processes| processes.poll(owner.node, poll));
@@ -95,16 +106,23 @@ impl Processes {
         self.own.scheduler.has_real_sockets.get()
     }
 
+    /// The limit that a node has reached since the last call.
+    pub(crate) fn take_limit(&self) -> Option<(u16, Limit)> {
+        self.own.scheduler.limit.take()
+    }
+
     /// Code of this node has run outside its tokio runtime, and may have set a timer. Only a turn of the runtime
     /// reveals that.
     pub(crate) fn look_for_timers(&self, node: u16) {
-        self.get(node).inspect(|process| process.context.wake_runtime());
+        self.get(node)
+            .filter(|own| !own.has_workers)
+            .inspect(|process| process.context.wake_runtime());
     }
 
     /// A task that is woken from outside of its tokio runtime waits in the global queue.
     fn wake_runtimes_with_tasks(&self) {
         for process in self.running.borrow().iter().flatten() {
-            if process.metrics.global_queue_depth() > 0 {
+            if !process.has_workers && process.metrics.global_queue_depth() > 0 {
                 process.context.wake_runtime();
             }
         }
@@ -116,12 +134,22 @@ impl Processes {
         let seed = self.runtime.rng("entropy", &[node.into(), count as u64]).next_u64();
         let context = Context::new(node, host.clone(), seed);
         self.contexts.borrow_mut().push(context);
-        let mut builder = tokio::runtime::Builder::new_current_thread();
+        let workers = self.worker_threads.filter(|_| node > 0);
+        let mut builder = match workers {
+            None => tokio::runtime::Builder::new_current_thread(),
+            Some(count) => {
+                let mut builder =
+                    self.enter_context(context, tokio::runtime::Builder::new_multi_thread);
+                builder.worker_threads(count).thread_stack_size(STACK_BYTES);
+                builder
+            }
+        };
         let tokio = self.enter_context(context, || builder.enable_io().enable_time().build());
         let tokio = tokio.expect("the system has file descriptors for a tokio runtime");
         let process = Rc::new(Process {
             context,
             host,
+            has_workers: workers.is_some(),
             handle: tokio.handle().clone(),
             metrics: tokio.metrics(),
             tokio: RefCell::new(Some(tokio)),
@@ -161,6 +189,9 @@ impl Processes {
         }
         context.clock_ns.set(self.runtime.node_now(context.node).as_nanos());
         isolation::note_node(context.node);
+        if self.worker_threads.is_some() {
+            generators::reset_runtime_counter();
+        }
         self.own.thread.spins.set(0);
         let _restore = Restore(self.own, self.own.thread.context.replace(context));
         run()
@@ -176,7 +207,11 @@ impl Processes {
         let (context, scheduler) = (process.context, self.own.scheduler);
         process.was_driven.set(true);
         let is_due = process.due_ns.get().is_some_and(|due| due <= context.now_ns());
-        if context.is_woken.get() || is_due {
+        if process.has_workers {
+            context.driver.take();
+            bypass(|| scheduler.run_one(context));
+            context.is_woken.set(false);
+        } else if context.is_woken.get() || is_due {
             process.run_tokio();
         } else if bypass(|| scheduler.run_one(context)) {
             context.is_woken.set(true);
@@ -213,13 +248,14 @@ impl Processes {
         let Some(process) = self.get(node) else { return drop_rest() };
         let (context, scheduler) = (process.context, self.own.scheduler);
         context.end();
+        let stop_tokio = || process.tokio.take().map(tokio::runtime::Runtime::shutdown_background);
         self.enter_process(&process, || {
+            // Workers would keep running tasks.
+            process.has_workers.then(stop_tokio);
             bypass(|| scheduler.finish(context));
             // A real crash would not run destructors, so their panics are ignored.
             drop(catch_unwind(AssertUnwindSafe(drop_rest)));
-            if let Some(tokio) = process.tokio.take() {
-                tokio.shutdown_background();
-            }
+            stop_tokio();
             bypass(|| scheduler.finish(context));
         });
         scheduler.return_threads(context);

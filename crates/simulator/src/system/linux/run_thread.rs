@@ -13,7 +13,7 @@ use crate::system::watchdog::Watchdog;
 use crate::system::{bypass, panics};
 
 /// Without optimization, the futures of OpenRaft and of a store need megabytes. Unused stack takes no memory.
-const STACK_BYTES: usize = 64 << 20;
+pub(super) const STACK_BYTES: usize = 64 << 20;
 
 /// A function on the stack of the calling thread, which waits until it has returned.
 struct Job(*mut (dyn FnMut() + 'static));
@@ -72,7 +72,7 @@ impl RunThread {
     /// Records that the run has made progress.
     pub(crate) fn step(&self, time: Time) {
         isolation::note_step(time);
-        self.watchdog.iter().for_each(Watchdog::step);
+        self.watchdog.iter().for_each(|watchdog| watchdog.step(time));
     }
 }
 

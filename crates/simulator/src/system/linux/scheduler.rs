@@ -7,10 +7,13 @@ use std::ffi::c_int;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
 
+use shardscope_runtime::runtime::Runtime;
+
 use super::context::Context;
 use super::descriptors::Descriptors;
 use super::isolation;
-use crate::system::{DATE, IS_BYPASSED, bypass};
+use super::real_files::RealFiles;
+use crate::system::{DATE, IS_BYPASSED, Limit, bypass};
 
 /// How long the main thread may stay blocked while other threads only sleep and wake again.
 const BLOCKED_MAX_NS: u64 = 60_000_000_000;
@@ -33,6 +36,13 @@ pub(super) struct Scheduler {
     pub(super) descriptors: RefCell<Option<Descriptors>>,
     /// Whether a run without simulated sockets has opened a real one.
     pub(super) has_real_sockets: Cell<bool>,
+    pub(super) real_files: RealFiles,
+    /// The run's runtime, if nodes have worker threads, which use it too.
+    pub(super) shared_runtime: RefCell<Option<Runtime>>,
+    /// The first limit that a node has reached.
+    pub(super) limit: Cell<Option<(u16, Limit)>>,
+    /// Since when the main thread is polling the start or a handler of a node.
+    program_since_ns: Cell<Option<u64>>,
 }
 
 /// A thread of a run.
@@ -45,6 +55,8 @@ pub(super) struct Thread {
     pub(super) context: Cell<&'static Context>,
     /// The process that has started it.
     home: &'static Context,
+    /// Whether it is in a tokio runtime of a node with worker threads. Then it never works for another process.
+    is_resident: Cell<bool>,
     waits: Cell<Option<Wait>>,
     pub(super) handle: Cell<libc::pthread_t>,
     /// Its id in the kernel.
@@ -93,6 +105,10 @@ impl Simulated {
             date: Cell::new(DATE),
             descriptors: RefCell::default(),
             has_real_sockets: Cell::default(),
+            real_files: RealFiles::default(),
+            shared_runtime: RefCell::default(),
+            limit: Cell::default(),
+            program_since_ns: Cell::default(),
         }));
         let own = Self { scheduler, thread: main };
         own.adopt_caller();
@@ -121,6 +137,15 @@ impl Simulated {
 
     pub(super) fn is_main(self) -> bool {
         std::ptr::eq(self.thread, self.scheduler.main)
+    }
+
+    /// Ends the run, unless the thread's process has crashed. A run in the test's own process ends after this step.
+    pub(super) fn refuse(self, limit: Limit) {
+        let context = self.context();
+        if !context.has_crashed() {
+            isolation::end_at_limit(context.node, limit);
+            self.scheduler.limit.update(|first| first.or(Some((context.node, limit))));
+        }
     }
 
     /// Registers a thread that the calling one is about to start.
@@ -160,6 +185,9 @@ impl Simulated {
         if self.is_main() {
             scheduler.run_until_main_can();
         } else {
+            if scheduler.has_workers() && !thread.is_resident.get() {
+                thread.is_resident.set(tokio::runtime::Handle::try_current().is_ok());
+            }
             give_turn(scheduler.main);
             take_turn(thread);
             if thread.is_released.load(Ordering::Relaxed) {
@@ -185,7 +213,10 @@ impl Simulated {
         let wake = |thread: &&Thread| {
             thread.waits.set(None);
             // All nodes share a global pool of threads. Each of these works for the node that has woken it.
-            if !std::ptr::eq(*thread, self.scheduler.main) {
+            let is_woken_by_run = self.scheduler.has_workers() && self.context().node == 0;
+            let stays = thread.is_resident.get()
+                || is_woken_by_run && !thread.context.get().has_ended.get();
+            if !stays && !std::ptr::eq(*thread, self.scheduler.main) {
                 thread.context.set(self.context());
             }
             thread.context.get().wake_driver();
@@ -201,6 +232,7 @@ impl Thread {
             is_released: AtomicBool::default(),
             context: Cell::new(context),
             home: context,
+            is_resident: Cell::default(),
             waits: Cell::default(),
             handle: Cell::default(),
             id: Cell::default(),
@@ -224,6 +256,32 @@ impl Thread {
 }
 
 impl Scheduler {
+    pub(super) fn has_workers(&self) -> bool {
+        self.shared_runtime.borrow().is_some()
+    }
+
+    /// Polls the start or a handler of a node on the main thread.
+    pub(super) fn in_program<T>(&self, poll: impl FnOnce() -> T) -> T {
+        struct Leave<'a>(&'a Cell<Option<u64>>);
+        impl Drop for Leave<'_> {
+            fn drop(&mut self) {
+                self.0.set(None);
+            }
+        }
+        self.program_since_ns.set(Some(self.main.context.get().now_ns()));
+        let _leave = Leave(&self.program_since_ns);
+        poll()
+    }
+
+    /// A program that blocks until the run advances needs a thread of its own. `is_stuck` is whether no thread can run.
+    fn check_program(&'static self, is_stuck: bool) {
+        let Some(since_ns) = self.program_since_ns.get() else { return };
+        let polls = self.main.waits.get().is_some_and(|wait| wait.key == Key::Readiness);
+        if is_stuck || polls || self.main.context.get().now_ns() > since_ns + BLOCKED_MAX_NS {
+            Simulated { scheduler: self, thread: self.main }.refuse(Limit::OneThread);
+        }
+    }
+
     /// Whether `is_it` accepts any thread of the run.
     pub(super) fn has_thread(&self, is_it: impl Fn(&Thread) -> bool) -> bool {
         is_it(self.main) || self.others.borrow().iter().any(|thread| is_it(thread))
@@ -268,7 +326,8 @@ impl Scheduler {
     }
 
     /// Lets other threads run while the main one waits.
-    fn run_until_main_can(&self) {
+    fn run_until_main_can(&'static self) {
+        self.check_program(false);
         let context = self.main.context.get();
         let limit_ns = context.now_ns() + BLOCKED_MAX_NS;
         let is_live = |thread: &Thread| !thread.context.get().has_ended.get();
@@ -280,6 +339,7 @@ impl Scheduler {
             if let Some(due_ns) = of_others.into_iter().chain(self.main.due_ns()).min() {
                 context.skip_to(due_ns);
             } else if !self.wake_sleeper(context, limit_ns) {
+                self.check_program(true);
                 self.wait_for_outside();
             }
         }
@@ -325,11 +385,13 @@ impl Scheduler {
         }
     }
 
-    /// Turns the remaining threads into ordinary ones, at the end of the run.
+    /// Turns the remaining threads into ordinary ones, at the end of the run. Resident ones stay blocked, because they
+    /// may be in the middle of the simulator's own code.
     pub(super) fn release(&self) {
         OWN.set(None);
         self.descriptors.take();
-        for thread in self.others.take() {
+        self.shared_runtime.take();
+        for thread in self.others.take().into_iter().filter(|thread| !thread.is_resident.get()) {
             thread.is_released.store(true, Ordering::Relaxed);
             give_turn(thread);
         }

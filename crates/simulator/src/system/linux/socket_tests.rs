@@ -11,7 +11,7 @@ use shardscope_runtime::runtime::{Owner, Runtime, Time, WakeOrder};
 
 use super::{Processes, RunThread};
 use crate::system::{Environment, Host};
-use crate::tcp::{Addresses, Link, Tcp, Underlay, Unsupported};
+use crate::tcp::{Addresses, Link, Sizes, Tcp, Underlay};
 
 const WAIT: Duration = Duration::from_secs(60);
 
@@ -21,12 +21,6 @@ impl Underlay for Loopback {
     fn get(&self, _: u16, _: u16) -> Link {
         Link::default()
     }
-    fn on_sent(&self, _: u16, _: u16, _: usize) {}
-    fn on_delivered(&self, _: u16, _: u16, _: Time) {}
-    fn on_reset(&self, _: u16, _: u16) {}
-    fn on_refused(&self, _: u16, _: SocketAddr) {}
-    fn on_unreachable(&self, _: u16, _: &str) {}
-    fn on_unsupported(&self, _: u16, _: Unsupported) {}
 }
 
 /// Calls `run` in a thread of a node. Also returns whether the run has opened a real socket.
@@ -34,8 +28,8 @@ fn on_node<T: Send + 'static>(simulates_sockets: bool, run: fn() -> T) -> (T, bo
     RunThread::start(1, true).call(|| {
         let runtime = Runtime::new(1, WakeOrder::Fifo);
         let addresses = Addresses::parse(&["node-1:80".into()]).expect("it is valid");
-        let tcp =
-            simulates_sockets.then(|| Tcp::new(runtime.clone(), addresses, Rc::new(Loopback)));
+        let tcp = simulates_sockets
+            .then(|| Tcp::new(runtime.clone(), addresses, Sizes::default(), Rc::new(Loopback)));
         let processes = Processes::new(&runtime, Environment { tcp, ..Environment::default() });
         processes.start(1, Some(Host::new(None, runtime.rng("power loss", &[]))));
         let result = Rc::new(Cell::new(None));
@@ -178,5 +172,5 @@ fn the_proxies_of_the_machine_are_hidden() {
                 .map(|simulates| on_node(simulates, || std::env::var("HTTPS_PROXY").is_ok()).0),
         );
     };
-    assert_eq!(super::isolated(run, |_| ()).result.ok(), Some([false, true]));
+    assert_eq!(super::isolated(1, run, |_| ()).result.ok(), Some([false, true]));
 }

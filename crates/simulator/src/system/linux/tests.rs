@@ -171,6 +171,6 @@ fn a_planned_failure_hits_every_kind_of_change() {
 fn rand_0_8_draws_the_same_numbers_after_other_runs() {
     let draw = || on_node(1, async || rand_0_8::random::<u64>());
     let first = draw();
-    let in_copy = super::isolation::isolated(|report| report(draw()), |_| ()).result;
+    let in_copy = super::isolation::isolated(1, |report| report(draw()), |_| ()).result;
     assert_eq!((in_copy.ok(), draw()), (Some(first), first));
 }

@@ -16,7 +16,7 @@ use std::thread;
 use shardscope_runtime::runtime::{Runtime, Time};
 
 use super::watchdog::Watchdog;
-use super::{Environment, Host, Isolated, panics};
+use super::{Environment, Host, Isolated, Limit, Panic, panics};
 pub(crate) use calls::complete;
 use threads::{CURRENT, Threads};
 
@@ -28,7 +28,7 @@ thread_local! {
 }
 
 /// `None` unless the code of a node runs on this thread. Its host is `None` if its process has ended.
-pub(super) fn current_node() -> Option<Option<Arc<Host>>> {
+pub(crate) fn current_node() -> Option<Option<Arc<Host>>> {
     NODE.try_with(|node| node.borrow().clone()).ok().flatten()
 }
 
@@ -38,19 +38,45 @@ pub(super) use unneeded::{receive, transmit, wait_for_flush, wake_pollers};
 /// The file functions call these hooks, which matter only where threads take turns and sockets are simulated.
 #[cfg(any(all(target_os = "linux", target_env = "gnu"), target_os = "macos"))]
 mod unneeded {
-    pub(in crate::system) fn wake_pollers() {}
+    pub(in crate::system) fn wake_pollers(_: i32) {}
 
     pub(in crate::system) fn wait_for_flush() {}
 
-    pub(in crate::system) fn receive(
-        _: i32,
-        _: (*const libc::iovec, usize),
-        _: i32,
-    ) -> Option<isize> {
+    pub(in crate::system) fn receive(_: i32, _: impl Iterator, _: i32) -> Option<isize> {
         None
     }
 
     pub(in crate::system) use receive as transmit;
+}
+
+/// Threads do not take turns here, so only the run's own one may use the simulator's state.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) struct RunId(thread::ThreadId);
+
+impl RunId {
+    pub(super) fn current() -> Self {
+        Self(thread::current().id())
+    }
+}
+
+pub(crate) fn is_on_worker() -> bool {
+    false
+}
+
+pub(super) fn note_shared_state() {}
+
+pub(super) fn note_panic(_: &Panic) {}
+
+pub(super) fn poll_in_node<T>(poll: impl FnOnce() -> T) -> T {
+    poll()
+}
+
+pub(crate) async fn run_program<F: Future>(program: F) -> F::Output {
+    program.await
+}
+
+pub(crate) fn refuse(limit: Limit) {
+    panic!("a node {limit}");
 }
 
 /// The clock and random numbers are always real here.
@@ -65,6 +91,7 @@ pub(crate) fn in_call<T>(_name: &str, poll: impl FnOnce() -> T) -> T {
 
 /// Calls `run` in this process.
 pub(crate) fn isolated<T>(
+    _seed: u64,
     run: impl FnOnce(&mut dyn FnMut(T)),
     _ended: impl FnOnce(u32),
 ) -> Isolated<T> {
@@ -100,8 +127,8 @@ impl RunThread {
     }
 
     /// Records that the run has made progress.
-    pub(crate) fn step(&self, _: Time) {
-        self.watchdog.iter().for_each(Watchdog::step);
+    pub(crate) fn step(&self, time: Time) {
+        self.watchdog.iter().for_each(|watchdog| watchdog.step(time));
     }
 }
 
@@ -174,6 +201,10 @@ impl Processes {
 
     /// All timers are the run's own.
     pub(crate) fn look_for_timers(&self, _node: u16) {}
+
+    pub(crate) fn take_limit(&self) -> Option<(u16, Limit)> {
+        None
+    }
 
     /// Sockets are not observed here.
     pub(crate) fn has_real_sockets(&self) -> bool {

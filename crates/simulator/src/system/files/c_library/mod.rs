@@ -14,6 +14,7 @@ use libc::{iovec, off_t};
 
 use super::flushed::Flushed;
 use super::{Error, Files, Operation, State, current, folder_created, is_watching, owner_of};
+use crate::system::buffers::{inputs, outputs, part};
 use crate::system::replace::fail;
 use crate::system::{IS_BYPASSED, bypass, platform};
 #[cfg(target_os = "macos")]
@@ -21,7 +22,9 @@ use macos::{mapped_file, path_of};
 
 replace! {
     fn read(file: c_int, buffer: *mut c_void, size: usize) -> isize, with original {
-        let received = platform::receive(file, (&iovec { iov_base: buffer, iov_len: size }, 1), 0);
+        let part = part(buffer, size);
+        // SAFETY: the caller's buffer.
+        let received = platform::receive(file, unsafe { outputs(&part, 1) }, 0);
         received.unwrap_or_else(|| reading(file, || original(file, buffer, size)))
     }
 
@@ -30,12 +33,15 @@ replace! {
     }
 
     fn readv(file: c_int, parts: *const iovec, count: c_int) -> isize, with original {
-        let received = platform::receive(file, (parts, count.try_into().unwrap_or(0)), 0);
+        // SAFETY: the caller's buffers.
+        let received = platform::receive(file, unsafe { outputs(parts, count.try_into().unwrap_or(0)) }, 0);
         received.unwrap_or_else(|| reading(file, || original(file, parts, count)))
     }
 
     fn write(file: c_int, buffer: *const c_void, size: usize) -> isize, with original {
-        let sent = platform::transmit(file, (&iovec { iov_base: buffer.cast_mut(), iov_len: size }, 1), 0);
+        let part = part(buffer, size);
+        // SAFETY: the caller's buffer.
+        let sent = platform::transmit(file, unsafe { inputs(&part, 1) }, 0);
         sent.unwrap_or_else(|| writing(file, WriteMode::default(), size, |size| original(file, buffer, size)))
     }
 
@@ -45,7 +51,8 @@ replace! {
 
     fn writev(file: c_int, parts: *const iovec, count: c_int) -> isize, with original {
         let write = || writing_parts(file, WriteMode::default(), (parts, count), |parts, count| original(file, parts, count));
-        platform::transmit(file, (parts, count.try_into().unwrap_or(0)), 0).unwrap_or_else(write)
+        // SAFETY: the caller's buffers.
+        platform::transmit(file, unsafe { inputs(parts, count.try_into().unwrap_or(0)) }, 0).unwrap_or_else(write)
     }
 
     fn ftruncate(file: c_int, length: off_t) -> c_int, with original {
@@ -188,7 +195,7 @@ impl WriteMode {
 /// `write` gets the number of bytes that fit on the disk.
 fn writing(file: c_int, mode: WriteMode, size: usize, write: impl FnOnce(usize) -> isize) -> isize {
     let Some(own) = open_node_file(file) else {
-        platform::wake_pollers();
+        platform::wake_pollers(file);
         return write(size);
     };
     // SAFETY: these calls take no pointer.

@@ -13,6 +13,9 @@ const SECOND_NS: u64 = 1_000_000_000;
 const UPTIME_NS: u64 = 3_000_000 * SECOND_NS;
 /// A thread that reads the clock this often in one turn is busy-waiting. Each further reading takes a microsecond.
 const READINGS_MAX: u32 = 100_000;
+/// Workers read the clock between their tasks. After this many readings, one sleeps for `YIELD_NS`, so that tasks that
+/// keep waking each other do not stop the run.
+const WORKER_READINGS_MAX: u32 = 200;
 /// A thread that yields this often in one turn is waiting for another one, so it sleeps for `YIELD_NS`.
 const YIELDS_MAX: u32 = 16;
 const YIELD_NS: u64 = 20_000;
@@ -42,11 +45,14 @@ replace! {
     }
 
     fn nanosleep(duration: *const timespec, left: *mut timespec) -> c_int, with original {
-        sleep(|own| after(own, duration)).unwrap_or_else(|| original(duration, left))
+        // SAFETY: the caller's duration.
+        sleep(|own| after(own, unsafe { duration.as_ref() })).unwrap_or_else(|| original(duration, left))
     }
 
     fn clock_nanosleep(clock: clockid_t, flags: c_int, time: *const timespec, left: *mut timespec) -> c_int, with original {
-        let deadline = |own| if flags & libc::TIMER_ABSTIME == 0 { after(own, time) } else { at(own, time) };
+        // SAFETY: the caller's time.
+        let given = unsafe { time.as_ref() };
+        let deadline = |own| if flags & libc::TIMER_ABSTIME == 0 { after(own, given) } else { at(own, given) };
         sleep(deadline).unwrap_or_else(|| original(clock, flags, time, left))
     }
 
@@ -77,7 +83,12 @@ fn now(clock: clockid_t) -> Option<(i64, i64)> {
     let read = |own: Simulated| {
         let context = (!own.thread.is_real.get()).then(|| own.context())?;
         own.thread.spins.update(|spins| spins.saturating_add(1));
-        if own.thread.spins.get() > READINGS_MAX {
+        if own.thread.spins.get() > WORKER_READINGS_MAX
+            && own.scheduler.has_workers()
+            && !own.is_main()
+        {
+            own.sleep(YIELD_NS);
+        } else if own.thread.spins.get() > READINGS_MAX {
             context.skip_to(context.now_ns() + 1_000);
         }
         Some(if is_wall_clock { date_ns(own) } else { UPTIME_NS } + context.now_ns())
@@ -90,23 +101,21 @@ fn sleep(deadline: impl FnOnce(Simulated) -> Option<u64>) -> Option<c_int> {
     Simulated::with(|own| own.wait(Key::Time, deadline(own))).map(|_| 0)
 }
 
-/// `None` if the pointer is null, or if the time is too large ever to be reached.
-fn nanoseconds(time: *const timespec) -> Option<u64> {
-    // SAFETY: the callers of the C library pass a time or null.
-    let time = unsafe { time.as_ref() }?;
+/// `None` if the time is too large ever to be reached.
+fn nanoseconds(time: &timespec) -> Option<u64> {
     let seconds = u64::try_from(time.tv_sec).unwrap_or_default();
     seconds.checked_mul(SECOND_NS)?.checked_add(time.tv_nsec.unsigned_abs())
 }
 
 /// The time of the process after this duration.
-pub(super) fn after(own: Simulated, duration: *const timespec) -> Option<u64> {
-    own.context().now_ns().checked_add(nanoseconds(duration)?)
+pub(super) fn after(own: Simulated, duration: Option<&timespec>) -> Option<u64> {
+    own.context().now_ns().checked_add(nanoseconds(duration?)?)
 }
 
 /// Converts a reading of either clock to the time of the process. The clocks are decades apart, so the value shows
 /// which one is meant.
-pub(super) fn at(own: Simulated, time: *const timespec) -> Option<u64> {
-    let (time_ns, date_ns) = (nanoseconds(time)?, date_ns(own));
+pub(super) fn at(own: Simulated, time: Option<&timespec>) -> Option<u64> {
+    let (time_ns, date_ns) = (nanoseconds(time?)?, date_ns(own));
     Some(time_ns.saturating_sub(if time_ns > date_ns / 2 { date_ns } else { UPTIME_NS }))
 }
 

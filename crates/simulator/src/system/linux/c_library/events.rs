@@ -5,25 +5,27 @@ use std::ffi::c_int;
 
 use libc::{epoll_event, nfds_t, pollfd};
 
-use super::{Simulated, sockets};
+use super::{Simulated, slice_mut, sockets};
+use crate::system::Limit;
 use crate::system::platform::context::{Context, TurnEnd};
 use crate::system::platform::descriptors::{self, flags_of};
 use crate::system::platform::scheduler::Key;
 use crate::system::replace::fail;
-use crate::tcp::Unsupported;
 
 /// A runtime that polls for events this often without sleeping is busy. It polls up to 61 tasks in each round.
 const ROUNDS_MAX: u32 = 32;
 
 replace! {
     fn epoll_wait(poll: c_int, events: *mut epoll_event, most: c_int, timeout_ms: c_int) -> c_int, with original {
+        // SAFETY: the caller's buffer has room for this many.
+        let buffer = || unsafe { slice_mut(events, most.try_into().unwrap_or(0)) };
         let is_node = |own: Simulated| own.is_main() && own.context().turn.borrow().is_some();
         if let Some(context) = Simulated::with(|own| is_node(own).then(|| own.context())).flatten() {
-            return end_round(context, timeout_ms, || take_socket_events(poll, events, most));
+            return end_round(context, timeout_ms, || take_socket_events(poll, buffer()));
         }
-        // The application has built this runtime itself.
+        // This runtime has its own threads.
         let look = || match original(poll, events, most, 0) {
-            ready @ 0.. => ready + take_socket_events(poll, events.wrapping_add(ready as usize), most - ready),
+            ready @ 0.. => ready + take_socket_events(poll, &mut buffer()[ready as usize..]),
             error => error,
         };
         wait(timeout_ms, look).unwrap_or_else(|| original(poll, events, most, timeout_ms))
@@ -37,7 +39,10 @@ replace! {
             all.watch(poll, file, id, event.map(|event| (event.events, event.u64)));
             Some(0)
         });
-        watched.flatten().unwrap_or_else(|| original(poll, operation, file, event))
+        watched.flatten().unwrap_or_else(|| {
+            Simulated::with(|own| watch_real_file(own, file));
+            original(poll, operation, file, event)
+        })
     }
 
     fn poll(first: *mut pollfd, count: nfds_t, timeout_ms: c_int) -> c_int, with original {
@@ -52,10 +57,17 @@ replace! {
         };
         // No segment can arrive while the run's own thread waits.
         if Simulated::with(Simulated::is_main) == Some(true) && timeout_ms != 0 && look() == 0 {
-            let refused = descriptors::with(|all, process| sockets::refuse(all, process, Unsupported::Blocking("poll")));
-            return fail(refused.unwrap_or_default());
+            return fail(sockets::refuse(Limit::Blocking("poll")));
         }
         wait(timeout_ms, look).unwrap_or_default()
+    }
+}
+
+fn watch_real_file(own: Simulated, file: c_int) {
+    own.scheduler.real_files.watchers.borrow_mut().insert(file, own.context());
+    // SAFETY: it takes no pointer, and fails for anything but a pipe.
+    if unsafe { libc::fcntl(file, libc::F_GETPIPE_SZ) } >= 0 {
+        own.refuse(Limit::Pipe);
     }
 }
 
@@ -72,13 +84,11 @@ fn wait(timeout_ms: c_int, look: impl Fn() -> c_int) -> Option<c_int> {
     }
 }
 
-/// Writes at most `most` events of simulated sockets, and returns their number.
-fn take_socket_events(poll: c_int, events: *mut epoll_event, most: c_int) -> c_int {
-    let taken = descriptors::with(|all, _| all.take_events(poll, most.try_into().unwrap_or(0)));
-    let taken = taken.unwrap_or_default();
-    for (at, &(flags, token)) in taken.iter().enumerate() {
-        // SAFETY: the caller's buffer has room for this many.
-        unsafe { events.add(at).write_unaligned(epoll_event { events: flags, u64: token }) };
+/// Fills the start of the buffer with events of simulated sockets, and returns their number.
+fn take_socket_events(poll: c_int, buffer: &mut [epoll_event]) -> c_int {
+    let taken = descriptors::with(|all, _| all.take_events(poll, buffer.len())).unwrap_or_default();
+    for (event, &(flags, token)) in buffer.iter_mut().zip(&taken) {
+        *event = epoll_event { events: flags, u64: token };
     }
     taken.len() as c_int
 }

@@ -17,7 +17,10 @@ const CONTENDED: u32 = 2;
 const OTHER_TEST_MAX: Duration = Duration::from_secs(1);
 
 /// Performs a futex operation, if the calling thread is simulated.
-pub(super) fn futex(
+///
+/// # Safety
+/// The arguments are valid for that system call.
+pub(super) unsafe fn futex(
     address: usize,
     operation: c_int,
     value: u32,
@@ -25,9 +28,11 @@ pub(super) fn futex(
 ) -> Option<isize> {
     Simulated::with(|own| {
         let key = Key::Futex(address, value);
+        // SAFETY: a wait has a time or null.
+        let time = || unsafe { time.as_ref() };
         let deadline_ns = match operation & libc::FUTEX_CMD_MASK {
-            libc::FUTEX_WAIT => clock::after(own, time),
-            libc::FUTEX_WAIT_BITSET => clock::at(own, time),
+            libc::FUTEX_WAIT => clock::after(own, time()),
+            libc::FUTEX_WAIT_BITSET => clock::at(own, time()),
             // If no thread of the run is waiting, a thread outside the run may be.
             libc::FUTEX_WAKE | libc::FUTEX_WAKE_BITSET => {
                 return Some(own.wake(key, value as usize).cast_signed())
@@ -59,8 +64,10 @@ fn is_global(address: usize) -> bool {
 
 replace! {
     fn pthread_mutex_lock(mutex: *mut pthread_mutex_t) -> c_int, with original {
+        // SAFETY: glibc keeps the thread that holds a mutex in its third integer.
+        let owner = || unsafe { AtomicI32::from_ptr(mutex.cast::<c_int>().add(2)) }.load(Ordering::Relaxed);
         // A thread outside the run does not notify the scheduler when it unlocks.
-        let is_held_in_run = |own: Simulated| own.scheduler.has_thread(|thread| thread.id.get() == owner_of(mutex));
+        let is_held_in_run = |own: Simulated| own.scheduler.has_thread(|thread| thread.id.get() == owner());
         // SAFETY: the caller's mutex.
         let try_lock = || unsafe { libc::pthread_mutex_trylock(mutex) };
         lock(mutex, try_lock, is_held_in_run).unwrap_or_else(|| original(mutex))
@@ -95,15 +102,18 @@ replace! {
     }
 
     fn pthread_cond_wait(condition: *mut pthread_cond_t, mutex: *mut pthread_mutex_t) -> c_int, with original {
-        wait_for(condition, mutex, std::ptr::null()).unwrap_or_else(|| original(condition, mutex))
+        // SAFETY: the caller's mutex.
+        unsafe { wait_for(condition, mutex, None) }.unwrap_or_else(|| original(condition, mutex))
     }
 
     fn pthread_cond_timedwait(condition: *mut pthread_cond_t, mutex: *mut pthread_mutex_t, until: *const timespec) -> c_int, with original {
-        wait_for(condition, mutex, until).unwrap_or_else(|| original(condition, mutex, until))
+        // SAFETY: the caller's mutex and time.
+        unsafe { wait_for(condition, mutex, until.as_ref()) }.unwrap_or_else(|| original(condition, mutex, until))
     }
 
     fn pthread_cond_clockwait(condition: *mut pthread_cond_t, mutex: *mut pthread_mutex_t, clock: clockid_t, until: *const timespec) -> c_int, with original {
-        wait_for(condition, mutex, until).unwrap_or_else(|| original(condition, mutex, clock, until))
+        // SAFETY: the caller's mutex and time.
+        unsafe { wait_for(condition, mutex, until.as_ref()) }.unwrap_or_else(|| original(condition, mutex, clock, until))
     }
 
     fn pthread_cond_signal(condition: *mut pthread_cond_t) -> c_int, with original {
@@ -113,12 +123,6 @@ replace! {
     fn pthread_cond_broadcast(condition: *mut pthread_cond_t) -> c_int, with original {
         waking(condition, usize::MAX, original)
     }
-}
-
-/// The thread that holds a mutex. glibc keeps it in the third integer.
-fn owner_of(mutex: *mut pthread_mutex_t) -> c_int {
-    // SAFETY: a mutex is larger than that.
-    unsafe { AtomicI32::from_ptr(mutex.cast::<c_int>().add(2)) }.load(Ordering::Relaxed)
 }
 
 /// Takes a lock, and lets other threads run while it is busy. `None` if the C library's own function must do it.
@@ -145,10 +149,12 @@ fn waking<T>(object: *mut T, count: usize, release: impl FnOnce(*mut T) -> c_int
     release(object)
 }
 
-fn wait_for(
+/// # Safety
+/// The calling thread holds the mutex.
+unsafe fn wait_for(
     condition: *mut pthread_cond_t,
     mutex: *mut pthread_mutex_t,
-    until: *const timespec,
+    until: Option<&timespec>,
 ) -> Option<c_int> {
     Simulated::with(drop)?;
     // SAFETY: the caller holds this mutex. No other thread of the run can signal before this one waits.

@@ -9,12 +9,13 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use libc::{sockaddr, socklen_t};
 
-use super::Simulated;
+use super::{Simulated, slice};
+use crate::system::Limit;
 use crate::system::platform::context::Context;
 use crate::system::platform::descriptors::{self, Descriptors};
 use crate::system::replace::fail;
-use crate::tcp::{Error, SocketId, Tcp, Unsupported};
-use names::{read_address, write_address};
+use crate::tcp::{Error, SocketId, Tcp};
+use names::{AddressBuffer, read_address};
 
 /// The bits of `socket`'s second argument that are not flags.
 const KIND_MASK: c_int = 0xf;
@@ -29,8 +30,21 @@ replace! {
         }, or_fail)
     }
 
+    fn socketpair(family: c_int, kind: c_int, protocol: c_int, files: *mut c_int) -> c_int, with original {
+        let result = original(family, kind, protocol, files);
+        // `Command::spawn` gets an error from the new process through a pair of that kind.
+        if result == 0 && kind & KIND_MASK != libc::SOCK_SEQPACKET {
+            // SAFETY: the call has written two descriptors.
+            let files = unsafe { slice(files, 2) };
+            Simulated::with(|own| own.scheduler.real_files.socket_pairs.borrow_mut().extend(files));
+        }
+        result
+    }
+
     fn bind(file: c_int, at: *const sockaddr, size: socklen_t) -> c_int, with original {
-        let bound = with_socket(file, |socket| socket.call(|tcp, id| tcp.bind(id, read_address(at, size)?)));
+        // SAFETY: the caller's address has this size.
+        let address = unsafe { slice(at.cast(), size as usize) };
+        let bound = with_socket(file, |socket| socket.call(|tcp, id| tcp.bind(id, read_address(address)?)));
         bound.map_or_else(|| original(file, at, size), status)
     }
 
@@ -39,7 +53,9 @@ replace! {
     }
 
     fn connect(file: c_int, to: *const sockaddr, size: socklen_t) -> c_int, with original {
-        let connect = |tcp: &Tcp, id| tcp.connect(id, read_address(to, size)?);
+        // SAFETY: the caller's address has this size.
+        let address = unsafe { slice(to.cast(), size as usize) };
+        let connect = |tcp: &Tcp, id| tcp.connect(id, read_address(address)?);
         let begun = with_socket(file, |socket| socket.waiting_call("connect", 0, connect));
         // A socket from before the run must not connect either.
         let begun = begun.or_else(|| descriptors::with(|_, _| Err(libc::ENETUNREACH)));
@@ -47,11 +63,13 @@ replace! {
     }
 
     fn accept(file: c_int, from: *mut sockaddr, size: *mut socklen_t) -> c_int, with original {
-        accepting(file, from, size, 0).unwrap_or_else(|| original(file, from, size))
+        // SAFETY: the caller's buffer.
+        accepting(file, unsafe { AddressBuffer::new(from, size) }, 0).unwrap_or_else(|| original(file, from, size))
     }
 
     fn accept4(file: c_int, from: *mut sockaddr, size: *mut socklen_t, flags: c_int) -> c_int, with original {
-        accepting(file, from, size, flags).unwrap_or_else(|| original(file, from, size, flags))
+        // SAFETY: the caller's buffer.
+        accepting(file, unsafe { AddressBuffer::new(from, size) }, flags).unwrap_or_else(|| original(file, from, size, flags))
     }
 
     fn shutdown(file: c_int, how: c_int) -> c_int, with original {
@@ -61,6 +79,7 @@ replace! {
 
     fn close(file: c_int) -> c_int, with original {
         descriptors::with(|all, _| all.close(file));
+        Simulated::with(|own| own.scheduler.real_files.close(file));
         original(file)
     }
 
@@ -119,25 +138,24 @@ impl Socket<'_> {
         flags: c_int,
         call: impl FnOnce(&Tcp, SocketId) -> Result<T, Error>,
     ) -> Outcome<T> {
-        // SAFETY: it takes no pointer.
-        let is_blocking =
-            || unsafe { libc::fcntl(self.file, libc::F_GETFL) } & libc::O_NONBLOCK == 0;
         match self.call(call) {
-            Err(libc::EAGAIN | libc::EINPROGRESS)
-                if flags & libc::MSG_DONTWAIT == 0 && is_blocking() =>
-            {
-                Err(refuse(self.all, self.process, Unsupported::Blocking(name)))
+            Err(libc::EAGAIN | libc::EINPROGRESS) if is_blocking(self.file, flags) => {
+                Err(refuse(Limit::Blocking(name)))
             }
             outcome => outcome,
         }
     }
 }
 
-/// Fails the run. Returns the `errno` for the application.
-pub(super) fn refuse(all: &Descriptors, process: &Context, what: Unsupported) -> c_int {
-    if !process.has_crashed() {
-        all.tcp.underlay.on_unsupported(process.node, what);
-    }
+fn is_blocking(file: c_int, flags: c_int) -> bool {
+    // SAFETY: it takes no pointer.
+    flags & libc::MSG_DONTWAIT == 0
+        && unsafe { libc::fcntl(file, libc::F_GETFL) } & libc::O_NONBLOCK == 0
+}
+
+/// Ends the run. Returns the `errno` for the application.
+pub(super) fn refuse(limit: Limit) -> c_int {
+    crate::system::refuse(limit);
     libc::EOPNOTSUPP
 }
 
@@ -150,27 +168,22 @@ fn open(
     let any: IpAddr = match family {
         libc::AF_INET => Ipv4Addr::UNSPECIFIED.into(),
         libc::AF_INET6 => Ipv6Addr::UNSPECIFIED.into(),
-        _ => return Err(refuse(all, process, Unsupported::OtherProtocol)),
+        _ => return Err(refuse(Limit::OtherProtocol)),
     };
     match kind & KIND_MASK {
         libc::SOCK_STREAM if process.has_crashed() => Err(libc::ENETDOWN),
         libc::SOCK_STREAM => {
             all.add(all.tcp.open(process.node, any), process, kind).ok_or(libc::EMFILE)
         }
-        libc::SOCK_DGRAM => Err(refuse(all, process, Unsupported::Udp)),
-        _ => Err(refuse(all, process, Unsupported::OtherProtocol)),
+        libc::SOCK_DGRAM => Err(refuse(Limit::Udp)),
+        _ => Err(refuse(Limit::OtherProtocol)),
     }
 }
 
-fn accepting(
-    file: c_int,
-    from: *mut sockaddr,
-    size: *mut socklen_t,
-    flags: c_int,
-) -> Option<c_int> {
+fn accepting(file: c_int, from: AddressBuffer<'_>, flags: c_int) -> Option<c_int> {
     let accept = |socket: Socket<'_>| {
         let (id, peer) = socket.waiting_call("accept", 0, Tcp::accept)?;
-        write_address(peer, from, size);
+        from.write(peer);
         socket.all.add(id, socket.process, flags).ok_or(libc::EMFILE)
     };
     with_socket(file, accept).map(or_fail)

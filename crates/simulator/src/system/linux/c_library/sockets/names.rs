@@ -3,9 +3,10 @@
 use std::ffi::{CStr, CString, c_char, c_int};
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 
-use libc::{addrinfo, sockaddr, sockaddr_in, sockaddr_in6, socklen_t};
+use libc::{addrinfo, sockaddr, socklen_t};
 
 use super::{status, with_socket};
+use crate::system::platform::c_library::slice_mut;
 use crate::system::platform::descriptors;
 use crate::tcp::{Error, SocketId, Tcp};
 
@@ -14,12 +15,16 @@ const PROXY_VARIABLES: [&[u8]; 4] = [b"http_proxy", b"https_proxy", b"all_proxy"
 
 replace! {
     fn getsockname(file: c_int, at: *mut sockaddr, size: *mut socklen_t) -> c_int, with original {
-        let write = |tcp: &Tcp, id| tcp.names(id).map(|(own, _)| write_address(own, at, size));
+        // SAFETY: the caller's buffer.
+        let buffer = unsafe { AddressBuffer::new(at, size) };
+        let write = |tcp: &Tcp, id| tcp.names(id).map(|(own, _)| buffer.write(own));
         with_socket(file, |socket| socket.call(write)).map_or_else(|| original(file, at, size), status)
     }
 
     fn getpeername(file: c_int, at: *mut sockaddr, size: *mut socklen_t) -> c_int, with original {
-        let write = |tcp: &Tcp, id| peer_of(tcp, id).map(|peer| write_address(peer, at, size));
+        // SAFETY: the caller's buffer.
+        let buffer = unsafe { AddressBuffer::new(at, size) };
+        let write = |tcp: &Tcp, id| peer_of(tcp, id).map(|peer| buffer.write(peer));
         with_socket(file, |socket| socket.call(write)).map_or_else(|| original(file, at, size), status)
     }
 
@@ -50,27 +55,42 @@ fn peer_of(tcp: &Tcp, id: SocketId) -> Result<SocketAddr, Error> {
     tcp.names(id)?.1.ok_or(Error::NotConnected)
 }
 
-pub(super) fn read_address(at: *const sockaddr, size: socklen_t) -> Result<SocketAddr, Error> {
-    let size = size as usize;
-    // SAFETY: the caller's address has this size, and its family says which type it has.
-    unsafe {
-        match (size >= size_of::<sockaddr_in>()).then(|| at.read_unaligned().sa_family.into()) {
-            Some(libc::AF_INET) => {
-                let at = at.cast::<sockaddr_in>().read_unaligned();
-                let ip = Ipv4Addr::from(u32::from_be(at.sin_addr.s_addr));
-                Ok((ip, u16::from_be(at.sin_port)).into())
-            }
-            Some(libc::AF_INET6) if size >= size_of::<sockaddr_in6>() => {
-                let at = at.cast::<sockaddr_in6>().read_unaligned();
-                Ok((Ipv6Addr::from(at.sin6_addr.s6_addr), u16::from_be(at.sin6_port)).into())
-            }
-            _ => Err(Error::InvalidArgument),
-        }
+/// Reads a `sockaddr_in` or a `sockaddr_in6`.
+pub(super) fn read_address(bytes: &[u8]) -> Result<SocketAddr, Error> {
+    let read = || {
+        let (family, rest) = bytes.split_first_chunk()?;
+        let (port, rest) = rest.split_first_chunk()?;
+        let ip = match (u16::from_ne_bytes(*family).into(), rest.len()) {
+            (libc::AF_INET, 12..) => Ipv4Addr::from(*rest.first_chunk::<4>()?).into(),
+            (libc::AF_INET6, 24..) => Ipv6Addr::from(*rest[4..].first_chunk::<16>()?).into(),
+            _ => return None,
+        };
+        Some(SocketAddr::new(ip, u16::from_be_bytes(*port)))
+    };
+    read().ok_or(Error::InvalidArgument)
+}
+
+/// Where a caller wants an address and its size, if it does.
+pub(super) struct AddressBuffer<'a>(Option<(&'a mut [u8], &'a mut socklen_t)>);
+
+impl AddressBuffer<'_> {
+    /// # Safety
+    /// One of the pointers is null, or `at` has room for `*size` bytes.
+    pub(super) unsafe fn new(at: *mut sockaddr, size: *mut socklen_t) -> Self {
+        // SAFETY: the caller promises that.
+        let convert =
+            || unsafe { size.as_mut().map(|size| (slice_mut(at.cast(), *size as usize), size)) };
+        Self((!at.is_null()).then(convert).flatten())
+    }
+
+    pub(super) fn write(self, address: SocketAddr) {
+        let (Some((buffer, size)), bytes) = (self.0, bytes_of(address)) else { return };
+        buffer.iter_mut().zip(&bytes).for_each(|(to, byte)| *to = *byte);
+        *size = bytes.len() as socklen_t;
     }
 }
 
-/// `at` may be null. `size` has the size of its buffer, and gets that of the address.
-pub(super) fn write_address(address: SocketAddr, at: *mut sockaddr, size: *mut socklen_t) {
+fn bytes_of(address: SocketAddr) -> Vec<u8> {
     // The zeros are padding, or the flow and the scope of IPv6.
     let (family, rest) = match address {
         SocketAddr::V4(own) => (libc::AF_INET, [&own.ip().octets()[..], &[0; 8]].concat()),
@@ -78,12 +98,5 @@ pub(super) fn write_address(address: SocketAddr, at: *mut sockaddr, size: *mut s
             (libc::AF_INET6, [&[0; 4], &own.ip().octets()[..], &[0; 4]].concat())
         }
     };
-    let bytes = [&(family as u16).to_ne_bytes()[..], &address.port().to_be_bytes(), &rest].concat();
-    if !at.is_null() {
-        // SAFETY: the caller's buffer has this size.
-        unsafe {
-            at.cast::<u8>().copy_from(bytes.as_ptr(), bytes.len().min(*size as usize));
-            *size = bytes.len() as socklen_t;
-        }
-    }
+    [&(family as u16).to_ne_bytes()[..], &address.port().to_be_bytes(), &rest].concat()
 }

@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use libc::{IPPROTO_TCP, SOL_SOCKET, socklen_t};
 
-use super::{Outcome, Socket, number_of, status, with_socket};
+use super::{Outcome, Socket, number_of, slice, status, with_socket};
 
 replace! {
     fn setsockopt(file: c_int, level: c_int, name: c_int, value: *const c_void, size: socklen_t) -> c_int, with original {
         // SAFETY: the caller's value has this size.
-        let bytes = || if size == 0 { &[] } else { unsafe { std::slice::from_raw_parts(value.cast(), size as usize) } };
-        with_socket(file, |socket| set(socket, (level, name), bytes()))
+        let bytes = unsafe { slice(value.cast(), size as usize) };
+        with_socket(file, |socket| set(socket, (level, name), bytes))
             .map_or_else(|| original(file, level, name, value, size), status)
     }
 
@@ -39,6 +39,7 @@ fn set(Socket { all, id, .. }: Socket<'_>, name: (c_int, c_int), value: &[u8]) -
         (SOL_SOCKET, libc::SO_KEEPALIVE) => options.keeps_alive = is_on,
         (SOL_SOCKET, libc::SO_REUSEPORT) => options.shares_port = is_on,
         (SOL_SOCKET, libc::SO_LINGER) => options.resets_on_close = is_on && number(1) == 0,
+        (IPPROTO_TCP, libc::TCP_NODELAY) => options.has_no_delay = is_on,
         (IPPROTO_TCP, libc::TCP_KEEPIDLE) => options.idle = seconds()?,
         (IPPROTO_TCP, libc::TCP_KEEPINTVL) => options.probe_interval = seconds()?,
         (IPPROTO_TCP, libc::TCP_KEEPCNT) => options.probes_max = within(127)?,
