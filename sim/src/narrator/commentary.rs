@@ -87,6 +87,7 @@ impl StepCaption {
 }
 
 /// What the running phase waits for.
+#[derive(Clone, Copy)]
 pub(crate) struct PhaseState {
     /// When the phase began, if a script waits for its end.
     pub(crate) awaited_since: Option<Time>,

@@ -22,6 +22,16 @@ pub(crate) const BEGAN_IN_MERGE: &str = "That began during a merge. Until a merg
 const ONLY_WAITING: &str = "The first figure counts only the time in which a write was waiting. The second counts all the time in which no leader could have taken one.";
 const NOTHING_LOST: &str = "No acknowledged write is lost: each one is on more than one disk.";
 
+fn load_text(leaders: &[u16], keys: u64, facts: &Circumstances) -> String {
+    match facts.busiest.filter(|_| leaders.len() > 1) {
+        Some(node) => format!(
+            "{} nodes lead shards, but **n{node}** does nearly all the work.",
+            leaders.len()
+        ),
+        None => leaders_text(leaders, keys),
+    }
+}
+
 /// Who leads, in a sentence.
 #[must_use]
 pub fn leaders_text(leaders: &[u16], keys: u64) -> String {
@@ -99,10 +109,7 @@ pub(super) fn words(statement: &Statement, facts: &Circumstances) -> (String, St
             "Every request goes through the leader. After a crash, the others elect a new one.".into(),
         ),
         Statement::Leaders { nodes, keys } => (
-            match facts.busiest.filter(|_| nodes.len() > 1) {
-                Some(node) => format!("{} nodes lead shards, but **n{node}** does nearly all the work.", nodes.len()),
-                None => leaders_text(nodes, *keys),
-            },
+            load_text(nodes, *keys, facts),
             "A shard has one leader, and every request for its keys goes through it. After a crash, \
              the others elect a new one."
                 .into(),

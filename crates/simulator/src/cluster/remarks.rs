@@ -6,7 +6,6 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::Group;
-use super::socket_links::name_of;
 use super::sockets::Sockets;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -35,7 +34,7 @@ impl Group {
     pub(super) fn remarks(&self, sockets: &Sockets) -> BTreeMap<Remark, String> {
         let nagle = sockets.tcp.first_delayed_write().map(|(node, is_caller)| {
             let verb = if is_caller { "opened" } else { "accepted" };
-            format!("{} wrote to one that it had {verb}. Linux can delay such a write by 40 ms, which is not simulated", name_of(node))
+            format!("n{node} wrote to one that it had {verb}. Linux can delay such a write by 40 ms, which is not simulated")
         });
         let all = [
             (Remark::Exit, sockets.first_exit.borrow().clone()),

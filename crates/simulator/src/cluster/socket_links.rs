@@ -109,6 +109,6 @@ impl Underlay for SocketLinks {
     }
 }
 
-pub(super) fn name_of(node: u16) -> String {
+fn name_of(node: u16) -> String {
     if node == 0 { "a client".to_owned() } else { NodeId(node).to_string() }
 }

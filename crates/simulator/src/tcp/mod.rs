@@ -331,7 +331,8 @@ impl Tcp {
         let mut state = self.state.borrow_mut();
         state.has_seen_tls |= is_hello;
         let socket = state.socket(id)?;
-        let delayed = (!socket.options().has_no_delay).then_some((socket.node, id.is_caller()));
+        let delayed = (socket.node > 0 && !socket.options().has_no_delay)
+            .then_some((socket.node, id.is_caller()));
         state.first_delayed_write = state.first_delayed_write.or(delayed);
         drop(state);
         self.with_connection(id, |connection| connection.write(parts))?

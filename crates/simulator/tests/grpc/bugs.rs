@@ -23,8 +23,6 @@ pub(crate) enum Bug {
     ReadsOnce,
     /// A frame is written with `write` instead of `write_all`.
     WritesOnce,
-    /// A failed append returns the error `Network` instead of `Unreachable`.
-    NoBackoff,
 }
 
 /// Asserts that a check finds the bug within 50 seeds, and that the first line of its report has these parts.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures::future::{Either, select};
 use openraft::alias::{EntryOf, SnapshotMetaOf, VoteOf};
-use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
+use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
     AppendEntriesRequest, AppendResult, SnapshotResponse, StreamAppendResult, VoteRequest,
@@ -107,7 +107,6 @@ impl RaftNetworkV2<C> for Peer {
         match self.call::<StreamAppendResult<C>>(Message::Append(request), option.soft_ttl()).await
         {
             Err(_) if self.bug == Some(Bug::AssumesDelivery) => Ok(Ok(last)),
-            Err(error) if self.bug == Some(Bug::NoBackoff) => Err(NetworkError::new(&error).into()),
             reply => Ok(reply?.map_err(Into::into)),
         }
     }

@@ -2,13 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use openraft::BasicNode;
+use openraft::{BasicNode, Config};
 
 use crate::framed::framed;
-use crate::network::Network;
 use crate::printed::printed_by;
-use crate::runs::{SECOND, members, spawn_node, whole};
-use crate::{Bug, kv};
+use crate::runs::{SECOND, members, nodes, spawn_node, whole};
 
 /// `a_summary_mentions_what_looks_wrong` reads what this prints.
 #[test]
@@ -30,8 +28,9 @@ fn odd_applications_pass() {
     });
     odd_members.without(|_| true).check(1);
     framed(None).check(1);
-    for bug in [Some(Bug::NoBackoff), None] {
-        kv(Network { bug, keepalive: None }).check(8);
+    let eager = || Config { backoff: Some("1ms 1ms 1ms".into()), ..Config::default() };
+    for config in [eager, Config::default] {
+        nodes(async move |id| Ok((id, config()))).initialize().check(8);
     }
 }
 

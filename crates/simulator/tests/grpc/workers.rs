@@ -96,15 +96,15 @@ fn the_same_nodes_pass_with_and_without_workers() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --all`"]
 fn a_node_may_create_raft_on_its_own_runtime() {
-    let starts: [fn(u64, Store) -> Result<(), String>; 2] = [run_on_own_runtime, |id, store| {
-        std::thread::spawn(move || run_on_own_runtime(id, store));
-        Ok(())
-    }];
-    for start in starts {
-        with_clients(whole(async move |id, disk| start(id, disk.clone())))
-            .power_loss()
-            .check(seeds());
+    let in_start = whole(async |id, disk| run_on_own_runtime(id, disk.clone()));
+    let on_thread = whole(async |id, disk| {
+        let store = disk.clone();
+        Ok(std::thread::spawn(move || run_on_own_runtime(id, store)))
+    });
+    for nodes in [in_start, on_thread] {
+        with_clients(nodes).power_loss().check(seeds());
     }
 }
 

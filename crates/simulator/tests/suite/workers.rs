@@ -16,6 +16,7 @@ fn correct_stores_pass() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --all`"]
 fn bugs_are_found() {
     for (variant, text) in [
         (Variant::ForgottenVote, "forgot its vote"),

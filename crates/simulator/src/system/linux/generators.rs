@@ -91,7 +91,7 @@ fn find_counter() -> Option<&'static AtomicU32> {
     for count in [3, 7, 13] {
         candidates.iter_mut().for_each(|(number, before)| *before = number.load(Relaxed));
         (0..count).for_each(|_| {
-            drop(std::hint::black_box(tokio::runtime::Builder::new_current_thread()))
+            drop(std::hint::black_box(tokio::runtime::Builder::new_current_thread()));
         });
         candidates.retain(|(number, before)| number.load(Relaxed).wrapping_sub(*before) == count);
     }
