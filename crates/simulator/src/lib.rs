@@ -73,7 +73,7 @@
 //! * `read_committed` names no entry that the node did not know to be committed.
 //! * After a restart, the vote and all acknowledged entries are still there, and the log has no hole.
 //! * `get_log_state` then names the last entry, or the purged one if none follows it. In that case, 0.9 also accepts an
-//!   earlier entry, or none.
+//!   earlier entry, or none, if the state machine starts with the purged one applied.
 //! * Truncated entries stay removed once a later append is acknowledged.
 //!
 //! An append is acknowledged when it has both called its callback and returned, because OpenRaft waits for both. A call
@@ -181,7 +181,8 @@
 //! [limit](#limits-of-the-simulator).
 //!
 //! * **Addresses.** Only the hosts of the nodes and `localhost` can be resolved and reached. A node can listen on further
-//!   ports. The variables `HTTP_PROXY`, `HTTPS_PROXY`, `ALL_PROXY` and `GRPC_PROXY` are hidden.
+//!   ports. Host names resolve to `192.0.2.x`.
+//!   The variables `HTTP_PROXY`, `HTTPS_PROXY`, `ALL_PROXY` and `GRPC_PROXY` are hidden.
 //! * **Faults.** Those of links hit segments and acknowledgements, and the setting `reset_permille` of
 //!   [`Simulation::world`] resets connections. A crash closes a node's sockets. After a power loss, the node answers
 //!   nothing until it restarts. A paused node still acknowledges what fits into its buffers.

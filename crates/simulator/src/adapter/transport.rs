@@ -114,7 +114,7 @@ pub(super) fn indices_in<C: SimulatedTypes>(
     request.entries.first().map(index).zip(request.entries.last().map(index))
 }
 
-/// A deposed leader must not begin to send a snapshot: `docs/findings/deposed-snapshot.md`.
+/// A deposed leader must not begin to send a snapshot: `docs/findings/fixed.md`.
 #[cfg(any(feature = "alpha-25", feature = "generic-snapshot-data"))]
 pub(super) async fn unless_cancelled<T, E>(
     cancel: impl Future<Output = E>,

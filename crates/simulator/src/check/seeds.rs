@@ -262,6 +262,11 @@ impl Check<'_> {
         if first.finding.is_some() {
             return self.add(seed, first);
         }
+        if self.started.elapsed() > PROGRESS_INTERVAL {
+            self.test.name.say(format_args!(
+                "seed {seed} has passed, and runs again to check that it repeats. Less load is faster: `.world(\"clients=1\")`."
+            ));
+        }
         let second = run();
         let (one, other) = (&first.events, &second.events);
         let difference = (0..one.len().max(other.len())).find(|at| one.get(*at) != other.get(*at));

@@ -6,8 +6,10 @@ use std::time::Duration;
 
 use futures::future::{Either, LocalBoxFuture, join_all, select};
 use shardscope_runtime::id::ClientId;
+use shardscope_runtime::runtime::Time;
 use shardscope_runtime::traffic::Endpoint;
 
+use super::socket_links::RECENT;
 use super::{Group, POLL_INTERVAL};
 use crate::application::{OwnClient, TestOption};
 use crate::message::{Content, MemberChange, Replica};
@@ -107,10 +109,27 @@ impl Group {
     async fn write_through(&self, write: &OwnClient, request: Request) -> Option<Answer> {
         let last_answered = self.observer().last_answered();
         self.observer().sent(&request);
+        self.0.own_writes.borrow_mut().push((self.runtime().now(), request.clone()));
+        let answer = write(request.clone()).await;
+        self.0.own_writes.borrow_mut().retain(|(_, open)| !Rc::ptr_eq(&open.value, &request.value));
         // Without an answer, a write may or may not have taken effect.
-        let answer = write(request.clone()).await?;
+        let answer = answer?;
         self.observer().client_answered(last_answered, &request, &*answer);
         Some(answer)
+    }
+
+    /// A sentence about an own client that gets no answer, preceded by a full stop.
+    pub(super) fn own_client_hint(&self) -> String {
+        let is_old = |(since, _): &&(Time, _)| self.runtime().now().since(*since) > RECENT;
+        match self.0.own_writes.borrow().first().filter(is_old) {
+            Some((since, request)) => {
+                format!(
+                    ". Your client has been sending \"{:.80}\" since {since}, so it may lack a timeout",
+                    request.to_string()
+                )
+            }
+            None => ". Your client keeps returning `None`".to_owned(),
+        }
     }
 
     /// Writes on the leader's node, without a message.

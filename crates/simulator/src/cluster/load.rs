@@ -170,6 +170,11 @@ impl Load {
         let (id, text) = match (call, self.obstacle()) {
             (Some(call), _) => (Rule::Hang.at(call.0), text),
             (None, Some((id, reason))) => (id, format!("{reason}. Now, {text}")),
+            (None, None)
+                if self.stopped.get() < clients && group.setup().has(TestOption::Client) =>
+            {
+                (Rule::NoRecovery.into(), text + &group.own_client_hint())
+            }
             (None, None) => (Rule::NoRecovery.into(), text),
         };
         let hint = group.0.sockets.as_ref().map(Sockets::hints);

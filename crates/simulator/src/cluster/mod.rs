@@ -19,13 +19,13 @@ use std::time::Duration;
 use shardscope_engine::cluster::ElectionSettings;
 use shardscope_runtime::id::NodeId;
 use shardscope_runtime::network::{Dispatcher, Network};
-use shardscope_runtime::runtime::{Owner, Runtime, WakeOrder};
+use shardscope_runtime::runtime::{Owner, Runtime, Time, WakeOrder};
 use shardscope_runtime::wire::{LinkOptions, Locations, SimulatedWire};
 
 use crate::application::{Application, ElectionChanges, Instance, Setup};
 use crate::message::{LATENCY_NS, Message, Replica};
 use crate::observer::{Observer, Terms};
-use crate::raft::Status;
+use crate::raft::{Request, Status};
 use crate::record::Record;
 use crate::situation::Situation;
 use crate::stores::{CallFaults, NodeStores};
@@ -58,6 +58,8 @@ struct Inner {
     call_faults: Rc<CallFaults>,
     /// Number of membership changes in progress that are part of a run's faults.
     changes: Cell<u32>,
+    /// The requests that the application's own clients are sending, oldest first.
+    own_writes: RefCell<Vec<(Time, Request)>>,
 }
 
 struct Node {
@@ -157,6 +159,7 @@ impl Group {
             sockets,
             call_faults,
             changes: Cell::default(),
+            own_writes: RefCell::default(),
         }));
         (1..=group.setup().member_count()).for_each(|node| group.start_node(node));
         group

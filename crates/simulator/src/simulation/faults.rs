@@ -39,7 +39,7 @@ impl<C: SimulatedTypes, D: 'static, L: RaftLogStorage<C>, S: RaftStateMachine<C>
     /// * `max_in_snapshot_log_to_keep`: nodes keep 10 entries before the snapshot, or 20 in `run`.
     ///
     /// On the 0.10 alphas, `enable_leader_restore` is off unless you set it. This avoids the defect in
-    /// `docs/findings/leader-restore.md` in the repository.
+    /// `docs/findings/fixed.md` in the repository.
     #[must_use]
     pub fn config(self, config: Config) -> Self {
         Self { config: Arc::new(config), has_config: true, ..self }

@@ -87,11 +87,11 @@ fn a_bootstrap_without_the_silent_nodes_forms_two_clusters() {
 #[test]
 #[ignore = "long: runs with `cargo xtask test --all`"]
 fn one_read_gets_a_part_of_a_frame() {
-    assert_found(Bug::ReadsOnce, &["still no answer"]);
+    assert_found(Bug::ReadsOnce, &["still no answer", "keeps returning `None`"]);
 }
 
 #[test]
 #[ignore = "long: runs with `cargo xtask test --all`"]
 fn one_write_sends_a_part_of_a_frame() {
-    assert_found(Bug::WritesOnce, &["still no answer"]);
+    assert_found(Bug::WritesOnce, &["still no answer", "keeps returning `None`"]);
 }

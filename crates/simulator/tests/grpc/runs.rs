@@ -122,8 +122,11 @@ fn a_reset_breaks_a_connection() {
             let leader = cluster.leader().await;
             let first = cluster.write(request(2), SECOND);
             let reset = async {
-                cluster.sleep(Duration::from_micros(1_500)).await;
-                (1..=3).for_each(|other| cluster.reset_connections(leader, other));
+                // The seed decides when the appends are in flight.
+                for _ in 0..50 {
+                    cluster.sleep(Duration::from_micros(100)).await;
+                    (1..=3).for_each(|other| cluster.reset_connections(leader, other));
+                }
             };
             futures::join!(first, reset).0.is_ok()
         })
@@ -236,6 +239,17 @@ fn a_report_suggests_the_date_if_tls_never_works() {
         std::future::pending().await
     };
     assert_fails(&nodes(greet).world("end_ms=100"), &[], "set that with `.date`");
+}
+
+#[test]
+#[ignore = "long: runs with `cargo xtask test --all`"]
+fn a_report_names_the_request_for_which_a_client_waits() {
+    let waits = with_sockets().client(|_| (), async |(), _| std::future::pending().await);
+    assert_fails(
+        &waits.world("end_ms=100"),
+        &[],
+        "= small\" since 0.000000 s, so it may lack a timeout",
+    );
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use std::fs::File;
 use std::io::Write as _;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::SystemTime;
 
 use openraft_simulator::Fault;
@@ -17,6 +18,9 @@ use crate::{rpc, seeds};
 
 const CLIENT_ADDRESSES: [&str; 3] = ["node-1:4001", "node-2:4001", "node-3:4001"];
 
+/// Whether the server logs its requests, which must not change a run.
+static IS_VERBOSE: AtomicBool = AtomicBool::new(false);
+
 /// With `blocks`, its server writes from synchronous code.
 async fn serve_clients(raft: Raft, blocks: bool) -> Result<(), String> {
     let answer = move |message| {
@@ -25,6 +29,9 @@ async fn serve_clients(raft: Raft, blocks: bool) -> Result<(), String> {
             let Message::Write(request) = message else {
                 return Err(Status::unimplemented("only writes"));
             };
+            if IS_VERBOSE.load(Relaxed) {
+                std::fs::write("/dev/null", request.to_string()).expect("it exists");
+            }
             let write = raft.client_write(request);
             let written = if blocks {
                 block_in_place(|| Handle::current().block_on(write))
@@ -81,6 +88,7 @@ fn a_server_may_block_in_place_and_each_seed_repeats() {
         lines
     };
     let first = responses();
+    IS_VERBOSE.store(true, Relaxed);
     // It advances the counter from which tokio seeds its runtimes.
     drop(Builder::new_current_thread().build());
     assert!(first.len() > 100 && first == responses());

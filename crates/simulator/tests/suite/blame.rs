@@ -49,7 +49,7 @@ fn a_check_may_follow_other_tests_with_tokio() {
     counters(Variant::Usual).check(1);
 }
 
-/// With this setting, OpenRaft 0.10.0-alpha.37 fails after a power loss: `docs/findings/leader-restore.md`.
+/// With this setting, OpenRaft 0.10.0-alpha.37 fails after a power loss: `docs/findings/fixed.md`.
 #[cfg(feature = "alpha-37")]
 #[test]
 fn a_failure_that_the_reference_stores_have_too_is_not_the_applications() {

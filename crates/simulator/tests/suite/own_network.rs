@@ -315,7 +315,7 @@ fn retries_that_apply_twice_are_found() {
     assert!(report.contains("that request: it is in entry"), "{report}");
 }
 
-/// `docs/findings/deposed-snapshot.md`
+/// `docs/findings/fixed.md`
 #[cfg(feature = "alpha-32")]
 #[test]
 fn a_known_defect_of_openraft_is_named() {

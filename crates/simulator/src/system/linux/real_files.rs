@@ -29,8 +29,10 @@ pub(in crate::system) fn wake_pollers(file: c_int) {
     Simulated::with(|own| {
         let (scheduler, writer) = (own.scheduler, own.context());
         if scheduler.has_workers() {
-            let watcher =
-                scheduler.real_files.watchers.borrow().get(&file).copied().unwrap_or(writer);
+            // Other writes must wake nobody, or a line of debug output would change the run.
+            let Some(watcher) = scheduler.real_files.watchers.borrow().get(&file).copied() else {
+                return;
+            };
             if !own.is_main() && watcher.node != writer.node && watcher.node.min(writer.node) > 0 {
                 own.refuse(Limit::SharedRuntime(watcher.node));
             }

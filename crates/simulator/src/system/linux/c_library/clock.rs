@@ -13,9 +13,10 @@ const SECOND_NS: u64 = 1_000_000_000;
 const UPTIME_NS: u64 = 3_000_000 * SECOND_NS;
 /// A thread that reads the clock this often in one turn is busy-waiting. Each further reading takes a microsecond.
 const READINGS_MAX: u32 = 100_000;
-/// Workers read the clock between their tasks. After this many readings, one sleeps for `YIELD_NS`, so that tasks that
-/// keep waking each other do not stop the run.
-const WORKER_READINGS_MAX: u32 = 200;
+/// Workers read the clock between their tasks. After this many readings, one sleeps for `WORKER_PAUSE_NS`, so that tasks
+/// that keep waking each other do not stop the run. The timestamps of a log stay far below that.
+const WORKER_READINGS_MAX: u32 = 5_000;
+const WORKER_PAUSE_NS: u64 = 500_000;
 /// A thread that yields this often in one turn is waiting for another one, so it sleeps for `YIELD_NS`.
 const YIELDS_MAX: u32 = 16;
 const YIELD_NS: u64 = 20_000;
@@ -87,7 +88,7 @@ fn now(clock: clockid_t) -> Option<(i64, i64)> {
             && own.scheduler.has_workers()
             && !own.is_main()
         {
-            own.sleep(YIELD_NS);
+            own.sleep(WORKER_PAUSE_NS);
         } else if own.thread.spins.get() > READINGS_MAX {
             context.skip_to(context.now_ns() + 1_000);
         }
