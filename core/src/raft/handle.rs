@@ -291,7 +291,7 @@ impl RaftHandle {
         policy: ReadPolicy,
     ) -> Result<(Linearizer<C>, ProofKind), ReadError> {
         // A leader that is no longer a voter cannot rely on its lease. During an upgrade, the only remaining voter may
-        // run an older OpenRaft, which ignores the lease and elects itself at once (docs/findings/only-voter.md).
+        // run an older OpenRaft, which ignores the lease and elects itself at once (docs/findings/fixed.md).
         let is_voter = || votes(&self.newest_membership(), self.address.replica);
         if policy == ReadPolicy::Lease && is_voter() {
             match self.raft.get_read_linearizer(openraft::ReadPolicy::LeaseRead).await {
