@@ -193,6 +193,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg_attr(windows, ignore = "it needs `sh`")]
     fn run_and_watch_reports_every_line_of_both_outputs_and_the_outcome() {
         let mut lines = Vec::new();
         let command = cmd!("sh", "-c", "echo one; echo two >&2; printf three; exit 3");
@@ -202,6 +203,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg_attr(windows, ignore = "it needs `sh`")]
     fn read_returns_none_if_the_program_fails_or_is_missing() {
         assert_eq!(read(&cmd!("sh", "-c", "echo text")).as_deref(), Some("text"));
         assert_eq!(read(&cmd!("sh", "-c", "echo text; exit 1")), None);

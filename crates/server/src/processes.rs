@@ -168,7 +168,9 @@ impl Processes {
     fn stop_together(&mut self, processes: &[Endpoint]) {
         for process in processes {
             // A frozen process must first resume. If the system has no command for signals, the process is killed.
-            drop(self.signal(*process, "-TERM"));
+            if self.signal(*process, "-TERM").is_err() {
+                self.kill(*process);
+            }
             drop(self.resume(*process));
         }
         let started = Instant::now();

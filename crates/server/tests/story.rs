@@ -1,6 +1,8 @@
 //! Runs five nodes and placement as real processes on this machine, and uses them as a new user would.
 //!
 //! The tests wait for conditions, not for fixed times. Each condition must hold within a minute.
+// These tests stop and freeze processes with signals.
+#![cfg(unix)]
 
 mod backups;
 mod cluster;
