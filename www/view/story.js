@@ -287,7 +287,8 @@ function drawCall(call, version) {
  * @param {View} view
  */
 export function emphasize(text, { shards }) {
-  return text.split(/(\*\*[^*]+\*\*)/).map((part) => {
+  return text.split(/(\*\*[^*]+\*\*|\d+–\d+)/).map((part) => {
+    if (/^\d+–\d+$/.test(part)) return html`<span class="unbroken">${part}</span>`;
     if (!part.startsWith('**')) return part;
     const words = part.slice(2, -2);
     const named = shards.find(({ name, leader }) => words === name || words === `n${leader}`);
