@@ -338,7 +338,7 @@ test('a command in the past opens a branch, and the old branch stays', async ({ 
   await expect(page.getByTestId('digest')).toHaveText(first);
 });
 
-test('stepping back works after a minute of a run', async ({ page }) => {
+test('stepping back works after a minute of a run', { tag: '@nightly' }, async ({ page }) => {
   await open(page, '?speed=100');
   await runPhases(page, 4);
   await button(page, 'Play').click();
