@@ -3,11 +3,12 @@
 //! Crates that this package does not depend on have an `old_paths.rs` among their own tests.
 //!
 //! A public name that changes stays as a deprecated alias, and these tests fail to compile if an old path is removed.
-//! They and `stable_api` also call some of the old methods. These are the known exceptions:
+//! They and `stable_api` also call some of the old methods. The suite "the public API" allows no break after `f8dd8bf`.
+//! Code for earlier commits can meet these:
 //!
-//! - The enums of messages, commands, entries and events, such as `Message`, `EventKind` and `Handover`, gain variants.
+//! - The enums of messages, commands, entries and events, such as `Message`, `EventKind` and `Handover`, have more variants.
 //!   A `match` on them needs a wildcard arm.
-//! - `Options`, `PlacementConfig` and `ShardView` gain fields. Their literals need `..Default::default()`.
+//! - `Options`, `PlacementConfig` and `ShardView` have more fields. Their literals need `..Default::default()`.
 //! - `shardscope-core` uses the types of OpenRaft 0.10.2. `Rpc` and `RaftReply` contain the `VoteRequest` and
 //!   `AppendEntriesResponse` of `raft::message`, which have the fields and variants of those in alpha.37. `Connection`
 //!   implements `RaftNetworkV2` instead of the `GroupRouter` of `openraft-multi`.

@@ -9,6 +9,7 @@ mod installation;
 mod native;
 mod old_programs;
 mod packaged;
+mod semver;
 mod suites;
 mod tally;
 pub(crate) mod unit_tests;
