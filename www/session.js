@@ -7,7 +7,7 @@ import { FIGURES_NS } from './engine/stops.js';
 import { clock, sentenceOf } from './format.js';
 import { selectionFor } from './selection.js';
 import { NEWEST_CAPTION } from './state.js';
-import { currentVerdict, runTest } from './verdict.js';
+import { failureKindOf, runTest } from './verdict.js';
 import { ownCutOf } from './view/cut.js';
 
 /** @import { Caller } from './engine/client.js' */
@@ -588,9 +588,8 @@ export class Session {
       return false;
     }
     // A new layout is meant for the reader's cluster, and not for the test's copy of it.
-    const isInTest =
-      state.verdict && currentVerdict(state)?.checks.at(-1)?.failure?.kind === 'afterCrash';
-    if (isInTest && REQUESTS.includes(command.type)) await this.#leaveTest();
+    if (failureKindOf(state) === 'afterCrash' && REQUESTS.includes(command.type))
+      await this.#leaveTest();
     // Clear any error from an earlier command.
     this.store.set({ problem: '' });
     return this.#show(this.client.call('submit', command));

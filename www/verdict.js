@@ -57,6 +57,14 @@ export function currentVerdict(state) {
 }
 
 /**
+ * Where the current verdict shows its failure, if it has one.
+ * @param {State} state
+ */
+export function failureKindOf(state) {
+  return state.verdict && currentVerdict(state)?.checks.at(-1)?.failure?.kind;
+}
+
+/**
  * The verdict as the headline, while the page shows its moment.
  * @param {State} state
  * @returns {Caption | undefined}

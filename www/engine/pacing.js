@@ -58,7 +58,7 @@ export class Pacing {
   speed(state, nowS, willPause) {
     const { view, runId } = state;
     if (state.chosenSpeed > 0 || !view) return state.chosenSpeed || FOLLOWED_SPEED;
-    // Whoever builds a layout has seen the steps of a move, and wants its result.
+    // In a challenge, the reader already knows the steps of a move, and wants its result.
     if (state.commentary?.challenge && willPause)
       return state.commentary.owesAnswer ? BUILDING_SPEED : WAITING_SPEED;
     if (runId !== this.runId) Object.assign(this, new Pacing(), { runId });

@@ -3,7 +3,7 @@
 import { sentenceOf } from '../format.js';
 import { identityOf, isNarrated } from '../view/headline.js';
 import { yieldToMessages } from './messages.js';
-import { FIGURES_NS, NO_STOPS } from './stops.js';
+import { awaitsFigures, FIGURES_NS, NO_STOPS } from './stops.js';
 
 /** @import { Run } from './run.js' */
 
@@ -184,9 +184,8 @@ export class Player {
     if (stop === 'violation' && !this.run.commentary()?.ruleOff) this.isPlaying = false;
     if (this.stopsAtAnswer && !this.run.commentary()?.owesAnswer) {
       // The figures show what a move has gained only a second later.
-      const { holdsNs, shownNs } = this.run.captions().at(-1) ?? {};
-      const isMeasured = holdsNs && holdsNs - (shownNs ?? 0) >= FIGURES_NS;
-      if (isMeasured) this.endNs = holdsNs;
+      const newest = this.run.captions().at(-1);
+      if (newest?.holdsNs && awaitsFigures(newest)) this.endNs = newest.holdsNs;
       else this.isPlaying = false;
     }
     if (stop === 'phaseEnd' && this.run.view().phase.completed === LAST_PHASE) {

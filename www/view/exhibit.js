@@ -2,7 +2,7 @@
 // has gained. Its button opens the explanation with the code.
 
 import { buttonById, byId, setText } from '../dom.js';
-import { FIGURES_NS } from '../engine/stops.js';
+import { awaitsFigures, FIGURES_NS } from '../engine/stops.js';
 import { count, span } from '../format.js';
 import { html, nothing, render } from '../vendor/lit-html.js';
 import { GLYPHS } from './entries.js';
@@ -48,11 +48,10 @@ export class Exhibit {
 function evidenceFor(stop, state, view) {
   if (state.commentary?.lesson) return nothing;
   const { performance, performanceBefore } = state.sceneDetails ?? {};
-  const { holdsNs, shownNs } = headlineOf(state) ?? {};
-  const isResult =
-    (holdsNs ?? 0) - (shownNs ?? 0) >= FIGURES_NS && ['moved', 'leads'].includes(stop);
+  const headline = headlineOf(state);
+  const isResult = awaitsFigures(headline) && ['moved', 'leads'].includes(stop);
   if (isResult && performance && performanceBefore)
-    return view.timeNs + SLACK_NS < (holdsNs ?? 0)
+    return view.timeNs + SLACK_NS < (headline?.holdsNs ?? 0)
       ? MEASURING
       : drawFigures('Before → now:', [performanceBefore, performance]);
   if (state.commentary?.challenge && performance) return drawFigures('Last second:', [performance]);

@@ -3,7 +3,7 @@
 import { awaitsRecovery } from '../effect.js';
 import { hasFilm, isOwnApplication } from '../engine/embedded.js';
 import { span } from '../format.js';
-import { currentVerdict } from '../verdict.js';
+import { currentVerdict, failureKindOf } from '../verdict.js';
 import { nextPhaseOf, ownCutOf } from './cut.js';
 import { headlineOf, lacksQuorum } from './headline.js';
 import { remediesFor } from './remedy.js';
@@ -148,9 +148,9 @@ function afterScenario({ commentary }) {
  * @returns {Action}
  */
 function inChallenge(state) {
-  const { result, checks = [] } = currentVerdict(state) ?? {};
+  const { result } = currentVerdict(state) ?? {};
   const { next } = state.commentary?.challenge ?? {};
-  const evidence = checks.at(-1)?.failure?.kind;
+  const evidence = failureKindOf(state);
   if (result === 'passed')
     return next
       ? { label: 'Next challenge', about: next[1], scenario: next[0], busy: false }

@@ -114,7 +114,7 @@ export class Story {
    */
   #drawCaptions({ startOptions, isDetailed, view }, captions, index) {
     const { section, phase: told } = sectionOf(captions, index);
-    // A phase that was done by hand has no captions of its own.
+    // The narrator adds no captions for a phase that the reader has completed by hand.
     const phase = told && Math.max(told, view?.phase.completed ?? 0);
     const item = HAS_COLUMN.matches && !isDetailed ? this.phases[phase - 1]?.parentElement : null;
     const home = item ?? this.captionsHome;

@@ -232,8 +232,8 @@
 //! ## Worker threads
 //!
 //! With the setting `worker_threads` of [`Simulation::world`], each node has a multi-threaded runtime. Its workers take
-//! turns like other threads, so runs stay deterministic, and no data race can be found. The start of a whole node gets a
-//! thread of its own. Virtual time advances while any of these threads blocks.
+//! turns like other threads, so runs stay deterministic, and no data race can be found. The start of a whole node runs on a
+//! separate thread. Virtual time advances while any of these threads blocks.
 //!
 //! A run starts again with two workers if a node calls `block_in_place`, creates Raft on another thread, or blocks on a
 //! runtime in its start. Its report then includes the setting. [`Simulation::run`] cannot repeat your steps, so it asks

@@ -273,7 +273,7 @@ impl Scheduler {
         poll()
     }
 
-    /// A program that blocks until the run advances needs a thread of its own. `is_stuck` is whether no thread can run.
+    /// Refuses a program that blocks the main thread until virtual time advances. With `is_stuck`, no thread can run.
     fn check_program(&'static self, is_stuck: bool) {
         let Some(since_ns) = self.program_since_ns.get() else { return };
         let polls = self.main.waits.get().is_some_and(|wait| wait.key == Key::Readiness);

@@ -69,7 +69,7 @@ pub(crate) async fn run_program<T: 'static>(mut program: LocalBoxFuture<'static,
         return poll_fn(|task| own.scheduler.in_program(|| program.poll_unpin(task))).await;
     }
     let (mut program, (mut done, result)) = (InRun::new(program), oneshot::channel());
-    // Inside `block_on`, the program could not block on a runtime of its own.
+    // tokio forbids nested calls of `block_on`, and the program may make one. So this loop polls it.
     tokio::task::spawn_blocking(move || {
         let waker = Waker::from(Arc::new(Unpark(thread::current())));
         let task = &mut Context::from_waker(&waker);

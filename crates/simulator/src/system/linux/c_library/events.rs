@@ -65,7 +65,7 @@ replace! {
 
 fn watch_real_file(own: Simulated, file: c_int) {
     own.scheduler.real_files.watchers.borrow_mut().insert(file, own.context());
-    // SAFETY: it takes no pointer, and fails for anything but a pipe.
+    // SAFETY: `F_GETPIPE_SZ` takes no pointer, and fails for anything but a pipe.
     if unsafe { libc::fcntl(file, libc::F_GETPIPE_SZ) } >= 0 {
         own.refuse(Limit::Pipe);
     }

@@ -148,7 +148,7 @@ impl Socket<'_> {
 }
 
 fn is_blocking(file: c_int, flags: c_int) -> bool {
-    // SAFETY: it takes no pointer.
+    // SAFETY: `F_GETFL` takes no pointer.
     flags & libc::MSG_DONTWAIT == 0
         && unsafe { libc::fcntl(file, libc::F_GETFL) } & libc::O_NONBLOCK == 0
 }
