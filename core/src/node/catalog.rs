@@ -28,8 +28,7 @@ impl Node {
     /// Creates a replica and starts it from its rows. It replaces the shard's previous replica on this node.
     pub(super) fn start_replica(&self, address: ReplicaAddress, start: Start) -> Replica {
         let replica = Replica::new(address, self.0.context.clone());
-        let before = self.0.replicas.borrow_mut().insert(address.shard, replica.clone());
-        drop(before);
+        self.0.replicas.insert(replica.clone());
         self.run(&replica, start);
         replica
     }
@@ -218,7 +217,7 @@ impl Node {
         let here = self.replica(address.shard).filter(|here| here.address() == address);
         let Some(here) = here else { return false };
         here.stop();
-        self.0.replicas.borrow_mut().remove(&address.shard);
+        self.0.replicas.remove(address.shard);
         true
     }
 

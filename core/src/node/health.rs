@@ -20,7 +20,7 @@ impl Node {
     #[doc(hidden)]
     pub fn is_stalled(&self) -> bool {
         let disk = self.is_disk_stalled();
-        self.replicas().iter().any(|replica| self.is_apply_stalled(replica)) || disk
+        self.awake_replicas().iter().any(|replica| self.is_apply_stalled(replica)) || disk
     }
 
     fn is_disk_stalled(&self) -> bool {
@@ -41,7 +41,7 @@ impl Node {
     pub(super) fn hand_over_if_stalled(&self) {
         plant!(StalledLeaderStays => return);
         let is_disk_stalled = self.is_disk_stalled();
-        let mut stalled = self.replicas();
+        let mut stalled = self.awake_replicas();
         stalled.retain(|replica| {
             let is_apply_stalled = self.is_apply_stalled(replica);
             (is_disk_stalled || is_apply_stalled) && replica.is_leader()

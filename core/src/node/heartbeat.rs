@@ -24,8 +24,7 @@ impl Node {
         for round in 0_u64.. {
             context.runtime.sleep(INTERVAL).await;
             let mut loads = self.0.load.borrow_mut().report(context.runtime.now());
-            let mut replicas = self.replicas();
-            replicas.retain(|replica| {
+            let replicas = self.0.replicas.filter(|replica| {
                 let shard = replica.address().shard;
                 replica.asleep().is_none()
                     || (shard.0 + round).is_multiple_of(SLEEPING_SHARD_INTERVAL)

@@ -20,7 +20,7 @@ impl Node {
         plant!(OnlyPlacementThaws => return);
         let context = &self.0.context;
         let limit = Duration::from_millis(context.raft.election_timeout_max);
-        for replica in self.replicas() {
+        for replica in self.awake_replicas() {
             if replica.frozen_for() >= limit
                 && let Some(merge) = replica.frozen()
             {

@@ -21,6 +21,7 @@ mod operation_queue;
 mod planted;
 mod quorum;
 mod receive;
+mod replicas;
 mod serve;
 mod sleep;
 mod split;
@@ -39,8 +40,6 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 use std::time::Duration;
 
-use litemap::LiteMap;
-
 #[doc(hidden)]
 pub use crate::replica::FaultError;
 
@@ -48,6 +47,7 @@ use disk_check::DiskCheck;
 use load::OperationCounter;
 use neighbours::Neighbours;
 use operation_queue::OperationQueue;
+use replicas::Replicas;
 
 use crate::event::{EventKind, Origin};
 use crate::guard::GuardMessage;
@@ -107,7 +107,7 @@ struct NodeState {
     sleep_after: Option<Duration>,
     status: Cell<NodeStatus>,
     starts: Cell<u32>,
-    replicas: RefCell<LiteMap<ShardId, Replica>>,
+    replicas: Replicas,
     /// Messages that arrived while the node was paused or checked its disk, at most [`INBOX_MAX`].
     inbox: RefCell<VecDeque<Envelope<Message>>>,
     operations: OperationQueue,
@@ -163,7 +163,7 @@ impl Node {
                 sleep_after,
                 status: Cell::new(NodeStatus::Down),
                 starts: Cell::new(0),
-                replicas: RefCell::default(),
+                replicas: Replicas::default(),
                 inbox: RefCell::default(),
                 operations: OperationQueue::new(capacity, timeouts.serve),
                 load,
@@ -190,7 +190,7 @@ impl Node {
     /// Whether the node has checked its disk, and all its replicas have replayed their logs.
     #[doc(hidden)]
     pub fn has_started(&self) -> bool {
-        self.runs_replicas() && self.0.replicas.borrow().values().all(Replica::has_started)
+        self.runs_replicas() && self.awake_replicas().iter().all(Replica::has_started)
     }
 
     fn runs_replicas(&self) -> bool {
@@ -272,10 +272,10 @@ impl Node {
         context.runtime.kill_node(context.node.0);
         let unflushed = context.disk.crash();
         self.0.status.set(NodeStatus::Down);
-        let replicas = self.0.replicas.take();
         let inbox = self.0.inbox.take();
         let neighbours = self.0.neighbours.take();
-        drop((replicas, inbox, neighbours));
+        self.0.replicas.clear();
+        drop((inbox, neighbours));
         self.0.operations.clear();
         context.is_stopping.set(false);
         self.0.disk_check.is_waiting.set(false);
@@ -313,12 +313,17 @@ impl Node {
 
     /// The node's replica of `shard`.
     fn replica(&self, shard: ShardId) -> Option<Replica> {
-        self.0.replicas.borrow().get(&shard).cloned()
+        self.0.replicas.get(shard)
     }
 
     /// All replicas of the node, by shard.
     fn replicas(&self) -> Vec<Replica> {
-        self.0.replicas.borrow().values().cloned().collect()
+        self.0.replicas.filter(|_| true)
+    }
+
+    /// The replicas that do not sleep, by shard.
+    fn awake_replicas(&self) -> Vec<Replica> {
+        self.0.replicas.summary().awake.clone()
     }
 
     /// Reacts to a change that one of the node's replicas reports.

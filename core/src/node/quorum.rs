@@ -25,7 +25,7 @@ impl Node {
             let elapsed = context.runtime.now().since(before);
             let pause = if elapsed > interval * 2 { elapsed } else { Duration::ZERO };
             self.depose_leaders_without_quorum(pause);
-            self.replicas().iter().for_each(Replica::hand_over_if_slow);
+            self.awake_replicas().iter().for_each(Replica::hand_over_if_slow);
             self.hand_over_if_stalled();
             self.cancel_overdue_merges();
             self.campaign_where_leaderless(interval);
@@ -35,7 +35,7 @@ impl Node {
     /// Restarts leaders without a quorum as followers, because OpenRaft has no way to step down. Followers
     /// that still hear such a leader would not elect another one, and the shard would stop for ever.
     fn depose_leaders_without_quorum(&self, pause: Duration) {
-        let mut deposed = self.replicas();
+        let mut deposed = self.awake_replicas();
         deposed.retain(|r| {
             r.raft().is_some_and(|raft| raft.is_leader() && !raft.leads_a_quorum_despite(pause))
         });
@@ -61,7 +61,7 @@ impl Node {
         let campaigns_after = |silence: Duration| {
             silence.saturating_sub(patience).as_nanos() / retry.as_nanos().max(1)
         };
-        for replica in self.replicas() {
+        for replica in self.awake_replicas() {
             let silence = replica.leader_heard().map_or(Duration::ZERO, |at| now.since(at));
             let before = silence.saturating_sub(interval);
             let is_due = campaigns_after(silence) > campaigns_after(before);

@@ -20,6 +20,7 @@ use futures::future::join_all;
 use litemap::LiteMap;
 
 use super::Node;
+use super::replicas::add_nodes;
 use crate::event::{Origin, Role};
 use crate::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
 use crate::key::{Descriptor, Member};
@@ -62,7 +63,7 @@ impl Node {
     /// `now`, so that the next check does not find them again.
     fn find_idle_leaders(&self, now: Time, sleep_after: Duration) -> Vec<IdleLeader> {
         let mut idle = Vec::new();
-        for replica in self.replicas() {
+        for replica in self.awake_replicas() {
             if now.since(replica.last_used()) >= sleep_after && replica.is_leader() {
                 replica.set_used_at(now);
                 idle.extend(self.idle_state(&replica).map(|state| {
@@ -131,7 +132,7 @@ impl Node {
                     && now.follows(replica, before.raft.term, before.raft.last_log)
             });
             match state {
-                Some(state) => leader.fall_asleep(state),
+                Some(state) => self.fall_asleep(&leader, state),
                 None => leader.set_heartbeats(true),
             }
         }
@@ -149,7 +150,7 @@ impl Node {
                 |state: &SleepState| state.follows(request.leader, request.term, request.last);
             let idle = self.idle_state(&replica);
             if let Some(state) = idle.filter(|state| agrees(state) && !state.leads()) {
-                replica.fall_asleep(state);
+                self.fall_asleep(&replica, state);
             } else if !replica.asleep().is_some_and(|state| agrees(&state)) {
                 continue;
             }
@@ -169,10 +170,15 @@ impl Node {
         }
         let Some(state) = SleepState::unused(address, self.disk()) else { return false };
         let replica = Replica::new(address, self.0.context.clone());
-        self.0.replicas.borrow_mut().insert(address.shard, replica.clone());
+        self.0.replicas.insert(replica.clone());
         replica.record_start(&state);
-        replica.fall_asleep(state);
+        self.fall_asleep(&replica, state);
         true
+    }
+
+    fn fall_asleep(&self, replica: &Replica, state: SleepState) {
+        replica.fall_asleep(state);
+        self.0.replicas.forget_summary();
     }
 
     fn record_contact(&self, node: NodeId) {
@@ -212,6 +218,7 @@ impl Node {
     /// Wakes a replica, if it is asleep.
     pub(super) fn wake(&self, replica: &Replica, reason: WakeReason) {
         let Some(slept) = replica.wake(reason, self.leader_heard(replica)) else { return };
+        self.0.replicas.forget_summary();
         if slept.leads() {
             // If its disk is stuck, the leader cannot ask for votes. Then its followers must elect another one.
             self.wake_members(&slept.descriptor, |_| true);
@@ -257,8 +264,8 @@ impl Node {
 
     /// Wakes all sleeping replicas for which `is_due` is true.
     fn wake_where(&self, reason: WakeReason, is_due: impl Fn(&SleepState) -> bool) {
-        let mut due = self.replicas();
-        due.retain(|replica| replica.asleep().is_some_and(|state| is_due(&state)));
+        let due =
+            self.0.replicas.filter(|replica| replica.asleep().is_some_and(|state| is_due(&state)));
         due.iter().for_each(|replica| self.wake(replica, reason));
     }
 
@@ -273,20 +280,12 @@ impl Node {
     /// Tells the nodes with which this one shares shards that it is up.
     fn send_node_up(&self) {
         let context = &self.0.context;
-        let mut sharing: Vec<NodeId> = Vec::new();
-        let mut add_members = |descriptor: &Descriptor| {
-            for member in other_members(descriptor, context.node) {
-                if !sharing.contains(&member.node) {
-                    sharing.push(member.node);
-                }
-            }
-        };
-        for replica in self.replicas() {
-            match replica.asleep() {
-                Some(state) => add_members(&state.descriptor),
-                None => replica.descriptor().iter().for_each(&mut add_members),
-            }
+        let summary = self.0.replicas.summary();
+        let mut sharing = summary.sleeping_nodes.clone();
+        for descriptor in summary.awake.iter().filter_map(Replica::descriptor) {
+            add_nodes(&mut sharing, descriptor.members.iter());
         }
+        sharing.retain(|node| *node != context.node);
         let mut neighbours = self.0.neighbours.borrow_mut();
         neighbours.update(&sharing, context.runtime.now());
         let min_replica_id = rows::min_replica_id(&context.disk).unwrap_or_default();
@@ -364,6 +363,9 @@ impl Node {
     /// Wakes leaders whose shards fell asleep without a member that is up now. Otherwise that member would lack
     /// entries, or not even exist, until a client uses the shard.
     fn wake_for_returned_nodes(&self) {
+        if self.0.replicas.summary().lagging_nodes.iter().all(|node| self.is_missing(*node)) {
+            return;
+        }
         self.wake_where(WakeReason::Needed, |state| {
             state.leads() && state.lagging_members().any(|member| !self.is_missing(member.node))
         });
@@ -375,7 +377,7 @@ impl Node {
         let context = &self.0.context;
         let now = context.runtime.now();
         let timeout = Duration::from_millis(context.raft.election_timeout_max);
-        for replica in self.replicas() {
+        for replica in self.awake_replicas() {
             let Some(raft) = replica.raft().filter(|raft| raft.status().role == Role::Learner)
             else {
                 continue;

@@ -37,6 +37,10 @@ impl StallDetector {
         self.0.set(current);
         current.map_or(Duration::ZERO, |(_, since)| now.since(since))
     }
+
+    pub(super) fn reset(&self) {
+        self.0.take();
+    }
 }
 
 impl Replica {

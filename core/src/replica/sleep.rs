@@ -124,6 +124,8 @@ impl Replica {
         context.runtime.kill_scope(context.owner(replica));
         let stopped = self.0.stage.replace(Stage::Asleep(Rc::new(state)));
         drop(stopped);
+        // The node does not check a sleeping replica, so the time asleep would otherwise count as a stall.
+        self.0.apply_stall.reset();
         context.trace.record(EventKind::ReplicaSlept { node, shard, replica });
     }
 
