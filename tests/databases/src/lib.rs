@@ -10,6 +10,7 @@ mod app;
 mod in_redb;
 mod in_rocksdb;
 mod in_sqlite;
+mod locks;
 mod store;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};

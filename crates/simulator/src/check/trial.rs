@@ -19,7 +19,7 @@ use crate::record::Record;
 use crate::rule::{Call, Rule};
 use crate::run::options::Options;
 use crate::run::{Run, Start};
-use crate::system::{AbortReason, Aborted, Isolated, Limit, RunThread, STEP_MAX, isolated};
+use crate::system::{AbortReason, Aborted, Isolated, RunThread, STEP_MAX, isolated};
 
 /// How long a script waits for an event.
 const WAIT_MAX: Duration = Duration::from_secs(60);
@@ -109,11 +109,7 @@ impl Trial {
         run.advance(if let Detail::Until(limit) = detail { limit } else { Time::MAX }, || {
             load.is_over()
         });
-        let problem = run.group.observer().check().map(|found| {
-            let is_held = found.text.contains("lock hold by current process")
-                && run.group.observer().applied_count() > 0;
-            if is_held { Problem::of_limit(found.time, 0, Limit::HeldDatabase) } else { found }
-        });
+        let problem = run.group.observer().check();
         let events = run.record.events.take().unwrap_or_default();
         let events =
             events.iter().map(|event| format!("{} {:?}", event.time, event.kind)).collect();
@@ -124,7 +120,7 @@ impl Trial {
             has_files: group.has_files(),
             has_changed_state: group.observer().states.has_changed(),
             answers: group.observer().comparisons(),
-            sockets: group.sockets_tested(),
+            sockets: group.sockets_tested(problem.is_none()),
             has_real_sockets: group.processes().has_real_sockets(),
         };
         (Outcome { problem, refusal, events, film, tested, output: String::new() }, run)

@@ -173,11 +173,12 @@ impl Group {
         self.0.sockets.as_ref().is_some_and(|sockets| sockets.tcp.take_has_fired())
     }
 
-    pub(crate) fn sockets_tested(&self) -> Option<SocketsTested> {
+    /// A failed run gets no remarks, because it has ended in the middle of its faults.
+    pub(crate) fn sockets_tested(&self, has_passed: bool) -> Option<SocketsTested> {
         self.0.sockets.as_ref().map(|sockets| SocketsTested {
             largest_call_bytes: sockets.calls.largest_bytes.get(),
             resets: sockets.links.resets.get(),
-            remarks: self.remarks(sockets),
+            remarks: if has_passed { self.remarks(sockets) } else { BTreeMap::new() },
         })
     }
 }

@@ -20,6 +20,7 @@ use crate::problem::Problem;
 use crate::raft::{Entry, LogId, Request, entry_text};
 use crate::record::Record;
 use crate::rule::{DefectId, Rule};
+use crate::system::Limit;
 
 pub(crate) use model::{Comparisons, Model, Replay};
 pub(crate) use states::{Difference, State, States};
@@ -87,7 +88,11 @@ impl Observer {
     pub(crate) fn report(&self, id: impl Into<DefectId>, text: impl Into<String>) {
         // The checkers run in batches, so they may not have seen an earlier one yet.
         self.check();
-        self.record.report(Problem { time: self.runtime.now(), id: id.into(), text: text.into() });
+        let (time, text) = (self.runtime.now(), text.into());
+        self.record.report(match Limit::of_error(&text) {
+            Some(limit) => Problem::of_limit(time, 0, limit),
+            None => Problem { time, id: id.into(), text },
+        });
     }
 
     /// Runs the checkers on what is new. Returns the first problem.

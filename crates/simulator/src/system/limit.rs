@@ -1,6 +1,8 @@
 //! What the simulator cannot simulate. A run that reaches a limit says nothing about the application.
 
-use std::fmt;
+use std::{fmt, fs};
+
+use super::bypass;
 
 /// Something that a node has done, and that is not simulated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,6 +37,23 @@ impl Limit {
         ];
         signs.iter().any(|sign| text.starts_with(sign)).then_some(Self::OneThread)
     }
+
+    /// The limit that has caused an error or a panic with this text.
+    pub(crate) fn of_error(text: &str) -> Option<Self> {
+        // An application that opens its database twice gets the same error, and that is its own defect.
+        let (_, details) = text.split_once("lock hold by current process")?;
+        bypass(|| names_replaced_file(details)).then_some(Self::HeldDatabase)
+    }
+}
+
+/// Whether `text` names a file that is still open from before a crash, which replaces all files of its node.
+fn names_replaced_file(text: &str) -> bool {
+    let descriptors = fs::read_dir("/proc/self/fd").into_iter().flatten().flatten();
+    let open: Vec<_> = descriptors.filter_map(|entry| fs::read_link(entry.path()).ok()).collect();
+    text.split(": ").filter_map(|part| fs::canonicalize(part).ok()).any(|mut path| {
+        path.as_mut_os_string().push(" (deleted)");
+        open.contains(&path)
+    })
 }
 
 /// The text follows the name of the node.

@@ -103,12 +103,12 @@ pub(super) fn end_at_limit(node: u16, limit: Limit) {
 }
 
 fn end_after(seconds: u32) {
-    // SAFETY: it takes no pointer.
+    // SAFETY: all arguments are integers.
     unsafe { libc::alarm(seconds) };
 }
 
 fn exit(code: c_int) -> ! {
-    // SAFETY: it takes no pointer. Unlike `exit`, it runs none of the test program's handlers.
+    // SAFETY: all arguments are integers. Unlike `exit`, it runs none of the test program's handlers.
     unsafe { libc::_exit(code) }
 }
 
@@ -183,7 +183,7 @@ fn detach(file: c_int) -> io::Result<()> {
         // tokio keeps one socket for signals, and each new runtime must be able to wait for it.
         let own = UnixDatagram::unbound()?;
         own.set_nonblocking(true)?;
-        // SAFETY: it takes no pointer.
+        // SAFETY: all arguments are integers.
         return checked(unsafe { libc::dup2(own.as_raw_fd(), file) }).map(drop);
     }
     // SAFETY: these calls take no pointer.
