@@ -160,6 +160,11 @@ impl DefectId {
         Rule::Error.at(causes.fold(call.0.to_owned(), |place, cause| format!("{place}/{cause}")))
     }
 
+    /// The cluster has no leader, because only a removed voter could be elected.
+    pub(crate) fn of_removed_voter() -> Self {
+        Rule::NoRecovery.at("removed-voter")
+    }
+
     /// Whether `pattern` is this id, or its start up to a `/` or a `:`.
     pub(crate) fn matches(&self, pattern: &str) -> bool {
         let id = self.to_string();

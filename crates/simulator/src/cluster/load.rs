@@ -4,6 +4,7 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
+use shardscope_runtime::event::Role;
 use shardscope_runtime::id::ClientId;
 use shardscope_runtime::runtime::{Owner, Time};
 use shardscope_runtime::traffic::Endpoint;
@@ -167,7 +168,7 @@ impl Load {
         );
         // If a call hangs, OpenRaft is waiting for the application, so the application is at fault.
         let call = group.nodes().find_map(|(_, state)| state.stores.hanging_call());
-        let (id, text) = match (call, self.obstacle()) {
+        let (id, text) = match (call, self.blocked_election().or_else(|| self.obstacle())) {
             (Some(call), _) => (Rule::Hang.at(call.0), text),
             (None, Some((id, reason))) => (id, format!("{reason}. Now, {text}")),
             (None, None)
@@ -179,6 +180,25 @@ impl Load {
         };
         let hint = group.0.sockets.as_ref().map(Sockets::hints);
         group.observer().report(id, text + &hint.unwrap_or_default());
+    }
+
+    /// The reason, if every voter needs the vote of a former voter whose removal it lacks.
+    fn blocked_election(&self) -> Option<(DefectId, String)> {
+        let group = &self.group;
+        let joined = group.nodes().filter(|(_, state)| state.has_started());
+        let all: Vec<_> =
+            joined.map(|(node, _)| Some((node, group.status(node)?))).collect::<Option<_>>()?;
+        let (learners, voters): (Vec<_>, Vec<_>) =
+            all.iter().partition(|(_, own)| own.role == Some(Role::Learner));
+        let is_blocked = voters.iter().all(|(_, voter)| {
+            let refuses = |node| {
+                learners.iter().any(|(id, own)| *id == node && own.membership > voter.membership)
+            };
+            !voter.members.has_quorum(|node| !refuses(node))
+        });
+        let reason = "no voter can win an election, because a removed one has a longer log and does not campaign";
+        (is_blocked && !voters.is_empty())
+            .then(|| (DefectId::of_removed_voter(), reason.to_owned()))
     }
 
     /// What an application with sockets has shown about why it does not recover.

@@ -1,7 +1,7 @@
 //! Tests whether a failure is blamed on the application or on OpenRaft.
 
 use openraft::BasicNode;
-use openraft_simulator::Simulation;
+use openraft_simulator::{Fault, Simulation};
 
 use crate::app::in_memory::{Disk, Variant, counters};
 use crate::app::version::Types;
@@ -71,6 +71,25 @@ fn a_failure_that_the_reference_stores_have_too_is_not_the_applications() {
     assert_eq!(usual, Ok(()));
     let report = strict.expect_err("it was found").to_string();
     assert!(report.contains("This is not a defect of your stores"), "{report}");
+}
+
+/// The leader removes itself from a group of two, and is cut off before the other node has the last entry.
+#[test]
+fn a_removed_voter_that_blocks_all_elections_is_a_defect_of_openraft() {
+    let members = (1..=2).map(|n| (n, BasicNode::default()));
+    let pair = Simulation::<Types, _, _, _>::new(
+        members,
+        |disk: &Disk| disk.open(Variant::Usual),
+        crate::app::Add::random,
+    );
+    let pair = pair.world("clients=0 end_ms=2000").fail_on_openraft_defects();
+    let found = (500..530)
+        .find_map(|ms| pair.repeat(1, &[(500, Fault::Demote(1)), (ms, Fault::Isolate(1))]).err());
+    if cfg!(feature = "alpha-37") {
+        return assert_eq!(found, None, "this version has no such defect");
+    }
+    let report = found.expect("one of these moments shows it").to_string();
+    assert!(report.contains("a known defect of OpenRaft") && report.contains("#2091"), "{report}");
 }
 
 #[test]
