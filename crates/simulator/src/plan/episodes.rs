@@ -187,8 +187,19 @@ impl Episodes {
                 _ => all.add(0, Fault::FailFile(node)),
             }),
             Situation::Restart(_) => self.provoke_call(StoreCall::Open, node, |_| ()),
+            // It is not known which nodes are building, or when the leader purges its log.
             Situation::InstallDuringBuild => {
-                self.during(Fault::Isolate(node), 300, Fault::HealLinks);
+                let minority = usize::from((self.member_count - 1) / 2).max(1);
+                let mut nodes = (1..=self.member_count).rev().cycle();
+                for _ in 0..10 {
+                    nodes
+                        .by_ref()
+                        .take(minority)
+                        .for_each(|node| self.add(0, Fault::Isolate(node)));
+                    self.now_ms += 300;
+                    self.add(0, Fault::HealLinks);
+                    self.now_ms += 50;
+                }
             }
             Situation::FullDisk => {
                 // Often, the last record that fits is cut off.

@@ -55,8 +55,8 @@ pub(super) struct NodeFaults {
     awaits_error: Cell<bool>,
     /// The call after which the node crashes, when its log store next acknowledges an entry.
     pub(super) crashes_after: Cell<Option<StoreCall>>,
-    /// Whether the node has a snapshot builder that has not finished.
-    is_building: Cell<bool>,
+    /// Whether the node has begun to install a snapshot since its last build began.
+    has_installed: Cell<bool>,
     changes: RefCell<Vec<Change>>,
 }
 
@@ -96,8 +96,8 @@ impl NodeStores {
         if let Some(Fault::CrashIn(_, steps)) = crash {
             files.plan_crash(steps.into());
         }
-        if call == StoreCall::InstallSnapshot && own.is_building.get() {
-            self.faults.reach(Situation::InstallDuringBuild);
+        if call == StoreCall::InstallSnapshot {
+            own.has_installed.set(true);
         }
         let log = self.log.borrow();
         let change = Change {
@@ -150,7 +150,7 @@ impl NodeStores {
         &self,
         build: impl Future<Output = Result<T, E>>,
     ) -> T {
-        self.own_faults.is_building.set(true);
+        self.own_faults.has_installed.set(false);
         self.disk.flush().await;
         let runtime = &self.observer.runtime;
         let mut rng = runtime.rng("build delay", &[self.node.0.into(), runtime.now().as_nanos()]);
@@ -175,7 +175,10 @@ impl NodeStores {
         };
         let built = self.call(Call::BUILD_SNAPSHOT, held_up).await;
         self.end(begun).await;
-        self.own_faults.is_building.set(false);
+        // A build that a crash ends cannot replace the newer snapshot.
+        if self.own_faults.has_installed.get() {
+            self.faults.reach(Situation::InstallDuringBuild);
+        }
         built
     }
 
@@ -195,7 +198,7 @@ impl NodeStores {
     pub(super) fn interrupt_calls(&self) {
         let own = &self.own_faults;
         own.crashes_after.take();
-        own.is_building.set(false);
+        own.has_installed.set(false);
         for change in own.changes.take() {
             if !self.note_error(change) && change.can_be_partial && !self.host.files.has_failed() {
                 self.faults.reach(Situation::CrashIn(change.call));
