@@ -102,14 +102,14 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>> SimulatedLog<C, L> {
         let range =
             next_index(purged)..stores.log.borrow().end().max(next_index(last.max(purged)) + 1);
         let mut entries = reader.read_after_restart(range).await;
-        let known = |entries: &[C::Entry]| -> Vec<_> {
-            entries.iter().map(|entry| names.entry(entry, stores.has_reader())).collect()
-        };
+        let mut known: Vec<_> =
+            entries.iter().map(|entry| names.entry(entry, stores.has_reader())).collect();
         // Removing entries from a damaged log could repair it, and hide the bug.
-        if loses_entries && stores.log.borrow().check_contents(purged, &known(&entries)).is_ok() {
+        if loses_entries && stores.log.borrow().check_contents(purged, &known).is_ok() {
             let end = next_index(stores.log.borrow_mut().lose_power()).max(next_index(purged));
             let lost = entries
                 .split_off(entries.partition_point(|entry| version::id_of::<C>(entry).index < end));
+            known.truncate(entries.len());
             if let Some(first) = lost.first() {
                 let kept = entries.last().map(version::id_of::<C>).or(last_purged_log_id);
                 last = names.last(kept.as_ref());
@@ -121,8 +121,7 @@ impl<C: SimulatedTypes, L: RaftLogStorage<C>> SimulatedLog<C, L> {
         let vote = stores
             .call(Call::READ_VOTE, version::read_vote(&mut *self.store, &mut *reader.reader))
             .await;
-        let entries = known(&entries);
-        FoundLog { vote: vote.map(|vote| names.vote(&vote)), purged, last, entries }
+        FoundLog { vote: vote.map(|vote| names.vote(&vote)), purged, last, entries: known }
     }
 }
 

@@ -69,3 +69,25 @@ impl<S> SharedMachine<S> {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::future::{pending, ready};
+    use std::pin::pin;
+
+    use super::*;
+
+    #[test]
+    fn a_loan_moves_a_read_in_progress_to_the_queue() {
+        let shared = SharedMachine::new(Undropped::new(7, &Rc::default()));
+        shared.queue.get_or_init(|| Box::new(|| Box::pin(ready(None))));
+        let machine = Arc::clone(&shared.machine);
+        let mut read = pin!(shared.read(Box::pin(async move {
+            let _locked = machine.lock().await;
+            pending().await
+        })));
+        assert!(read.as_mut().now_or_never().is_none());
+        assert_eq!(**shared.lend(), 7);
+        assert!(read.now_or_never().is_some());
+    }
+}
