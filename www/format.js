@@ -13,6 +13,18 @@ const RECORDED = JSON.parse(
 );
 
 /**
+ * `keys 1–100` or `key 200`, and a shorter form for narrow places.
+ * @param {number} first
+ * @param {number} last
+ * @returns {[string, string]}
+ */
+export function keyRange(first, last) {
+  return first === last
+    ? [`key ${first}`, `${first}`]
+    : [`keys ${first}–${last}`, `${first}–${last}`];
+}
+
+/**
  * `n3`, or the id that the node has in a recorded application.
  * @param {number | null | undefined} node
  */

@@ -1,7 +1,7 @@
 // The handle of the cut, below the keys, and the load on each side of it.
 
 import { byId, setAttribute } from '../dom.js';
-import { count } from '../format.js';
+import { count, keyRange } from '../format.js';
 import { html, render } from '../vendor/lit-html.js';
 import { handleKeyOf } from '../view/cut.js';
 import { boardOf } from '../view/headline.js';
@@ -75,7 +75,7 @@ export class CutHandle {
     const within = (/** @type {number} */ from, /** @type {number} */ to) =>
       this.recent.keys.filter((it) => from <= it && it <= to).length;
     const side = (/** @type {number} */ from, /** @type {number} */ to) => ({
-      keys: from === to ? `key ${from}` : `keys ${from}–${to}`,
+      keys: keyRange(from, to)[0],
       requests: within(from, to),
       all: within(first, last),
     });

@@ -2,7 +2,7 @@
 // until an election, and the fill shows how far a learner has caught up. Part of the scene.
 
 import { createSvg, Keyed, moveTo, setAttribute, setBox, setName, setText } from '../dom.js';
-import { hue, plural, roleWord } from '../format.js';
+import { hue, keyRange, plural, roleWord } from '../format.js';
 import { shardName } from '../selection.js';
 import { hasKeys } from './scale.js';
 
@@ -335,7 +335,7 @@ function tasksOf(replica, view) {
   if (role === 'leader' && shard.handover === 'transfer') return ['handing over'];
   if (role === 'leader' && shard.availability !== 'writable') return ['no writes now', 'no writes'];
   if (!hasKeys() || !range) return [role === 'leader' ? 'serves requests' : 'stores the log', ''];
-  return [`keys ${range.join('–')}`, range.join('–')];
+  return keyRange(...range);
 }
 
 /** @param {Replica['role']} role */

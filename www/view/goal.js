@@ -39,7 +39,7 @@ export function drawGoal(state, session) {
         html`<li class=${failure ? 'failed' : 'met'}><b>${failure ? '✗' : '✓'}</b> ${text}</li>`,
     )}</ul>`;
   const advice = html`<p class="soft">Drag the cut, a replica or a crown. Click an empty place to add a replica.</p>`;
-  const handIn = html`<p><b>Share</b> gives you a link to this solution. Whoever opens it can run the same test.</p>`;
+  const handIn = html`<p><b>Share</b> gives you a link to this solution. Anyone who opens it can run the same test.</p>`;
   const rates = state.view?.shards.map(({ name, opsPerSecond }) => `${name}\u00a0${opsPerSecond}`);
   return html`${headlineOf(state)?.topic === 'goal' ? nothing : goal}
     ${checks.length > 0 ? results : advice}

@@ -2,7 +2,7 @@
 // without a leader has no flow. Part of the scene.
 
 import { createSvg, Keyed, setAttribute, setBox, setName, setPosition, setText } from '../dom.js';
-import { count, hue } from '../format.js';
+import { count, hue, keyRange } from '../format.js';
 import { hasKeys, partOf } from './scale.js';
 
 /** @import { Interruption, Shard, State, View } from '../types.d.ts' */
@@ -240,7 +240,7 @@ class Range {
     this.seen = seen;
     setBox(this.tap, { x, y: y - high, w, h: h + high });
     setBox(this.bar, { x: x + 0.5, y: y + 0.5, w: Math.max(1, w - 1.5), h: h - 1 });
-    const [keys, shortKeys] = [`keys ${first}–${last}`, `${first}–${last}`];
+    const [keys, shortKeys] = keyRange(first, last);
     const middle = y + h / 2 + 4.5;
     // The most important text gets its room first.
     let room = w - 20;
