@@ -12,9 +12,11 @@ use shardscope_sim::{
 use crate::golden::{compare_with_golden, is_renewing};
 
 const INCIDENTS: [&str; 3] = ["clients-only", "disk-hangs", "one-link"];
+/// The manual shows the report of this incident.
+const SAMPLE: &str = "disk-hangs";
 
 fn read(file: &str) -> String {
-    let path = format!("{}/../docs/incidents/{file}", env!("CARGO_MANIFEST_DIR"));
+    let path = format!("{}/../{file}", env!("CARGO_MANIFEST_DIR"));
     std::fs::read_to_string(path).expect("it is part of the repository")
 }
 
@@ -28,7 +30,7 @@ fn run(script: &str) -> Simulation {
 
 fn plan(incident: &str) -> ReplayPlan {
     let script = match INCIDENTS.contains(&incident) {
-        true => read(&format!("{incident}.txt")),
+        true => read(&format!("docs/incidents/{incident}.txt")),
         false => crate::outages::script(incident),
     };
     ReplayPlan::from_run(&run(&script))
@@ -61,7 +63,9 @@ fn a_change_that_spreads_the_faults_says_so() {
 #[test]
 fn the_worked_examples_are_up_to_date_and_their_scripts_repeat_them() {
     for name in INCIDENTS {
-        let (original, kept) = (run(&read(&format!("{name}.txt"))), read(&format!("{name}.md")));
+        let folder = if name == SAMPLE { "docs/incidents" } else { "tests/golden/reports" };
+        let original = run(&read(&format!("docs/incidents/{name}.txt")));
+        let kept = read(&format!("{folder}/{name}.md"));
         let report = Report::of(&original, &ReplayFindings::default(), None);
         // The rest of a report takes hundreds of replays, so it is regenerated only when these lines change.
         let text = report.to_markdown();
@@ -71,7 +75,7 @@ fn the_worked_examples_are_up_to_date_and_their_scripts_repeat_them() {
                 .map(|study| study.with_plan(Some(ReplayPlan::from_run(&original))))
                 .and_then(|study| study.report());
             let whole = whole.expect("all replays run").to_markdown();
-            compare_with_golden(&format!("../../docs/incidents/{name}.md"), &whole);
+            compare_with_golden(&format!("../../{folder}/{name}.md"), &whole);
         }
         let script = &report.sections.last().expect("it ends with the script").code;
         assert_eq!(run(script).digest(), original.digest(), "{name}");

@@ -278,11 +278,11 @@ fn a_test_can_follow_the_script_of_an_incident() {
 /// They begin with a leader transfer, which OpenRaft 0.9 does not have.
 #[cfg(feature = "alpha-25")]
 #[test]
-fn the_tests_in_the_reports_of_the_docs_run() {
+fn the_tests_in_the_saved_reports_run() {
     for report in [
-        include_str!("../../../../docs/incidents/clients-only.md"),
+        include_str!("../../../../tests/golden/reports/clients-only.md"),
         include_str!("../../../../docs/incidents/disk-hangs.md"),
-        include_str!("../../../../docs/incidents/one-link.md"),
+        include_str!("../../../../tests/golden/reports/one-link.md"),
     ] {
         let (_, rest) = report.split_once("let script = \"").expect("it has a test");
         let (script, _) = rest.split_once('"').expect("the script ends");
