@@ -41,7 +41,7 @@ pub(crate) fn measure(runs: u32) -> Result<Vec<Figure>, String> {
     let name = "write outage of the new shard";
     Ok(vec![
         Figure::new(format!("{name}, real processes"), "ms", ms),
-        Figure::new(format!("{name}, real processes"), "write latencies", writes),
+        Figure::new(format!("{name}, real processes, relative"), "write latencies", writes),
         Figure::new(
             format!("{name}, simulated"),
             "write latencies",

@@ -39,15 +39,6 @@ impl Document {
         }
     }
 
-    /// The anchor that GitHub gives the heading above a block.
-    pub(super) fn anchor(&self, name: &str) -> Option<String> {
-        let before = &self.text[..self.range(name)?.start];
-        let heading = before.lines().rfind(|line| line.starts_with('#'))?;
-        let mut anchor = heading.trim_start_matches('#').trim().to_lowercase().replace(' ', "-");
-        anchor.retain(|c| c.is_alphanumeric() || matches!(c, '-' | '_'));
-        Some(anchor)
-    }
-
     fn range(&self, name: &str) -> Option<Range<usize>> {
         let marker = format!("{START}{name} -->");
         let start = self.text.find(&marker)? + marker.len();
@@ -88,8 +79,10 @@ mod tests {
     }
 
     #[test]
-    fn the_anchor_of_a_block_comes_from_the_nearest_heading() {
-        let text = format!("# All\n### The page's size, gzipped\n<!-- bench: a -->{END}\n# Next\n");
-        assert_eq!(document(&text).anchor("a").as_deref(), Some("the-pages-size-gzipped"));
+    fn the_committed_page_has_markers_for_every_section() {
+        let document = document(include_str!("../../../docs/figures.md"));
+        for section in crate::figures::Section::ALL {
+            assert!(document.block(&section.name()).is_some(), "{section:?} has no markers");
+        }
     }
 }

@@ -1,7 +1,6 @@
 //! The figures that the benchmarks measure, and how they are written to `docs/figures.md`.
 
 mod document;
-mod headlines;
 mod machine;
 mod report;
 

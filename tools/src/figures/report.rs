@@ -10,7 +10,7 @@ use serde::Serialize;
 use shardscope_sim::OPENRAFT_VERSION;
 
 use super::document::Document;
-use super::{headlines, machine};
+use super::machine;
 
 /// The block of the document that says when and where the last complete run was made.
 const RUN_BLOCK: &str = "run";
@@ -119,14 +119,16 @@ struct Section {
 }
 
 impl Section {
-    /// Formats the section for the document. Targets are only printed: a reader needs the figure.
-    fn text(&self) -> String {
-        let mut text = String::from("| figure | median | min, max |\n|---|---:|---|");
-        for figure in &self.figures {
+    /// Formats the figures that the table `before` has, or all of them if it has none. Targets are only printed.
+    fn text(&self, before: &str) -> String {
+        let is_shown = |figure: &Figure| before.contains(&format!("| {} |", figure.name));
+        let is_new = !self.figures.iter().any(is_shown);
+        let mut text = String::from("| figure | value |\n|---|---|");
+        for figure in self.figures.iter().filter(|figure| is_new || is_shown(figure)) {
             let [name, median, unit, min, max, ..] = figure.cells();
-            let spread = if min.is_empty() { min } else { format!("{min}, {max}") };
+            let spread = if min == max { String::new() } else { format!(" ({min}–{max})") };
             let median = if unit.is_empty() { median } else { format!("{median} {unit}") };
-            text += &format!("\n| {name} | {median} | {spread} |");
+            text += &format!("\n| {name} | {median}{spread} |");
         }
         for why in &self.missing {
             text += &format!("\n\nNot measured: {why}");
@@ -147,7 +149,7 @@ impl Report {
         self.sections.iter().any(|section| !section.missing.is_empty())
     }
 
-    /// Updates the tables and the headline figures of the document. Sections without new figures stay as they are.
+    /// Updates the tables of the document. A section that lacks figures stays as it is, so that it loses no rows.
     pub fn write_document(&self, path: &Path) -> io::Result<()> {
         let before = if path.exists() { fs::read_to_string(path)? } else { String::new() };
         let mut document = Document::new(before)?;
@@ -159,7 +161,7 @@ impl Report {
     fn update(&self, document: &mut Document) {
         let run =
             format!("on {} with OpenRaft {OPENRAFT_VERSION}: {}.", today(), machine::describe());
-        let measured = self.sections.iter().filter(|section| !section.figures.is_empty());
+        let measured = self.sections.iter().filter(|section| section.missing.is_empty());
         let is_whole = measured.count() == super::Section::ALL.len();
         if is_whole {
             document.set_block(RUN_BLOCK, &format!("Measured in one run {run}"));
@@ -167,11 +169,12 @@ impl Report {
         let origin =
             if is_whole { String::new() } else { format!("\n\nMeasured separately {run}") };
         for section in &self.sections {
-            if !section.figures.is_empty() || document.block(&section.name).is_none() {
-                document.set_block(&section.name, &(section.text() + &origin));
+            let before = document.block(&section.name);
+            if section.missing.is_empty() || before.is_none() {
+                let text = section.text(before.unwrap_or_default()) + &origin;
+                document.set_block(&section.name, &text);
             }
         }
-        headlines::update(document);
     }
 
     /// Writes all figures as JSON, with the value of each run.
@@ -279,17 +282,22 @@ mod tests {
     }
 
     #[test]
-    fn a_new_measurement_updates_its_headline() {
-        let step_back = |ms| report("moments", Figure::new("step back, p95", "ms", vec![ms]));
-        let text = updated(&updated("", &step_back(50.0)), &step_back(70.0));
-        assert!(text.contains("(#moments) | 70.0 ms |"));
-        assert!(!text.contains("50.0 ms"));
+    fn a_table_keeps_its_choice_of_rows() {
+        let mut both = Report::default();
+        both.add(
+            "idle",
+            vec![Figure::count("top speed", 9.0), Figure::new("speed", "x", vec![2.0, 4.0])],
+            Vec::new(),
+        );
+        let text = updated(&updated("", &report("idle", speed(1.0))), &both);
+        assert!(text.contains("|---|\n| speed | 3.00 x (2.00–4.00) |\n\n"), "{text}");
+        assert!(updated("", &both).contains("| top speed | 9 |"));
     }
 
     #[test]
     fn a_count_is_a_whole_number() {
         let failed = Figure::count("failed", 0.0).with_target(Target::AtMost(0.0));
-        assert!(updated("", &report("phases", failed)).contains("| failed | 0 |  |\n"));
+        assert!(updated("", &report("phases", failed)).contains("| failed | 0 |\n"));
     }
 
     #[test]
