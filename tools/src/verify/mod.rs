@@ -8,7 +8,7 @@
 //! ```text
 //! search       runs seeds until a planted bug is detected
 //! detections   reads and writes seeds.txt
-//! properties   reads the description of each property from its source file
+//! properties   reads the name of each property from its source file
 //! document     writes docs/verification.md
 //! ```
 //!
@@ -25,7 +25,7 @@ use std::process::ExitCode;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use clap::Parser;
 // If nobody reads the output, the search continues, because it also writes its results to files.
@@ -65,9 +65,9 @@ struct Cli {
     /// The number of seeds to run without a planted bug
     #[arg(long, default_value_t = 200)]
     clean: u64,
-    /// The machine is busy with other work: do not record its speed
-    #[arg(long)]
-    loaded: bool,
+    /// Deprecated, and without effect: the page has no figure that depends on the machine
+    #[arg(long = "loaded", hide = true)]
+    _loaded: bool,
     /// Search only for these bugs. Their seeds are stored, but docs/verification.md is not written
     #[arg(long, value_delimiter = ',', value_name = "NAMES")]
     plants: Vec<Plant>,
@@ -94,7 +94,6 @@ impl Cli {
 struct CleanRuns {
     batch: SwarmBatch,
     seeds: u64,
-    elapsed: Duration,
 }
 
 /// Everything that the document shows.
@@ -164,7 +163,6 @@ fn search_all(plants: &[Plant], cli: &Cli, before: &[KnownDetection]) -> Vec<Pla
 
 /// Runs seeds without a planted bug, and writes the document.
 fn write_document(searches: &[PlantSearch], cli: &Cli) -> Result<(), String> {
-    let started = Instant::now();
     let config = BatchConfig {
         settings: RunSettings::of(Duration::from_secs(cli.seconds)),
         jobs: cli.jobs,
@@ -177,7 +175,7 @@ fn write_document(searches: &[PlantSearch], cli: &Cli) -> Result<(), String> {
         failures.fetch_add(1, Ordering::Relaxed);
         println!("seed {} {mode} failed without a planted bug: {}", run.seed, run.verdict);
     });
-    let clean = CleanRuns { batch, seeds, elapsed: started.elapsed() };
+    let clean = CleanRuns { batch, seeds };
     let properties = properties::read(&root())?;
     let length = Duration::from_secs(cli.seconds);
     let mode = RunMode { lease_reads: true, ..RunMode::default() };

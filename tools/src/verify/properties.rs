@@ -1,4 +1,4 @@
-//! Reads the description of each property from the comment at the top of its source file.
+//! Reads the name of each property from the comment at the top of its source file.
 
 use std::fs;
 use std::path::Path;
@@ -8,10 +8,7 @@ use std::path::Path;
 pub(super) struct Property {
     /// The id, such as `R1`.
     pub(super) id: String,
-    /// What must hold.
-    pub(super) what: String,
-    /// Where the property comes from.
-    pub(super) source: String,
+    pub(super) name: String,
     /// The source file of its checker, relative to the repository's root.
     pub(super) file: String,
 }
@@ -49,11 +46,8 @@ fn property(file: &str, text: &str) -> Option<Property> {
     if !is_id {
         return None;
     }
-    // The source is in parentheses, which may contain others.
-    let (what, source) = rest.split_once(" (").unwrap_or((rest, "see its file)"));
-    let what = what.trim_end_matches('.').to_owned();
-    let source = source.trim_end_matches('.').trim_end_matches(')').to_owned();
-    Some(Property { id: id.into(), what, source, file: file.into() })
+    let name = rest.split([':', '(', '.']).next()?.trim_end();
+    Some(Property { id: id.into(), name: name.into(), file: file.into() })
 }
 
 #[cfg(test)]
@@ -64,8 +58,7 @@ mod tests {
     fn a_property_is_read_from_the_first_paragraph() {
         let text = "//! R9, terms never go back: a\n//! replica does not (Raft, figure 2).\n//!\n//! So.\n";
         let found = property("terms_grow.rs", text).expect("it is one");
-        assert_eq!(found.what, "terms never go back: a replica does not");
-        assert_eq!((found.id.as_str(), found.source.as_str()), ("R9", "Raft, figure 2"));
+        assert_eq!((found.id.as_str(), found.name.as_str()), ("R9", "terms never go back"));
         assert_eq!(property("story.rs", "//! Short stories, told.\n"), None);
     }
 }
