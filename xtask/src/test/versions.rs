@@ -3,8 +3,8 @@
 //! A lockfile can have only one alpha, so each version gets a workspace of its own.
 //!
 //! All of the simulator's tests run on 0.10.2, on 0.9.26 with both storage interfaces, and on alphas 25 and 37. On the other
-//! versions, they show only that correct stores pass and that a forgotten vote is found. Only the alphas test that a defect
-//! of OpenRaft is named as such, because 0.10.2 has fixed the two that the tests provoke.
+//! versions, they show only that correct stores pass and that a forgotten vote is found. Only older versions test that a
+//! defect of OpenRaft is named as such, because 0.10.2 has fixed those that the tests provoke.
 //!
 //! The recorder must change neither OpenRaft's version nor its features.
 
@@ -134,9 +134,11 @@ fn recorder_manifest(version: &Version, root: &Path) -> String {
 /// OpenRaft keeps its assertions, as in a plain `cargo test`.
 fn simulator_manifest(version: &Version, root: &Path) -> String {
     let simulator = root.join("crates/simulator");
+    // For a few tests, optimizing takes longer than it saves.
+    let opt_level = if version.is_tested_fully { 2 } else { 0 };
     format!(
         "[workspace]\n\n[package]\nname = \"application\"\nedition = \"2024\"\n\n[[test]]\nname = \"suite\"\npath = {:?}\n\n{}\n\
-         [profile.dev]\ndebug = false\nopt-level = 2\nincremental = false\ndebug-assertions = false\n\
+         [profile.dev]\ndebug = false\nopt-level = {opt_level}\nincremental = false\ndebug-assertions = false\n\
          package.openraft.debug-assertions = true\n\n\
          [dependencies]\nbase64 = \"0.22\"\nflate2 = \"1\"\nfutures = \"0.3\"\nrand = \"0.10\"\nserde = \"1\"\nserde_json = \"1\"\ntokio = {{ version = \"1\", features = [\"fs\", \"io-util\", \"signal\"] }}\n\
          openraft-simulator = {{ path = {simulator:?}, default-features = false, features = {:?} }}\n{}",
