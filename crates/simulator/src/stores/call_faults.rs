@@ -13,6 +13,7 @@ use super::NodeStores;
 use crate::fault::{Fault, StoreCall};
 use crate::rule::Call;
 use crate::situation::Situation;
+use crate::system::complete;
 use crate::world::{Setting, Value, World};
 
 /// The number of file operations from the start of a call, among which the failing one is chosen.
@@ -164,7 +165,8 @@ impl NodeStores {
         }
         let begun = self.begin(StoreCall::BuildSnapshot);
         let held_up = async {
-            let mut build = pin!(build);
+            // A wait for a real thread must not count, because it depends on the speed of that thread.
+            let mut build = pin!(complete(build));
             if let (Some(delay), Some(waits @ 1..)) = (delay, waits) {
                 if let Some(built) = until_waits(waits, build.as_mut()).await {
                     return built;
