@@ -40,7 +40,7 @@ fn causes(recording: &Recording) -> Vec<String> {
 /// Given a harmless fault that makes a crash fatal more than ten seconds later: the search names both, and none of the
 /// commands in between.
 #[test]
-#[ignore = "long: runs with `cargo xtask test --ci`"]
+#[ignore = "longest: runs with `cargo xtask test --all`"]
 fn a_cause_long_before_its_effect_is_found() {
     const HIDDEN: [&str; 6] =
         ["fill_disk n2", "hold_disk n3", "crash n3", "pause n2", "isolate n2", "fill_disk n3"];

@@ -119,7 +119,7 @@ fn upgrade(before: [&str; 5], after: &str) -> String {
 }
 
 #[test]
-#[ignore = "long: runs with `cargo xtask test --ci`"]
+#[ignore = "longest: runs with `cargo xtask test --all`"]
 fn transfers_or_drains_make_an_upgrade_without_an_outage() {
     let by_transfers = [
         "transfer_leader shard_a n2; ",

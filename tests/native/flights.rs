@@ -101,7 +101,7 @@ fn damage(bytes: &mut Vec<u8>, used: &[usize], mut below: impl FnMut(usize) -> u
 /// If one of three files is damaged, the analysis may miss faults and outages, and says so, but it invents none.
 /// `DAMAGES` sets the number of rounds.
 #[test]
-#[ignore = "long: runs with `cargo xtask test --ci`"]
+#[ignore = "longest: runs with `cargo xtask test --all`"]
 fn a_damaged_file_shows_nothing_that_did_not_happen() {
     /// If a single record is missing, a fault begins or ends at its neighbour.
     const TOLERANCE_NS: u64 = 500_000_000;

@@ -22,7 +22,7 @@ fn every_scenario_shows_all_captions_and_only_the_expected_violation() {
 }
 
 #[test]
-#[ignore = "long: runs with `cargo xtask test --ci`"]
+#[ignore = "longest: runs with `cargo xtask test --all`"]
 fn scenarios_have_the_same_outcome_with_other_seeds() {
     for scenario in SCENARIOS {
         // Scenarios that the page speeds up take much longer to run, so they get fewer seeds.

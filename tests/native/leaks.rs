@@ -55,7 +55,7 @@ fn idle_usage(simulation: &mut Simulation) -> Usage {
 /// Ten shards move over five nodes and back, a hundred times. Tasks, timers, rows and messages in
 /// flight are then the same as after the first round.
 #[test]
-#[ignore = "long: runs with `cargo xtask test --ci`"]
+#[ignore = "longest: runs with `cargo xtask test --all`"]
 fn moving_shards_repeatedly_leaks_nothing() {
     let mut simulation = world();
     let round = |simulation: &mut Simulation| {

@@ -48,8 +48,7 @@ test('the names that other tools rely on stay', async ({ page }) => {
 
 for (const colorScheme of /** @type {const} */ (['light', 'dark'])) {
   for (const width of [1280, 375]) {
-    // CI checks each theme and each width once.
-    const tag = (colorScheme === 'light') === (width === 1280) ? [] : '@nightly';
+    const tag = colorScheme === 'light' && width === 1280 ? [] : '@nightly';
     test(`no axe violations, ${colorScheme}, ${width} px, at every phase`, { tag }, async ({
       page,
     }) => {
@@ -112,7 +111,7 @@ for (const [width, height] of /** @type {const} */ ([
   });
 }
 
-test('no axe violations while Share shows a snippet', async ({ page }) => {
+test('no axe violations while Share shows a snippet', { tag: '@nightly' }, async ({ page }) => {
   await open(page);
   await button(page, 'Share').click();
   await page.getByText('Embed it in another page').click();
@@ -133,7 +132,9 @@ test('the theme can be switched, and is remembered', async ({ page }) => {
   expect(await paper()).not.toBe(dark);
 });
 
-test('the keyboard alone runs all phases and crashes a node', async ({ page }) => {
+test('the keyboard alone runs all phases and crashes a node', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page);
   await page.keyboard.press('2');
   await reachPhase(page, 2);
@@ -269,7 +270,9 @@ test('the page fits the width of a phone', async ({ page }) => {
   expect(wide).toBe(375);
 });
 
-test('with and without the dock, the page fits 1440 × 900 down to 1280 × 600', async ({ page }) => {
+test('with and without the dock, the page fits 1440 × 900 down to 1280 × 600', {
+  tag: '@nightly',
+}, async ({ page }) => {
   for (const [width = 0, height = 0] of [
     [1440, 900],
     [1024, 768],

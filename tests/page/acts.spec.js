@@ -46,7 +46,9 @@ test('a key can be written and read', async ({ page }) => {
   await expect(page.locator('#script-text')).toHaveValue(/write 17 \d+\n.*read 17\n/);
 });
 
-test('a placement cell adds a learner, promotes it, and removes it', async ({ page }) => {
+test('a placement cell adds a learner, promotes it, and removes it', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page);
   await runPhases(page, 1);
   await showEverything(page);
@@ -85,7 +87,7 @@ test('a node is frozen and resumed', async ({ page }) => {
   await expect(columnOf(page, 2)).toHaveText('n2');
 });
 
-test('the button of a fault also ends it', async ({ page }) => {
+test('the button of a fault also ends it', { tag: '@nightly' }, async ({ page }) => {
   await open(page);
   await runPhases(page, 1);
   await select(page, 'node:2');
@@ -222,7 +224,7 @@ test('only a message that is held or delayed can be released', async ({ page }) 
   await expect(page.getByRole('alert')).toBeHidden();
 });
 
-test('a node is drained, and returns to service', async ({ page }) => {
+test('a node is drained, and returns to service', { tag: '@nightly' }, async ({ page }) => {
   await open(page, '?speed=1');
   await select(page, 'node:1');
   await button(page, 'More…').click();

@@ -105,9 +105,9 @@ test('one crashes the leader of an application, goes back, and tries something e
   );
 });
 
-test('a branch that plays states no outcome, because that would be out of date', async ({
-  browser,
-}) => {
+test('a branch that plays states no outcome, because that would be out of date', {
+  tag: '@nightly',
+}, async ({ browser }) => {
   const page = await show(browser, '2', 'stores::the_usual_stores_pass');
   const goBack = async () => {
     await page.locator('#cursor').fill('500000000');
@@ -125,7 +125,9 @@ test('a branch that plays states no outcome, because that would be out of date',
   await expect(outcome).toContainText(/unavailable|no outage/);
 });
 
-test('the page stops playing when its test ends, and says why', async ({ browser }) => {
+test('the page stops playing when its test ends, and says why', { tag: '@nightly' }, async ({
+  browser,
+}) => {
   const page = await show(browser, '2', 'stores::the_usual_stores_pass');
   await button(page, 'Play').click();
   await expect(button(page, 'Pause')).toBeVisible();
@@ -134,7 +136,9 @@ test('the page stops playing when its test ends, and says why', async ({ browser
   await expect(button(page, 'Play')).toBeVisible();
 });
 
-test('requests, entries and events have the words of the application', async ({ browser }) => {
+test('requests, entries and events have the words of the application', { tag: '@nightly' }, async ({
+  browser,
+}) => {
   const page = await show(browser, '2', 'stores::the_usual_stores_pass');
   await expect(page.locator('.contents')).toContainText(/c\d \+= \d+/);
   await openTab(page, 'Events');
@@ -142,7 +146,7 @@ test('requests, entries and events have the words of the application', async ({ 
   expect(await page.locator('body').innerText()).not.toMatch(/shard_|\bkeys?\b/);
 });
 
-test('scripts and reruns with other seeds work', async ({ browser }) => {
+test('scripts and reruns with other seeds work', { tag: '@nightly' }, async ({ browser }) => {
   const page = await show(browser, '2', 'stores::the_usual_stores_pass');
   await openTab(page, 'Script');
   await page.locator('#script-text').fill('after 100 ms crash leader\nafter 2 s heal');
@@ -154,9 +158,9 @@ test('scripts and reruns with other seeds work', async ({ browser }) => {
   await expect(page.locator('#panel-futures [role="status"]')).toContainText('reruns');
 });
 
-test('a report has the faults of a seed as a test, and the settings of the application', async ({
-  browser,
-}) => {
+test('a report has the faults of a seed as a test, and the settings of the application', {
+  tag: '@nightly',
+}, async ({ browser }) => {
   const page = await show(browser, '2', 'stores::the_usual_stores_pass');
   await openTab(page, 'Report');
   const report = page.locator('#panel-report');

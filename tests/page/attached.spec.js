@@ -92,7 +92,9 @@ test('five processes run the four phases, and one is killed and restarted', asyn
   await expect(page.getByTestId('safety')).toHaveText(/^Safety holds/);
 });
 
-test('an isolated leader is replaced, and follows after it is healed', async ({ page }) => {
+test('an isolated leader is replaced, and follows after it is healed', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page, '');
   await showEverything(page);
   await select(page, 'node:1');
@@ -104,10 +106,9 @@ test('an isolated leader is replaced, and follows after it is healed', async ({ 
   await expect(page.getByTestId('safety')).toHaveText(/^Safety holds/);
 });
 
-test('the clients run in one page, and move to another when it closes', async ({
-  page,
-  context,
-}) => {
+test('the clients run in one page, and move to another when it closes', {
+  tag: '@nightly',
+}, async ({ page, context }) => {
   await open(page, '');
   await runPhases(page, 1);
   const other = await context.newPage();
@@ -124,14 +125,14 @@ test('the clients run in one page, and move to another when it closes', async ({
   await expect(other.getByText(/^client 1/).first()).toBeVisible();
 });
 
-test('the page fits a phone', async ({ page }) => {
+test('the page fits a phone', { tag: '@nightly' }, async ({ page }) => {
   await page.setViewportSize({ width: 375, height: 667 });
   await open(page, '');
   const last = await button(page, 'Show everything').boundingBox();
   expect((last?.x ?? 0) + (last?.width ?? 375)).toBeLessThanOrEqual(375);
 });
 
-test('a link leads to the simulator', async ({ page }) => {
+test('a link leads to the simulator', { tag: '@nightly' }, async ({ page }) => {
   await open(page, '');
   await expect(button(page, 'Share')).toBeHidden();
   await expect(button(page, 'Step back')).toBeHidden();

@@ -67,7 +67,9 @@ test('a printed page has the scene and the text, and no buttons', async ({ page 
   expect(wide).toBeLessThanOrEqual(screen);
 });
 
-test('on a phone, the playback bar never covers the focused element', async ({ page }) => {
+test('on a phone, the playback bar never covers the focused element', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await page.setViewportSize({ width: 375, height: 812 });
   await open(page);
   await runPhases(page, 2);

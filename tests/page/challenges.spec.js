@@ -67,9 +67,9 @@ test('a failed upgrade goes back to its outage, and offers to undo the crash', a
   await expect(page.getByTestId('checks')).toContainText('No key had a write outage');
 });
 
-test('a change after a failed test goes to the reader’s cluster, and a test changes nothing', async ({
-  page,
-}) => {
+test('a change after a failed test goes to the reader’s cluster, and a test changes nothing', {
+  tag: '@nightly',
+}, async ({ page }) => {
   await open(page, '?speed=100#scenario=challenge-throughput');
   await button(page, 'Test my cluster').click();
   await expect(columnOf(page, 4)).toHaveText('n4 down');

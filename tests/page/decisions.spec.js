@@ -61,9 +61,9 @@ test('the phases continue from a dragged cut, and end with its result', async ({
   }
 });
 
-test('a split and two drags by hand complete the phases, and their link repeats them', async ({
-  page,
-}) => {
+test('a split and two drags by hand complete the phases, and their link repeats them', {
+  tag: '@nightly',
+}, async ({ page }) => {
   await open(page);
   await cutOf(page).press('Enter');
   await reachPhase(page, 2);
@@ -106,7 +106,9 @@ test('a drag during a move keeps that move', async ({ page }) => {
   await expectCells(page, 'L – – F F');
 });
 
-test('the keyboard moves a replica and a crown, and adds a replica', async ({ page }) => {
+test('the keyboard moves a replica and a crown, and adds a replica', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page);
   await chipOf(page, 'shard_a on n3').press('Enter');
   await button(page, 'Move here: n4').waitFor();
@@ -123,7 +125,7 @@ test('the keyboard moves a replica and a crown, and adds a replica', async ({ pa
   await expectCells(page, 'F F – L F');
 });
 
-test('with a single hot key, no split helps', async ({ page }) => {
+test('with a single hot key, no split helps', { tag: '@nightly' }, async ({ page }) => {
   await open(page);
   await select(page, 'shard:1');
   await button(page, 'Change the load…').click();

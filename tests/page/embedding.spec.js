@@ -34,7 +34,10 @@ for (const [width, height] of /** @type {const} */ ([
   });
 }
 
-test('an embedded page opens the whole page at the same moment', async ({ page, context }) => {
+test('an embedded page opens the whole page at the same moment', { tag: '@nightly' }, async ({
+  page,
+  context,
+}) => {
   await open(page, '?embed&theme=dark&speed=100&seed=11');
   await button(page, 'Next phase').click();
   await reachPhase(page, 2);

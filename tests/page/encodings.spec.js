@@ -23,7 +23,9 @@ async function drop(page, name, bytes) {
   );
 }
 
-test('a recording can be opened as other programs save it', async ({ page }) => {
+test('a recording can be opened as other programs save it', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page);
   await runPhases(page, 1);
   const last = await digest(page);

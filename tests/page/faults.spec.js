@@ -180,7 +180,9 @@ for (const width of [1440, 375]) {
   });
 }
 
-test('notes stay inside the scene and beside the clients, wherever they wait', async ({ page }) => {
+test('notes stay inside the scene and beside the clients, wherever they wait', {
+  tag: '@nightly',
+}, async ({ page }) => {
   // Turns off the clients' animation, so that their positions can be measured.
   await page.emulateMedia({ reducedMotion: 'reduce' });
   await open(page);
@@ -212,7 +214,9 @@ test('the switch of a machine shows what happens', async ({ page }) => {
   await expect(button(page, 'Play')).toBeVisible();
 });
 
-test('how long clients wait does not cover the clients of other machines', async ({ page }) => {
+test('how long clients wait does not cover the clients of other machines', {
+  tag: '@nightly',
+}, async ({ page }) => {
   await page.setViewportSize({ width: 1280, height: 800 });
   await page.emulateMedia({ reducedMotion: 'reduce' });
   await open(page);

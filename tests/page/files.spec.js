@@ -112,7 +112,9 @@ test.describe('pictures', () => {
     ['light', false],
     ['dark', true],
   ])) {
-    test(`exported pictures look like the page, ${colorScheme}`, async ({ page }) => {
+    test(`exported pictures look like the page, ${colorScheme}`, { tag: '@nightly' }, async ({
+      page,
+    }) => {
       await page.emulateMedia({ colorScheme });
       await open(page);
       await runPhases(page, 3);
@@ -130,7 +132,7 @@ test.describe('pictures', () => {
   }
 });
 
-test('events are exported in the formats of other tools', async ({ page }) => {
+test('events are exported in the formats of other tools', { tag: '@nightly' }, async ({ page }) => {
   await open(page);
   await runPhases(page, 2);
   const text = (await saved(page, 'As text')).toString();
@@ -144,7 +146,7 @@ test('events are exported in the formats of other tools', async ({ page }) => {
   expect((await download(page, 'As JSON')).suggestedFilename()).not.toBe(run);
 });
 
-test('an export has all events of its period', async ({ page }) => {
+test('an export has all events of its period', { tag: '@nightly' }, async ({ page }) => {
   await open(page);
   await runPhases(page, 4);
   await button(page, 'Share').click();
@@ -179,7 +181,7 @@ test('a saved run can be opened, and dropped on the page', async ({ page }) => {
   await expect(page.getByTestId('digest')).toHaveText(last);
 });
 
-test('the address asks for the run that is shown', async ({ page }) => {
+test('the address asks for the run that is shown', { tag: '@nightly' }, async ({ page }) => {
   await open(page, '?seed=11&speed=100');
   const file = (await saved(page, 'Save as a file')).toString();
   await open(page, '?speed=100#scenario=stale-route');
@@ -295,7 +297,7 @@ test('where the page may not copy, it shows the link', async ({ page }) => {
   await expect(page.locator('#notice')).not.toContainText('copied');
 });
 
-test('a damaged or hostile file changes nothing', async ({ page }) => {
+test('a damaged or hostile file changes nothing', { tag: '@nightly' }, async ({ page }) => {
   await open(page);
   await runPhases(page, 2);
   await page.locator('#cursor').focus();

@@ -53,7 +53,9 @@ test('a run is repeated with other seeds, and any rerun can be opened', async ({
   await expect(page.getByTestId('digest')).toHaveText(own);
 });
 
-test('reruns from this moment on keep what was decided before', async ({ page }) => {
+test('reruns from this moment on keep what was decided before', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page);
   await select(page, 'node:1');
   await inject(page, 'Crash');
@@ -90,7 +92,7 @@ test('two quick clicks run each seed once', async ({ page }) => {
   expect(new Set(seeds).size).toBe(seeds.length);
 });
 
-test('reruns belong to the run that they were made from', async ({ page }) => {
+test('reruns belong to the run that they were made from', { tag: '@nightly' }, async ({ page }) => {
   await open(page);
   const start = await digest(page);
   await button(page, 'Crash n1').click();
@@ -125,9 +127,9 @@ test('a scenario can be repeated with other seeds, too', async ({ page }) => {
   await expect(page.locator('#headline')).toHaveText(/^Another node took over/);
 });
 
-test('the panel finds the moment that decided the outcome, and what would have helped', async ({
-  page,
-}) => {
+test('the panel finds the moment that decided the outcome, and what would have helped', {
+  tag: '@nightly',
+}, async ({ page }) => {
   await open(page);
   await crashLeaderAndRecover(page);
   await openTab(page, 'Futures');

@@ -178,7 +178,9 @@ test('without JavaScript the page says so', async ({ browser, baseURL }) => {
   await context.close();
 });
 
-test('a click takes effect while the simulation runs at full speed', async ({ page }) => {
+test('a click takes effect while the simulation runs at full speed', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page, '?speed=100&shards=64');
   await select(page, 'node:1');
   await button(page, 'Play').click();

@@ -69,7 +69,7 @@ function mistakes() {
 }
 
 for (const scenario of Object.keys(OUTCOMES)) {
-  const tag = ['', 'merge', 'crash-in-split'].includes(scenario) ? [] : '@nightly';
+  const tag = scenario === '' ? [] : '@nightly';
   test(`at each stop of ${scenario || 'the story'}, the drawn keys are those of the replicas`, {
     tag,
   }, async ({ page }) => {
@@ -112,7 +112,9 @@ test('a split cuts the keys in place, first on the leader', async ({ page }) => 
   expect(await cellsOn('n2')).toEqual(n2);
 });
 
-test('a snapshot in flight carries the keys that its learner still lacks', async ({ page }) => {
+test('a snapshot in flight carries the keys that its learner still lacks', {
+  tag: '@nightly',
+}, async ({ page }) => {
   await open(page, '?speed=1/50');
   await runPhases(page, 3);
   await page.getByRole('link', { name: /as a snapshot/ }).click();
@@ -143,7 +145,9 @@ test('in a merge, nodes keep the keys of the right shard until they absorb them'
   await expectAccessible(page);
 });
 
-test('a partition is one wall, and the followers behind it time out', async ({ page }) => {
+test('a partition is one wall, and the followers behind it time out', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page);
   await expect(page.locator('.timing-out')).toHaveCount(0);
   await openTab(page, 'Script');

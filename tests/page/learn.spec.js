@@ -1,7 +1,6 @@
 // Captions, scenarios and the glossary.
 
 import {
-  atSize,
   button,
   expect,
   inject,
@@ -31,7 +30,9 @@ const SCENARIOS = [
   'thousand-asleep',
 ];
 
-test('the page opens on one headline, and says more on request', async ({ page }) => {
+test('the page opens on one headline, and says more on request', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page);
   const headline = page.locator('#headline');
   await expect(headline).toHaveText('n1 serves all 200 keys, so every client waits in one queue.');
@@ -48,7 +49,9 @@ test('the page opens on one headline, and says more on request', async ({ page }
   await expect(headline).toHaveText('Two shards, but n1 leads both: there is still one queue.');
 });
 
-test('the headline names who leads now, and follows the run when it plays', async ({ page }) => {
+test('the headline names who leads now, and follows the run when it plays', {
+  tag: '@nightly',
+}, async ({ page }) => {
   await open(page);
   await openTab(page, 'Script');
   const [headline, time] = [page.locator('#headline'), page.getByTestId('time')];
@@ -74,7 +77,9 @@ test('the headline names who leads now, and follows the run when it plays', asyn
   await expect(headline).toHaveText(/^n1 and n[23] share the load now\.$/);
 });
 
-test('the headline of a complete phase changes when a command makes it false', async ({ page }) => {
+test('the headline of a complete phase changes when a command makes it false', {
+  tag: '@nightly',
+}, async ({ page }) => {
   await open(page);
   await runPhases(page, 3);
   const headline = page.locator('#headline');
@@ -95,7 +100,7 @@ test('the headline of a complete phase changes when a command makes it false', a
   await expect(headline).toHaveText('Every node is down: no key can be written.');
 });
 
-test('a third copy changes what is said about two', async ({ page }) => {
+test('a third copy changes what is said about two', { tag: '@nightly' }, async ({ page }) => {
   await open(page);
   await runPhases(page, 4);
   const details = page.locator('#more-text');
@@ -148,7 +153,7 @@ test('the headline of a scenario changes when a command moves the leader', async
   await expect(headline).toHaveText(/^n1 serves all 200 keys/);
 });
 
-test('a scenario that plays on shows its last caption', async ({ page }) => {
+test('a scenario that plays on shows its last caption', { tag: '@nightly' }, async ({ page }) => {
   await open(page, '?speed=100#scenario=crash-in-split');
   const [headline, time] = [page.locator('#headline'), page.getByTestId('time')];
   await expect(headline).toHaveText(/n1 has the same two shards\.$/);
@@ -175,7 +180,9 @@ test('the page works without local storage', async ({ page }) => {
   await runPhases(page, 1);
 });
 
-test('the gallery shows the outcome of every scenario, and a link runs it', async ({ page }) => {
+test('the gallery shows the outcome of every scenario, and a link runs it', {
+  tag: '@nightly',
+}, async ({ page }) => {
   await open(page);
   await button(page, 'Scenarios').click();
   const links = page.locator('#gallery-list .gallery a');
@@ -241,7 +248,7 @@ for (const [width = 0, height = 0] of [
   [1280, 600],
 ]) {
   const title = `no caption moves the one button, ${width} px`;
-  test(title, atSize(width, height), async ({ page }) => {
+  test(title, { tag: '@nightly' }, async ({ page }) => {
     await page.setViewportSize({ width, height });
     await open(page);
     await page.getByText('Tell me more').click();
@@ -251,7 +258,8 @@ for (const [width = 0, height = 0] of [
 }
 
 for (const name of SCENARIOS) {
-  test(`the link to ${name} plays the scenario to its end`, async ({ page }) => {
+  const tag = name === 'leader-crash' ? [] : '@nightly';
+  test(`the link to ${name} plays the scenario to its end`, { tag }, async ({ page }) => {
     await open(page, `?speed=10#scenario=${name}`);
     await expect(button(page, 'Play')).toBeVisible();
     await expect(page.locator('#captions a').last()).toHaveAttribute('aria-current', 'step');

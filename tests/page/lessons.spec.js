@@ -67,7 +67,9 @@ test('a link and a picture of a run without its rule say so', async ({ page, con
   await expect(other.locator('#headline')).toHaveText(/finds its key empty/);
 });
 
-test('"Why?" opens the lesson of a sentence, and Back returns to it', async ({ page }) => {
+test('"Why?" opens the lesson of a sentence, and Back returns to it', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page, '?speed=10');
   const headline = page.locator('#headline');
   for (const topic of ['propose-split', 'apply-split']) {
@@ -122,7 +124,9 @@ for (const [colorScheme, width, name] of /** @type {const} */ ([
   ['light', 1280, 'why-majority-off'],
   ['dark', 375, 'why-epoch-off'],
 ])) {
-  test(`a lesson and its code are accessible: ${colorScheme}`, async ({ page }) => {
+  test(`a lesson and its code are accessible: ${colorScheme}`, { tag: '@nightly' }, async ({
+    page,
+  }) => {
     await page.emulateMedia({ colorScheme });
     await page.setViewportSize({ width, height: 720 });
     await open(page, `#scenario=${name}&at=9s`);

@@ -66,7 +66,9 @@ test('a fault replaces an answer as the headline at once', async ({ page }) => {
   await expect(headline(page)).toHaveText(/cannot be written/);
 });
 
-test('a phase leaves a shard where the user has moved it', async ({ page }) => {
+test('a phase leaves a shard where the user has moved it', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page);
   await runPhases(page, 3);
   await select(page, 'replica:3');
@@ -77,7 +79,9 @@ test('a phase leaves a shard where the user has moved it', async ({ page }) => {
   expect((await placement(page)).shard_a).toBe('L F – – –');
 });
 
-test('a clicker goes through two crashes, and adds a third replica', async ({ page }) => {
+test('a clicker goes through two crashes, and adds a third replica', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page, '?lecture&speed=1');
   await runPhases(page, 4);
   await button(page, 'Play').waitFor();
@@ -118,7 +122,9 @@ test('a clicker goes through two crashes, and adds a third replica', async ({ pa
   await expect(page.getByTestId('branches')).toBeHidden();
 });
 
-test('after a step back, a phase repeats itself on the same branch', async ({ page }) => {
+test('after a step back, a phase repeats itself on the same branch', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page);
   await runPhases(page, 2);
   const expected = await digest(page);
@@ -132,9 +138,9 @@ test('after a step back, a phase repeats itself on the same branch', async ({ pa
   }
 });
 
-test('the timeline stretches the phases, and a click on it finds their moments', async ({
-  page,
-}) => {
+test('the timeline stretches the phases, and a click on it finds their moments', {
+  tag: '@nightly',
+}, async ({ page }) => {
   await open(page);
   await runPhases(page, 2);
   const splitNs = await timeOf(page);
@@ -152,7 +158,9 @@ test('the timeline stretches the phases, and a click on it finds their moments',
   await expect.poll(async () => Math.abs((await timeOf(page)) - splitNs)).toBeLessThan(2e6);
 });
 
-test('neither the code nor the toolbar of Show everything covers the scene', async ({ page }) => {
+test('neither the code nor the toolbar of Show everything covers the scene', {
+  tag: '@nightly',
+}, async ({ page }) => {
   await page.setViewportSize({ width: 1280, height: 720 });
   await open(page, '?speed=1/50');
   await button(page, 'Show the code').click();
@@ -170,7 +178,9 @@ test('neither the code nor the toolbar of Show everything covers the scene', asy
   );
 });
 
-test('data locality draws its distance, and ends with its figures', async ({ page }) => {
+test('data locality draws its distance, and ends with its figures', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page, '?speed=100#scenario=data-locality');
   await expect(headline(page)).toHaveText(/client 3 went from \d+\sms to \d+\sms/);
   await expect(page.locator('.distance')).toHaveText(/40\sms away/);
@@ -184,7 +194,9 @@ test('five shards fit on a phone', async ({ page }) => {
     await expect(chip).toBeInViewport({ ratio: 0.99 });
 });
 
-test('stepping never passes its sentence, so a crash opens no branch', async ({ page }) => {
+test('stepping never passes its sentence, so a crash opens no branch', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page, '?speed=10');
   const press = () => button(page, 'Next sentence').click();
   for (let i = 0; i < 2; i += 1) await nextStop(page, press);
@@ -203,9 +215,9 @@ test('Isolate plays through its effect, as Crash does', async ({ page }) => {
   await expectAnswer(page, 'Isolate', /could not be written.*took over/);
 });
 
-test('a scenario keeps its question, continues with the big button, and ends on its answer', async ({
-  page,
-}) => {
+test('a scenario keeps its question, continues with the big button, and ends on its answer', {
+  tag: '@nightly',
+}, async ({ page }) => {
   await open(page, '?speed=100#scenario=minority&at=1.6s');
   await page.getByRole('button', { name: /^Continue/ }).click();
   await expect(headline(page)).toHaveText(/^The majority took over/);

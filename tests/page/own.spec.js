@@ -59,7 +59,9 @@ async function expectEnd(page) {
   await expect(button(page, 'Play')).toBeVisible();
 }
 
-test('a script shows its captions, also when one goes back', async ({ page }) => {
+test('a script shows its captions, also when one goes back', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page);
   await type(page, SCRIPT);
   await button(page, 'Run it from the start').click();
@@ -86,7 +88,7 @@ test('a script shows its captions, also when one goes back', async ({ page }) =>
   );
 });
 
-test('a scenario is saved, opened, changed and deleted', async ({ page }) => {
+test('a scenario is saved, opened, changed and deleted', { tag: '@nightly' }, async ({ page }) => {
   await open(page);
   await saveScenario(page, 'crash n1');
   const problem = page.locator('#script-problem');
@@ -125,7 +127,9 @@ test('a scenario is saved, opened, changed and deleted', async ({ page }) => {
   await expect(page.locator('#gallery-list .own')).toHaveCount(0);
 });
 
-test('a shared script finds the violation that it was written for', async ({ page }) => {
+test('a shared script finds the violation that it was written for', { tag: '@nightly' }, async ({
+  page,
+}) => {
   const script = `write 42 1
 wait 100 ms
 set_clock n2 offset_ns=5s drift_ppm=0
@@ -245,7 +249,9 @@ plain('a script is read from an address that allows it, and no other', async ({ 
   }
 });
 
-test('a reload keeps the run, its branches and the script', async ({ page }) => {
+test('a reload keeps the run, its branches and the script', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page);
   await runPhases(page, 2);
   await select(page, 'node:2');
@@ -278,7 +284,9 @@ test('a reload keeps the run, its branches and the script', async ({ page }) => 
   await expect(page.getByTestId('digest')).toHaveText(fresh);
 });
 
-test('a reload in the middle of a scenario goes on from there', async ({ page }) => {
+test('a reload in the middle of a scenario goes on from there', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page, '?speed=1#scenario=leader-crash');
   await expect(columnOf(page, 1)).toHaveText('n1 down');
   await page.reload();
@@ -304,7 +312,9 @@ test('what one does by hand becomes a script with short times, which can be chan
   await expect(editor).toHaveValue(/crash n3\nrestart n1\n$/);
 });
 
-test('the first events are listed again when one goes back over thousands', async ({ page }) => {
+test('the first events are listed again when one goes back over thousands', {
+  tag: '@nightly',
+}, async ({ page }) => {
   await open(page);
   const flapping = 'isolate n5\nwait 5 ms\nheal_node n5\nwait 5 ms\n'.repeat(240);
   await type(page, `${flapping}say "The end"`);

@@ -92,9 +92,9 @@ test('the Events panel says that it leaves older events out', async ({ page }) =
   await expect(lines.last()).toHaveText('Only the latest 120 events are listed.');
 });
 
-test('the page keys scroll a panel that has the focus, and leave the time alone', async ({
-  page,
-}) => {
+test('the page keys scroll a panel that has the focus, and leave the time alone', {
+  tag: '@nightly',
+}, async ({ page }) => {
   await open(page);
   await runPhases(page, 4);
   await openTab(page, 'Events');
@@ -120,7 +120,7 @@ test('the dock opens one tab at a time, closes again, and follows the arrow keys
   await expect(dock).toBeHidden();
 });
 
-test('"Show everything" is remembered', async ({ page }) => {
+test('"Show everything" is remembered', { tag: '@nightly' }, async ({ page }) => {
   await open(page);
   await showEverything(page);
   await page.reload();

@@ -48,7 +48,9 @@ test('every panel shows the end of a phase at once', async ({ page }) => {
     expect(seen).toContain(`${phase}: ${PLACEMENT[phase]?.shard_b}`);
 });
 
-test('after the last phase the button breaks something, and fixes it', async ({ page }) => {
+test('after the last phase the button breaks something, and fixes it', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page);
   await runPhases(page, 4);
   await button(page, 'Play').waitFor();
@@ -99,7 +101,7 @@ test('a paused phase can be continued', async ({ page }) => {
   await reachPhase(page, 2);
 });
 
-test('a double click counts as one click', async ({ page }) => {
+test('a double click counts as one click', { tag: '@nightly' }, async ({ page }) => {
   await open(page);
   await button(page, 'Crash n5').dblclick();
   await expect(columnOf(page, 5)).toHaveText('n5 down');
@@ -124,7 +126,9 @@ test('two clicks in a row start a phase once', async ({ page }) => {
   await expect(page.getByRole('alert')).toBeHidden();
 });
 
-test('the same seed gives the same digest at the end of every phase', async ({ page }) => {
+test('the same seed gives the same digest at the end of every phase', { tag: '@nightly' }, async ({
+  page,
+}) => {
   const runs = [];
   for (const _ of [1, 2]) {
     await open(page, '?seed=7&speed=100');

@@ -111,9 +111,7 @@ const RUNS = [
   '#scenario=challenge-upgrade',
 ];
 for (const [index, address] of RUNS.entries()) {
-  test(`100 random actions at ${address}`, { tag: index === 0 ? [] : '@nightly' }, async ({
-    page,
-  }) => {
+  test(`100 random actions at ${address}`, { tag: '@nightly' }, async ({ page }) => {
     test.slow();
     await open(page, address);
     await act(page, index + 1, 100);

@@ -42,7 +42,9 @@ test('a run without a failure has nothing to explain', async ({ page }) => {
   await expect(report).not.toContainText('The cause');
 });
 
-test('settings are changed by hand, and the link of the report opens its run', async ({ page }) => {
+test('settings are changed by hand, and the link of the report opens its run', {
+  tag: '@nightly',
+}, async ({ page }) => {
   await open(page);
   await button(page, 'Crash n1').click();
   await expect(page.locator('#headline')).toContainText('took over');

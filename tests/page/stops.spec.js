@@ -112,7 +112,7 @@ const PICTURES = {
 };
 
 const VIEWS = /** @type {const} */ ([
-  ['a clicker', 1280, 720, 'light', []],
+  ['a clicker', 1280, 720, 'light', '@nightly'],
   ['a phone', 375, 667, 'dark', []],
   ['a clicker', 1280, 720, 'dark', '@nightly'],
   ['a phone', 375, 667, 'light', '@nightly'],
@@ -156,9 +156,9 @@ for (const [device, width, height, colorScheme, tag] of VIEWS) {
   });
 }
 
-test('on a phone, the first view says what this is, and each sentence opens its code', async ({
-  page,
-}) => {
+test('on a phone, the first view says what this is, and each sentence opens its code', {
+  tag: '@nightly',
+}, async ({ page }) => {
   await page.setViewportSize({ width: 375, height: 667 });
   const loaded = /** @type {string[]} */ ([]);
   page.on('request', (request) => loaded.push(request.url()));
@@ -184,7 +184,7 @@ test('on a phone, the first view says what this is, and each sentence opens its 
   await expect(page.locator('.range').last()).toContainText('101–200');
 });
 
-test('no click is lost, however quickly they come', async ({ page }) => {
+test('no click is lost, however quickly they come', { tag: '@nightly' }, async ({ page }) => {
   await open(page, '?lecture&speed=1/50');
   const headline = page.locator('#headline');
   for (let clicks = 0; clicks < 2; clicks += 1) await page.keyboard.press('PageDown');
@@ -196,7 +196,9 @@ test('no click is lost, however quickly they come', async ({ page }) => {
   expect(Number(await page.getByTestId('time').getAttribute('data-ns'))).toBeGreaterThan(2e9);
 });
 
-test('the ending compares nothing that a fault has disturbed', async ({ page }) => {
+test('the ending compares nothing that a fault has disturbed', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page);
   await runPhases(page, 3);
   await button(page, 'Crash n5').click();
@@ -207,7 +209,9 @@ test('the ending compares nothing that a fault has disturbed', async ({ page }) 
   await expect(evidence(page)).toContainText('cannot be compared');
 });
 
-test('Fix it completes the running phase, and starts no other', async ({ page }) => {
+test('Fix it completes the running phase, and starts no other', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page, '?speed=1');
   await runPhases(page, 2);
   await nextStop(page, () => page.keyboard.press('n'));

@@ -20,7 +20,9 @@ const sentences = (page) => page.locator('#captions a');
 /** @param {Page} page */
 const timeNs = async (page) => Number(await page.getByTestId('time').getAttribute('data-ns'));
 
-test('the sentences of a phase stay, and each one leads to its moment', async ({ page }) => {
+test('the sentences of a phase stay, and each one leads to its moment', {
+  tag: '@nightly',
+}, async ({ page }) => {
   await open(page);
   await runPhases(page, 2);
   const [endNs, ends] = [await timeNs(page), await placement(page)];
@@ -44,7 +46,9 @@ test('the sentences of a phase stay, and each one leads to its moment', async ({
   await expect(page.locator('body')).toHaveAttribute('data-phase', '2');
 });
 
-test('arrow keys go through the story, and on into the next phase', async ({ page }) => {
+test('arrow keys go through the story, and on into the next phase', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page);
   const headline = page.locator('#headline');
   const newest = (await headline.textContent()) ?? '';
@@ -61,7 +65,9 @@ test('arrow keys go through the story, and on into the next phase', async ({ pag
   await reachPhase(page, 2);
 });
 
-test('a command in the past ends the story that followed', async ({ page }) => {
+test('a command in the past ends the story that followed', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page);
   await runPhases(page, 2);
   await sentences(page).first().click();
@@ -71,9 +77,9 @@ test('a command in the past ends the story that followed', async ({ page }) => {
   await expect(sentences(page)).toHaveText([/^The split is one entry/, /^n3 has lost contact/]);
 });
 
-test('every sentence can be read before the next one comes, even with late frames', async ({
-  page,
-}) => {
+test('every sentence can be read before the next one comes, even with late frames', {
+  tag: '@nightly',
+}, async ({ page }) => {
   await open(page, '');
   await page.evaluate(() => {
     const request = requestAnimationFrame;

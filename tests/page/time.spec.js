@@ -205,7 +205,9 @@ test('a run is compared with another seed', async ({ page }) => {
   await expect(ranges.getByRole('row', { name: '1–100' })).toHaveText(/not yet\d\.\d+\ss$/);
 });
 
-test('a comparison says of each run only what happened in it', async ({ page }) => {
+test('a comparison says of each run only what happened in it', { tag: '@nightly' }, async ({
+  page,
+}) => {
   const rows = page.locator('#panel-compare tbody tr');
   const successors = rows.filter({ hasText: /n[23] leads/ });
   // Looks for two consecutive seeds with which different nodes take over.
@@ -386,7 +388,9 @@ test('Play during the start of a scenario still stops at its violation', async (
   await expect(page.locator('#violation .soft')).toContainText(`${here} ·`);
 });
 
-test('the run as a script does the same again, at rounded times', async ({ page }) => {
+test('the run as a script does the same again, at rounded times', { tag: '@nightly' }, async ({
+  page,
+}) => {
   await open(page);
   await runPhases(page, 2);
   await select(page, 'node:3');

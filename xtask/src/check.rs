@@ -3,24 +3,20 @@
 //! A failed check does not stop the others, so one run reports all failures.
 
 use std::fs;
-use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
-use duct::{Expression, cmd};
+use duct::cmd;
 
 use crate::layers;
 use crate::page::{self, Build};
+use crate::setup::npm;
 use crate::setup::rust::{self, WASM};
-use crate::setup::{cargo_tools, npm};
 use crate::test::{DATABASES_MANIFEST, EXAMPLE_MANIFEST};
 use xtask::process;
 use xtask::project::Project;
 use xtask::step::Summary;
 
 const DENY_WARNINGS: [&str; 3] = ["--", "--deny", "warnings"];
-
-/// The advisory database is a small repository, so a longer download means that the network is blocked.
-const ADVISORIES_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Runs every check; the error names those that failed.
 pub(crate) fn run(project: &Project) -> Result<()> {
@@ -56,7 +52,6 @@ pub(crate) fn run(project: &Project) -> Result<()> {
             .context("run `npx biome check --write`, and fix the rest by hand")
     });
     check("bundled JavaScript libraries", &|| vendored(project));
-    check("dependencies", &|| dependencies(project));
     println!("\n{summary}");
     if failed.is_empty() {
         println!("All checks passed.");
@@ -130,28 +125,4 @@ fn vendored(project: &Project) -> Result<()> {
         return Ok(());
     }
     bail!("{BUNDLE} is out of date: run `npx esbuild {} --outfile={BUNDLE}`", ARGUMENTS.join(" "))
-}
-
-/// Checks licences, sources and bans; also known vulnerabilities, if their database can be fetched.
-fn dependencies(project: &Project) -> Result<()> {
-    let program = cargo_tools::cargo_deny(project)?;
-    let deny = |arguments: &[&str]| cmd(&program, arguments).dir(&project.root);
-    let has_advisories = succeeds_within(&deny(&["fetch", "db"]), ADVISORIES_TIMEOUT)?;
-    let mut arguments = vec!["check"];
-    if has_advisories {
-        arguments.extend(["--disable-fetch", "advisories"]);
-    } else {
-        println!("    cannot fetch the advisory database: known vulnerabilities are not checked");
-    }
-    arguments.extend(["bans", "licenses", "sources"]);
-    process::run(&deny(&arguments), "cargo deny").context("see deny.toml")
-}
-
-fn succeeds_within(command: &Expression, limit: Duration) -> Result<bool> {
-    let handle = command.stdin_null().stdout_null().stderr_null().unchecked().start()?;
-    if let Some(output) = handle.wait_timeout(limit)? {
-        return Ok(output.status.success());
-    }
-    handle.kill()?;
-    Ok(false)
 }

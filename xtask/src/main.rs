@@ -79,7 +79,7 @@ fn command_line() -> Command {
         ))
         .subcommand(test_command())
         .subcommand(command("renew", "Write the generated files again: golden digests, types, thumbnails and reports"))
-        .subcommand(command("check", "Check format, lints, types and dependencies; changes no file"))
+        .subcommand(command("check", "Check format, lints, types and imports; changes no file"))
         .subcommand(
             command("dist", "Write the page as a folder for any static host, and as one file that opens from disk").arg(
                 Arg::new("out")

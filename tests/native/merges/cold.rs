@@ -10,7 +10,7 @@ use super::{APART, MERGED, ranges, two_shards};
 use crate::user_reports::{continue_with, count, observe, run, run_file};
 
 #[test]
-#[ignore = "long: runs with `cargo xtask test --ci`"]
+#[ignore = "longest: runs with `cargo xtask test --all`"]
 fn two_hundred_idle_shards_merge_and_stay_merged() {
     let options = Options {
         initial_shards: 200,

@@ -70,7 +70,7 @@ fn random_script(seed: u64) -> String {
 
 /// Runs 24 random scripts. `SEEDS` sets the number of scripts, and `FIRST_SEED` the first seed.
 #[test]
-#[ignore = "long: runs with `cargo xtask test --ci`"]
+#[ignore = "longest: runs with `cargo xtask test --all`"]
 fn random_faults_agree_with_the_oracle() {
     let number = |name, default| std::env::var(name).map_or(default, |n| n.parse().expect(name));
     let (runs, first) = (number("SEEDS", 24), number("FIRST_SEED", 1));

@@ -133,7 +133,7 @@ fn a_change_that_no_seed_can_run_is_refused_with_the_reason() {
 
 /// Given a cluster that would replace a lost replica, if only placement were running.
 #[test]
-#[ignore = "long: runs with `cargo xtask test --ci`"]
+#[ignore = "longest: runs with `cargo xtask test --all`"]
 fn an_option_that_protects_does_not_hide_a_cause() {
     let script = "option read_from = follower\noption replace_after_ms = 2000\nload on\nat 1 s crash_placement\nat 1500 ms lose_disk n3\nat 7 s crash n1\nwait 3 s";
     assert_has(

@@ -54,7 +54,7 @@ fn a_move_to_a_machine_in_a_crash_loop_leaves_the_leadership_to_another_voter() 
 
 /// Twelve shards cannot be spread evenly over five nodes, and their load varies from second to second.
 #[test]
-#[ignore = "long: runs with `cargo xtask test --ci`"]
+#[ignore = "longest: runs with `cargo xtask test --all`"]
 fn the_balancer_comes_to_rest_under_load() {
     for seed in [1, 8] {
         let options =

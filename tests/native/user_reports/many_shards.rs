@@ -29,7 +29,7 @@ fn orders(simulation: &mut Simulation, node: u16) -> usize {
 /// Given a dead node whose replicas were replaced: placement sends it at most ten orders in 10 s. When the node
 /// returns, placement destroys the old replicas.
 #[test]
-#[ignore = "long: runs with `cargo xtask test --ci`"]
+#[ignore = "longest: runs with `cargo xtask test --all`"]
 fn placement_sends_no_orders_to_a_dead_machine() {
     let mut simulation = run(&two_hundred_shards(), "wait 5 s\ncrash n3\nwait 60 s");
     let sent = orders(&mut simulation, 3);
@@ -41,7 +41,7 @@ fn placement_sends_no_orders_to_a_dead_machine() {
 /// Given 200 shards, many of them without a quorum because two nodes are dead: placement does not ask for their
 /// leaders all the time.
 #[test]
-#[ignore = "long: runs with `cargo xtask test --ci`"]
+#[ignore = "longest: runs with `cargo xtask test --all`"]
 fn placement_asks_ever_more_rarely_for_leaders_that_are_gone() {
     let mut simulation = run(&two_hundred_shards(), "wait 5 s\ncrash n3\ncrash n4\nwait 90 s");
     let sent: usize = (1..=5).map(|node| orders(&mut simulation, node)).sum();

@@ -4,6 +4,7 @@
 
 mod browser;
 mod declarations;
+mod dependencies;
 mod history;
 mod installation;
 mod native;

@@ -59,14 +59,25 @@ const DATABASES: [&str; 5] = [EXAMPLE[0], DATABASES_MANIFEST, EXAMPLE[2], EXAMPL
 const OLD_COMMITS: [&str; 4] = ["9a94c08", "4009e41", "0b14323", "f8dd8bf"];
 /// The names of the tests that need that server contain this.
 const UPGRADE_TESTS: &str = "upgrade::";
-/// The names of the tests that take a minute or more contain one of these. They run only at night.
-const LONGEST_TESTS: [&str; 6] = [
+/// The names of the slowest tests contain one of these. They run only at night.
+const LONGEST_TESTS: [&str; 17] = [
     "every_subset_of_folders",
     "ten_million_keys",
     "the_oldest_dependencies_are_enough",
     "two_hundred_runs",
     "two_thousand_recorded_runs",
     "a_shard_of_maximum_size",
+    "scenarios_have_the_same_outcome_with_other_seeds",
+    "transfers_or_drains_make_an_upgrade",
+    "moving_shards_repeatedly",
+    "a_damaged_file_shows_nothing",
+    "random_faults_agree_with_the_oracle",
+    "placement_asks_ever_more_rarely",
+    "placement_sends_no_orders_to_a_dead_machine",
+    "the_balancer_comes_to_rest_under_load",
+    "an_option_that_protects",
+    "two_hundred_idle_shards",
+    "a_cause_long_before_its_effect",
 ];
 /// The names of the tests that write a file if `UPDATE_GOLDEN` is set contain this.
 const GOLDEN_TESTS: &str = "_up_to_date";

@@ -4,7 +4,8 @@ use anyhow::Result;
 
 use super::tally::Tally;
 use super::{
-    Context, browser, declarations, installation, native, old_programs, packaged, semver, versions,
+    Context, browser, declarations, dependencies, installation, native, old_programs, packaged,
+    semver, versions,
 };
 
 /// Tests that one runner runs.
@@ -62,7 +63,7 @@ const fn suite(
 
 /// All suites, in the order in which they run.
 #[rustfmt::skip]
-pub(super) const SUITES: [Suite; 27] = {
+pub(super) const SUITES: [Suite; 28] = {
     use Level::{Ci, Nightly, Usual};
     use Part::{Native, Page, Wasm};
     [
@@ -71,10 +72,10 @@ pub(super) const SUITES: [Suite; 27] = {
         suite("long tests and planted bugs", (Ci, Native), &[NATIVE], native::long),
         suite("other applications", (Ci, Native), &[SIMULATOR], native::simulator),
         suite("TypeScript declarations", (Ci, Native), &[], declarations::test),
-        suite("wasm tests in Chrome", (Ci, Wasm), &[WASM], browser::wasm_in_chrome),
         suite("page tests", (Ci, Page), &[NATIVE, SIMULATOR, ENGINE, PAGE], browser::page),
         suite("the longest tests", (Nightly, Native), &[NATIVE], native::longest),
         suite("shifted seeds", (Nightly, Native), &[NATIVE, SIMULATOR], native::shifted_seeds),
+        suite("wasm tests in Chrome", (Nightly, Wasm), &[WASM], browser::wasm_in_chrome),
         suite("wasm tests in Firefox", (Nightly, Wasm), &[WASM], browser::wasm_in_firefox),
         suite("faults on real processes", (Nightly, Native), &[NATIVE], native::torture),
         suite("an application with tonic", (Nightly, Native), &[SIMULATOR], native::whole_nodes),
@@ -89,6 +90,7 @@ pub(super) const SUITES: [Suite; 27] = {
         suite("upgrades", (Nightly, Native), &[NATIVE, OLD_SERVER], native::upgrades),
         suite("the long swarm", (Nightly, Native), &[NATIVE], native::long_swarm),
         suite("the swarm finds planted bugs", (Nightly, Native), &[NATIVE], native::verify),
+        suite("licences and advisories", (Nightly, Native), &[], dependencies::test),
         suite("doctests", (Nightly, Native), &[NATIVE, SIMULATOR], native::doctests),
         suite("rustdoc", (Nightly, Native), &[], native::rustdoc),
         suite("the size of the page", (Nightly, Page), &[], browser::size),
