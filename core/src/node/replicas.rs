@@ -1,4 +1,4 @@
-//! The node's replicas, and a summary that saves its periodic checks from visiting those that sleep.
+//! Holds the node's replicas. A cached summary lets periodic checks skip sleeping replicas.
 
 use std::cell::RefCell;
 use std::rc::Rc;

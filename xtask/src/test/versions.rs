@@ -3,8 +3,8 @@
 //! A lockfile can have only one alpha, so each version gets a workspace of its own.
 //!
 //! All of the simulator's tests run on 0.10.2, on 0.9.26 with both storage interfaces, and on alphas 25 and 37. On the other
-//! versions, they show only that correct stores pass and that a forgotten vote is found. Only older versions test that a
-//! defect of OpenRaft is named as such, because 0.10.2 has fixed those that the tests provoke.
+//! versions, they show only that correct stores pass and that a forgotten vote is found. Some tests check that
+//! a report blames OpenRaft for a known defect. They need an older version, because 0.10.2 has fixed these defects.
 //!
 //! The recorder must change neither OpenRaft's version nor its features.
 
