@@ -3,6 +3,9 @@
 //! A rejected client backs off for longer each time. Without this order, each free slot in the queue would go to a
 //! client that has only just begun to try, and some clients would starve. The oldest operation comes first, so a client
 //! keeps its position if another node becomes the leader.
+//!
+//! An operation keeps that priority for two turns, because the first may only correct its route. After that, it goes to
+//! the back each time. Otherwise the operations on an unavailable shard, which only grow older, would take every turn.
 
 use std::time::Duration;
 
@@ -33,35 +36,71 @@ impl Turn {
     }
 }
 
-/// The turns of the rejected clients, oldest first, each with the time of its last attempt.
+/// The last two times that a client was admitted.
+struct Admitted {
+    client: Endpoint,
+    last: Time,
+    before: Option<Time>,
+}
+
 #[derive(Default)]
-pub(super) struct Turns(Vec<(Turn, Time)>);
+pub(super) struct Turns {
+    /// The turns of the rejected clients, oldest first, each with the time of its last attempt.
+    waiting: Vec<(Turn, Time)>,
+    /// The clients that were admitted while others waited, in that order.
+    admitted: Vec<Admitted>,
+}
 
 impl Turns {
     /// Removes the turns of the clients that have not retried for `patience`.
     pub(super) fn expire(&mut self, now: Time, patience: Duration) {
-        self.0.retain(|(_, tried)| now.since(*tried) <= patience);
+        self.waiting.retain(|(_, tried)| now.since(*tried) <= patience);
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.waiting.is_empty()
     }
 
     /// Whether a client gets one of the `free` slots in the queue. Clients with older operations have priority. A node
     /// that `is_idle` waits for them only if one is sure to retry soon.
     pub(super) fn admit(&mut self, turn: Turn, free: usize, is_idle: bool, now: Time) -> bool {
-        let known = self.0.iter().position(|(other, _)| other.client == turn.client);
-        let place =
-            known.unwrap_or_else(|| self.0.partition_point(|(other, _)| other.since <= turn.since));
-        let older = self.0[..place].iter().filter(|(_, tried)| now.since(*tried) <= RETRY_GAP_MAX);
+        let turn = Turn { since: self.waits_since(turn), ..turn };
+        let waiting = &mut self.waiting;
+        let known = waiting.iter().position(|(other, _)| other.client == turn.client);
+        let place = known
+            .unwrap_or_else(|| waiting.partition_point(|(other, _)| other.since <= turn.since));
+        let older = waiting[..place].iter().filter(|(_, tried)| now.since(*tried) <= RETRY_GAP_MAX);
         let is_admitted = place < free || is_idle && older.count() <= OVERTAKEN_MAX;
         match (known.is_some(), is_admitted) {
-            (true, true) => drop(self.0.remove(place)),
-            (true, false) => self.0[place].1 = now,
-            (false, false) if self.0.len() < TURNS_MAX => self.0.insert(place, (turn, now)),
+            (true, true) => drop(waiting.remove(place)),
+            (true, false) => waiting[place].1 = now,
+            (false, false) if waiting.len() < TURNS_MAX => waiting.insert(place, (turn, now)),
             (false, _) => {}
         }
+        if is_admitted {
+            self.record_admission(turn.client, now);
+        }
         is_admitted
+    }
+
+    /// When the operation began or, if it has had two turns already, when it had the last one.
+    fn waits_since(&self, turn: Turn) -> Time {
+        match self.admitted.iter().find(|admitted| admitted.client == turn.client) {
+            Some(&Admitted { last, before: Some(before), .. }) if before >= turn.since => last,
+            _ => turn.since,
+        }
+    }
+
+    fn record_admission(&mut self, client: Endpoint, now: Time) {
+        if self.waiting.is_empty() {
+            return self.admitted.clear();
+        }
+        let known = self.admitted.iter().position(|admitted| admitted.client == client);
+        let before = known.map(|place| self.admitted.remove(place).last);
+        if self.admitted.len() == TURNS_MAX {
+            self.admitted.remove(0);
+        }
+        self.admitted.push(Admitted { client, last: now, before });
     }
 }
 
@@ -81,6 +120,20 @@ mod tests {
         assert!(!admit(1, 5, 0) && !admit(2, 3, 0));
         assert!(!admit(1, 5, 1) && admit(2, 3, 1));
         assert!(admit(1, 5, 1) && turns.is_empty(), "no client waits any longer");
+    }
+
+    #[test]
+    fn an_operation_goes_to_the_back_after_two_turns() {
+        let mut turns = Turns::default();
+        let mut admit = |client, since, free, now| {
+            let turn =
+                Turn { client: Endpoint::Client(ClientId(client)), since: Time::from_nanos(since) };
+            turns.admit(turn, free, false, Time::from_nanos(now))
+        };
+        assert!(!admit(2, 5, 0, 10));
+        assert!(admit(1, 3, 1, 11) && admit(1, 3, 1, 12));
+        assert!(!admit(1, 3, 1, 13) && admit(2, 5, 1, 14));
+        assert!(!admit(2, 15, 1, 15) && admit(1, 3, 1, 16));
     }
 
     #[test]

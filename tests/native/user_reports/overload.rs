@@ -15,6 +15,7 @@
 
 use std::time::Duration;
 
+use shardscope_core::key::Key;
 use shardscope_sim::Options;
 
 use super::{latencies, observe, run};
@@ -128,4 +129,22 @@ fn clients_keep_their_turns_while_the_leader_keeps_changing() {
     let options = Options { clients: 30, node_capacity: 20, voters: 5, ..Options::seeded(7) };
     let simulation = run(&options, &format!("load on\n{}", round.repeat(8)));
     assert_eq!(simulation.violations(), []);
+}
+
+/// Twelve clients wait for the first shard, and so have the oldest operations. Property `T1` fails if the other four starve.
+#[test]
+fn the_clients_of_an_unavailable_shard_do_not_take_every_turn() {
+    for fault in ["crash", "hold_disk", "isolate"] {
+        let options = Options {
+            clients: 16,
+            node_capacity: 10,
+            initial_shards: 2,
+            client_keys: [vec![(Key(1), Key(100)); 12], vec![(Key(101), Key(200)); 4]].concat(),
+            ..Options::seeded(7)
+        };
+        let start = "move shard_b voters n1\nwait 3 s\nload on\nwait 1 s";
+        let mut simulation = run(&options, &format!("{start}\n{fault} n2\n{fault} n3"));
+        let waits = latencies(&observe(&mut simulation, "", 20));
+        assert!(waits.len() >= 25, "{fault}: {} operations", waits.len());
+    }
 }
