@@ -35,6 +35,8 @@ pub(super) struct OperationState {
     pub(super) via: Option<NodeId>,
     /// Number of requests sent so far.
     pub(super) requests: u32,
+    /// Whether a busy node has rejected it since the shard was last looked up.
+    pub(super) waits_for_turn: bool,
 }
 
 /// What a client does after an attempt.
@@ -69,7 +71,11 @@ impl Client {
         let Target { shard, version, node, forward } = target;
         if self.is_route_exhausted(op.key) {
             // If nobody knows a newer location, the old route is the only one left.
-            let _: AttemptResult = self.locate_shard(op.key).await;
+            if std::mem::take(&mut op.waits_for_turn) {
+                self.locate_in_background(op.key);
+            } else {
+                let _: AttemptResult = self.locate_shard(op.key).await;
+            }
             self.0.state.borrow_mut().router.reset_failures(op.key);
             return AttemptResult::RetryNow;
         }
@@ -202,6 +208,7 @@ impl Client {
 
     fn handle_reply(&self, op: &mut OperationState, node: NodeId, reply: Reply) -> AttemptResult {
         let key = op.key;
+        op.waits_for_turn |= reply == Reply::Busy;
         if reply.is_done() {
             self.0.state.borrow_mut().router.reset_failures(key);
             self.refresh_members(key, node);
@@ -299,6 +306,19 @@ impl Client {
             }
         }
         AttemptResult::RetryLater
+    }
+
+    /// Starts a lookup, unless one is running. It can take several timeouts, and a client that waited for it would miss
+    /// its turn at a busy node.
+    fn locate_in_background(&self, key: Key) {
+        if std::mem::replace(&mut self.0.state.borrow_mut().is_locating, true) {
+            return;
+        }
+        let client = self.clone();
+        self.spawn(async move {
+            let _: AttemptResult = client.locate_shard(key).await;
+            client.0.state.borrow_mut().is_locating = false;
+        });
     }
 
     /// Stores where the shard of `key` is, if that is newer than what the client knows. Returns whether it is.

@@ -80,6 +80,8 @@ struct State {
     refusing: LiteMap<NodeId, Time>,
     /// When the client last asked for the members of each shard.
     refreshed: LiteMap<ShardId, Time>,
+    /// Whether a shard is being looked up in the background.
+    is_locating: bool,
     generates_load: bool,
     /// The part of its key space to which the background load is limited.
     load_keys: Option<KeyRange>,
@@ -346,8 +348,17 @@ impl Client {
     /// Retries an operation until it succeeds or times out. Returns the answer if it succeeded.
     async fn perform(&self, serial: u64, key: Key, operation: Operation) -> Option<Answer> {
         self.begin(serial, key, operation);
-        let (pairs, attempts, requests, via) = (0, 0, 0, None);
-        let mut op = OperationState { serial, key, operation, pairs, attempts, requests, via };
+        let (pairs, attempts, requests, via, waits_for_turn) = (0, 0, 0, None, false);
+        let mut op = OperationState {
+            serial,
+            key,
+            operation,
+            pairs,
+            attempts,
+            requests,
+            via,
+            waits_for_turn,
+        };
         let mut deadline = self.0.runtime.now() + OPERATION_BUDGET;
         let mut pause_ns = PAUSE_NS.0;
         let mut pauses = self.0.runtime.rng("pauses", &[self.0.id.0, serial]);

@@ -31,7 +31,7 @@ const QUEUE_MAX: usize = 1 << 14;
 pub(super) const SERVING_MAX: usize = 1 << 14;
 
 /// How long a rejected client keeps its turn, as a multiple of the longest wait in the queue. Before it returns, it may
-/// try the other voters, and wait in vain for one of them or for placement.
+/// try the other voters, and wait in vain for one of them.
 const TURN_LIFETIME_WAITS: u32 = 6;
 
 /// The queue of client operations.

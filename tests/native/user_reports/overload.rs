@@ -98,7 +98,7 @@ fn clients_are_served_in_turn_again_after_their_shard_has_changed() {
     }
 }
 
-/// Clients reach the leader only through its followers, or wait for placement now and then. Property `T1` checks these
+/// Clients reach the leader only through its followers, or cannot reach placement. Property `T1` checks these
 /// runs.
 #[test]
 fn no_client_starves_while_something_is_unreachable() {
@@ -147,4 +147,15 @@ fn the_clients_of_an_unavailable_shard_do_not_take_every_turn() {
         let waits = latencies(&observe(&mut simulation, "", 20));
         assert!(waits.len() >= 25, "{fault}: {} operations", waits.len());
     }
+}
+
+/// A rejected client looks its shard up now and then, which here takes four timeouts.
+#[test]
+fn clients_keep_their_turns_while_they_look_for_another_route() {
+    let options = Options { clients: 16, node_capacity: 10, ..Options::seeded(7) };
+    let script =
+        "move shard_a voters n5\nload on\nwait 5 s\ncrash_placement\ncrash n1\ncrash n2\ncrash n3";
+    let waits = latencies(&observe(&mut run(&options, script), "", 20));
+    let most = waits.last().expect("operations end");
+    assert!(*most <= Duration::from_millis(2_400), "{most:?}");
 }
