@@ -25,15 +25,20 @@ jobs:
 
   all:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    # Together, these parts are `--all`, which can take longer than one job may.
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [native, wasm, page]
     runs-on: ubuntu-latest
-    timeout-minutes: 300
+    timeout-minutes: 360
     steps:
       - uses: actions/checkout@v4
         with:
           # Some suites build the programs of earlier commits.
           fetch-depth: 0
       - uses: ./.github/actions/set-up
-      - run: cargo xtask test --all
+      - run: cargo xtask test ${{ matrix.part }}
 
   # Users have the newest Rust. Its new warnings are no failure.
   stable:
