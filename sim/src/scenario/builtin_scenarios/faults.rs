@@ -214,7 +214,7 @@ pub(super) const CRASH_IN_SPLIT: Scenario = Scenario {
              when split_proposed after 3 ms crash n1\n\
              when split_applied\n\
              after 500 ms restart n1\n\
-             wait 1500 ms # n1 gets both shards",
+             wait 3 s # n1 gets both shards, even if a snapshot must time out first",
     options: Options::default,
     stops: stops![
         "proposed": Split(_, SplitStep::Proposed),
