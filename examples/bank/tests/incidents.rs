@@ -4,8 +4,10 @@ use std::io::{BufRead as _, BufReader};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use bank::Request;
+use bank::network::{Answer, Connection, Question};
 use openraft_recorder::Recording;
 use shardscope_engine::view::{DiskFault, Fault};
 use shardscope_incident::Incident;
@@ -16,6 +18,9 @@ const FAULT: Duration = Duration::from_millis(1_500);
 
 /// Other tests can delay the clients by this much.
 const BUSY_MACHINE: Duration = Duration::from_millis(250);
+
+/// How long the clients go on after the cluster has recovered, so that the recordings show the recovery.
+const AFTERMATH: Duration = Duration::from_secs(3);
 
 /// Three nodes and their clients.
 struct Stage {
@@ -66,6 +71,27 @@ impl Stage {
         }
     }
 
+    /// Waits until one node accepts a payment, and the others know a leader.
+    #[tokio::main(flavor = "current_thread")]
+    async fn wait_for_recovery(&self) {
+        let (began, pay) = (Instant::now(), Question::Pay(Request { from: 0, to: 1, amount: 0 }));
+        loop {
+            let (mut leaders, mut followers) = (0, 0);
+            for id in 1..=3 {
+                match Connection::new(self.base + id).ask(&pay, FAULT).await {
+                    Ok(Answer::Paid(_)) => leaders += 1,
+                    Ok(Answer::NotLeader(Some(_))) => followers += 1,
+                    _ => {}
+                }
+            }
+            if (leaders, followers) == (1, 2) {
+                return;
+            }
+            assert!(began.elapsed().as_secs() < 60, "{leaders} leaders and {followers} followers");
+            tokio::time::sleep(Duration::from_millis(200)).await;
+        }
+    }
+
     /// Writes to a file for the duration of a fault.
     fn write(&self, name: &str, text: &str, time: Duration) {
         let write = |text| std::fs::write(self.path(name), text).expect("the folder is writable");
@@ -96,13 +122,16 @@ type Staged<'a> = (&'a str, u16, fn(&mut Stage), &'a [Fault]);
 /// recordings, and the longest outage that the clients saw.
 fn stage(base: u16, break_it: fn(&mut Stage)) -> (Stage, Vec<Recording>, Duration) {
     let mut stage = Stage::new(base);
-    let clients = bank(&["clients", &base.to_string(), "3", "9"]).stdout(Stdio::piped()).spawn();
+    let clients = bank(&["clients", &base.to_string(), "3", "90"]).stdout(Stdio::piped()).spawn();
     let mut clients = clients.expect("the program starts");
     let output = clients.stdout.take().expect("it is a pipe");
     let mut lines = BufReader::new(output).lines().map(|line| line.expect("it prints text"));
     lines.next().expect("somebody could pay");
     thread::sleep(Duration::from_secs(1));
     break_it(&mut stage);
+    stage.wait_for_recovery();
+    thread::sleep(AFTERMATH);
+    clients.kill().expect("the clients are running");
     let pause = |line: String| {
         line.strip_prefix("nobody could pay for ")?.strip_suffix(" ms")?.parse().ok()
     };
