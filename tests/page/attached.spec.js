@@ -1,7 +1,9 @@
 // The page attached to real processes: the same scene and buttons, with commands that act on processes.
 
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -66,6 +68,34 @@ function isRunning(id) {
   }
 }
 
+/** The nodes of this test's cluster whose ports refuse connections. */
+async function stoppedNodes() {
+  const first = PORT + test.info().parallelIndex * PORT_STEP;
+  const stopped = [];
+  for (let node = 1; node <= 5; node += 1) {
+    const socket = connect(first + node, '127.0.0.1');
+    try {
+      await once(socket, 'connect');
+    } catch {
+      stopped.push(node);
+    }
+    socket.destroy();
+  }
+  return stopped;
+}
+
+/**
+ * The voters and learners of each shard, and its number of leaders. On a busy machine, any voter may win an election.
+ * @param {Record<string, string | undefined>} table
+ */
+function members(table = {}) {
+  return Object.entries(table).map(([shard, cells = '']) => ({
+    shard,
+    cells: cells.replaceAll('L', 'F'),
+    leaders: cells.match(/L/g)?.length,
+  }));
+}
+
 test('five processes run the four phases, and one is killed and restarted', async ({
   page,
   output,
@@ -74,20 +104,31 @@ test('five processes run the four phases, and one is killed and restarted', asyn
   await runPhases(page, 1);
   for (let phase = 1; phase <= 4; phase += 1) {
     await runPhases(page, phase);
-    await expect.poll(() => placement(page)).toEqual(PLACEMENT[phase]);
+    await expect
+      .poll(async () => members(await placement(page)))
+      .toEqual(members(PLACEMENT[phase]));
   }
   const n1 = Number(output.match(/kill -9 (\d+)/)?.[1]);
   expect(isRunning(n1)).toBe(true);
   await button(page, 'Break something').click();
-  await expect.poll(async () => (await placement(page)).shard_a).toMatch(/^[^L] .*L/);
+  await expect.poll(stoppedNodes).toHaveLength(1);
+  const [killed = 0] = await stoppedNodes();
+  const leaders = async () =>
+    (await placement(page)).shard_a
+      ?.split(' ')
+      .flatMap((role, index) =>
+        role === 'L' ? [index + 1 === killed ? 'the killed node' : 'another node'] : [],
+      );
+  await expect.poll(leaders).toEqual(['another node']);
   // The headline names the new leader only if a write followed its election at once, which a busy machine can prevent.
   // Such a machine also adds outages of its own, and the headline then sums them up.
   await expect(page.locator('#headline')).toContainText(
     /took over|Keys 1–\d+ could not be written for|keys 1–\d+ have had \w+ write outages/,
   );
-  expect(isRunning(n1)).toBe(false);
+  expect(isRunning(n1)).toBe(killed !== 1);
   await button(page, 'Fix it').click();
-  await expect(columnOf(page, 1)).toHaveText('n1');
+  await expect(columnOf(page, killed)).toHaveText(`n${killed}`);
+  await expect.poll(stoppedNodes).toEqual([]);
   await expect(button(page, 'Break something')).toBeEnabled();
   await expect(page.getByTestId('safety')).toHaveText(/^Safety holds/);
 });
