@@ -531,6 +531,8 @@ fn observe(
         cluster.inject_postponed();
         cluster.repeat_requests();
         phases.progress(cluster, observer);
+        // If woken tasks were left for the next step, the run would depend on how far its caller advances at a time.
+        cluster.runtime.run_ready();
         if cluster.trace.seq() > seen {
             read_events(observer);
         }

@@ -66,6 +66,19 @@ fn a_scenario_gives_the_same_run_in_small_slices() {
     }
 }
 
+/// The transfer waits until placement has started, and is then sent at the end of some step.
+#[test]
+fn a_postponed_command_gives_the_same_run_in_small_slices() {
+    let start = "wait 1 s\ncrash_placement\nrestart_placement\ntransfer_leader shard_a n2\n";
+    let digest = |waits: &str| {
+        let mut simulation = Simulation::new(&Options::seeded(7)).expect("valid");
+        let script = Script::parse(&format!("{start}{waits}")).expect("valid script");
+        script.run(&mut simulation, Duration::from_secs(60)).expect("accepted");
+        simulation.digest()
+    };
+    assert_eq!(digest(&"wait 500 us\n".repeat(600)), digest("wait 300 ms"));
+}
+
 /// The new branch is named after the command. Moving back and forth on a branch repeats it exactly.
 #[test]
 fn a_command_in_the_past_opens_a_branch_and_keeps_the_old_one() {

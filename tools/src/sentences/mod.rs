@@ -102,7 +102,7 @@ fn check_changed_views(recording: &Recording, looks: u64, change: fn(&mut View))
     check
 }
 
-/// Calls `look` at regular intervals, with the run and its events so far.
+/// Calls `look` at regular intervals, with the run and its events so far. Fails if the replay is not the same run.
 fn replay(
     recording: &Recording,
     looks: u64,
@@ -128,6 +128,11 @@ fn replay(
             }
         }
         look(run.simulation(), &ledger);
+    }
+    let ended = run.advance(recording.end_target(), StopConditions::default(), || true);
+    ended.map_err(|error| error.to_string())?;
+    if run.simulation().digest() != recording.end.digest {
+        return Err("its digest differs from that of the recording".into());
     }
     Ok(())
 }
