@@ -13,9 +13,9 @@ import {
   test,
 } from './scope.js';
 
-test('the story fails the first challenge, and a solution passes it again from its link', async ({
-  page,
-}) => {
+test('the story fails the first challenge, and a solution passes it again from its link', {
+  tag: '@nightly',
+}, async ({ page }) => {
   const headline = page.locator('#headline');
   await open(page);
   await runPhases(page, 4);

@@ -25,9 +25,9 @@ function smallTexts(page) {
   });
 }
 
-test('in lecture view, all text has at least 20 px, and a clicker goes through the story', async ({
-  page,
-}) => {
+test('in lecture view, all text has at least 20 px, and a clicker goes through the story', {
+  tag: '@nightly',
+}, async ({ page }) => {
   await page.setViewportSize({ width: 1280, height: 720 });
   await open(page, '');
   await button(page, 'Lecture view').click();

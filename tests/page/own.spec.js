@@ -174,7 +174,7 @@ test('a browser that stores nothing says so', async ({ page }) => {
   );
 });
 
-test('a script travels as a link and as a file', async ({ page }) => {
+test('a script travels as a link and as a file', { tag: '@nightly' }, async ({ page }) => {
   await open(page);
   await type(page, SCRIPT);
   await button(page, 'Copy as a link').click();
