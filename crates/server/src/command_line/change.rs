@@ -9,15 +9,18 @@ use shardscope_core::key::{Descriptor, Key};
 use shardscope_core::message::ShardLocation;
 use shardscope_core::placement::Layout;
 use shardscope_io::{eprintln, println};
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::{drain, parse};
 use crate::addresses::Addresses;
 use crate::admin::{self, AdminRequest, AdminResponse, ClusterStatus, RequestError};
+use crate::status::{Health, ShardHealth};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Placement learns the outcome of a change from a heartbeat, and perhaps only after an election.
 const REPORTED_WITHIN: Duration = Duration::from_secs(5);
+/// Enough for an election. A shard that takes longer has a problem of its own, which does not undo the change.
+const SETTLED_WITHIN: Duration = Duration::from_secs(5);
 
 /// A command that changes a shard.
 #[derive(Subcommand)]
@@ -217,6 +220,9 @@ async fn wait_for(
         let state = match (progress, list(addresses).await) {
             (Ok(AdminResponse::Progress { is_changing: false, failure }), Ok(status)) => {
                 if let Some(result) = result_of(request, &status) {
+                    let left =
+                        Duration::from_secs(seconds.into()).saturating_sub(started.elapsed());
+                    _ = timeout(left.min(SETTLED_WITHIN), settle(addresses, request, shard)).await;
                     return Ok(result);
                 }
                 let is_over = last_busy.elapsed() > REPORTED_WITHIN;
@@ -240,6 +246,20 @@ async fn wait_for(
                 "the change is not complete after {seconds} s, and may still happen: {state}"
             ));
         }
+        sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Placement knows a result as soon as one replica reports it. This waits until the changed shards can be written, and
+/// all their running nodes have the change.
+async fn settle(addresses: &Addresses, request: &AdminRequest, shard: ShardId) {
+    let is_changed = |it: &&ShardHealth| {
+        it.descriptor.shard == shard
+            || matches!(*request, AdminRequest::Split { key } if it.descriptor.range.start == key)
+    };
+    while let Ok(health) = Health::read_once(addresses).await
+        && !health.shards.iter().filter(is_changed).all(|it| it.is_settled(&health.not_responding))
+    {
         sleep(POLL_INTERVAL).await;
     }
 }

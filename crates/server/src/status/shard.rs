@@ -91,6 +91,13 @@ impl ShardHealth {
         }
     }
 
+    /// Whether it can be written, and nothing is wrong with its members on other nodes than these.
+    pub(crate) fn is_settled(&self, absent: &[NodeId]) -> bool {
+        let mut members = self.descriptor.members.iter().zip(&self.faults);
+        self.obstacle.is_none()
+            && members.all(|(member, fault)| fault.is_none() || absent.contains(&member.node))
+    }
+
     /// A sentence for each voter that works, but has not confirmed the entries up to `index`.
     pub(super) fn voters_behind(&self, index: u64) -> impl Iterator<Item = String> {
         let Descriptor { shard, members, .. } = &self.descriptor;

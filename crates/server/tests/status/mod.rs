@@ -88,6 +88,30 @@ fn changes_end_with_their_result_and_warn_of_fewer_voters() {
 }
 
 #[test]
+fn a_new_shard_can_be_written_when_its_split_returns() {
+    let mut cluster = Cluster::create(PROGRAM, &[]);
+    cluster.processes.set_node_config(NodeConfig { breakable: true, ..NodeConfig::default() });
+    cluster.processes.start_all().expect("the processes start");
+    cluster.run(&["status", "--wait"]);
+    // The new shard's election needs several flushes, and placement hears of the split before them.
+    let delay = async |all: Addresses| {
+        for node in &all.nodes {
+            slow_disk(node, &all.secret, Duration::from_millis(100)).await.expect("it answers");
+        }
+    };
+    run_clients(cluster.processes.addresses(), delay).join().expect("no panic");
+    for key in ["100", "200", "300"] {
+        cluster.insist(&["split", key, "--wait"]);
+        let output =
+            cluster.processes.command().args(["status", "--json"]).output().expect("it runs");
+        let status: Value = serde_json::from_slice(&output.stdout).expect("it prints JSON");
+        let new = status["shards"].as_array().and_then(|all| all.last()).expect("a shard");
+        assert_eq!(new["firstKey"].to_string(), key);
+        assert_eq!(new["writable"], json!(true), "{status}");
+    }
+}
+
+#[test]
 fn disks_can_be_replaced_in_turn_with_status_as_the_gate() {
     let mut cluster = Cluster::create(PROGRAM, &["--shards=30"]);
     cluster.processes.start_all().expect("the processes start");
