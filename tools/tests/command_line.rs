@@ -46,7 +46,7 @@ fn the_result_of_each_operation_in_a_script_is_printed_but_not_those_of_the_load
         b"option write_percent = 0\nload on\nafter 100 ms write 7 42\nread 7\nscan 5 9\nwait 1 s";
     for options in [&[][..], &["--quiet"]] {
         let (_, output, _) = run(script, options);
-        for result in ["c1 write 7: Ok, value 42", "c1 read 7: Ok, value 42", "pairs, 7 = 42"] {
+        for result in ["c1 write 7: Ok, value 42", "c1 read 7: Ok, value 42", "1 pair, 7 = 42"] {
             assert!(output.contains(result), "{output}");
         }
         assert_eq!(output.matches("c1 read ").count(), 1, "{output}");

@@ -359,7 +359,8 @@ fn message(event: &EventKind, f: &mut Formatter<'_>) -> Option<fmt::Result> {
         }
         E::Scanned { client, start, next, pairs, .. } => {
             let range = KeyRange { start: *start, end: *next };
-            write!(f, "{client} scanned {range}: {} pairs", pairs.len())
+            let count = u32::try_from(pairs.len()).unwrap_or(u32::MAX);
+            write!(f, "{client} scanned {range}: {}", counted(count, "pair"))
         }
         E::Completed { client, operation, key, outcome, attempts: 1, .. } => {
             write!(f, "{client} {} {key}: {outcome:?}", operation.verb())
