@@ -46,6 +46,17 @@ fn compare(incident: &str, name: &str) -> [MeasuredReplay; 2] {
     both
 }
 
+#[test]
+fn the_manual_quotes_the_sample_report_as_it_is() {
+    let page = read("docs/incidents.md");
+    let sample = read(&format!("docs/incidents/{SAMPLE}.md")).replace('\u{a0}', " ");
+    let quotes: Vec<_> = page.lines().filter_map(|line| line.strip_prefix("> ")).collect();
+    assert!(!quotes.is_empty());
+    for quote in quotes {
+        assert!(sample.contains(quote), "the report does not say: {quote}");
+    }
+}
+
 /// A leader transfer needs a second before each crash. If the script has less, the gain may come from the delay.
 #[test]
 fn a_change_that_spreads_the_faults_says_so() {
