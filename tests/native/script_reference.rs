@@ -24,7 +24,7 @@ fn the_list_of_commands_is_up_to_date() {
     let (before, rest) = text.split_once(PART).expect("it has this heading");
     let (_, after) = rest.split_once(NEXT_PART).expect("it has this heading");
     let mut part = String::from(
-        "\nEach line is an example. One that ends something comes after its beginning: `restart n1` after `crash n1`.\n",
+        "\nEach line is an example. Some need an earlier one: `restart n1` needs `crash n1`.\n",
     );
     let mut topic = "";
     for line in Script::reference() {

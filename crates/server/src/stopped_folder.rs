@@ -62,8 +62,8 @@ pub(crate) fn check_one_history(all: &[StoppedFolder]) -> Result<(), String> {
     match &histories::sides(&named)[..] {
         [] => Ok(()),
         sides => Err(format!(
-            "these folders have different histories of the cluster: name either {}",
-            sides.join(" or ")
+            "these folders have different histories of the cluster, one in {}: name those of one history",
+            sides.join(" and another in ")
         )),
     }
 }

@@ -363,7 +363,7 @@ commands! {
             "lossy_link n1 n2 loss_permille=300 duplicate_permille=100 reorder_ns=5ms",
             "loses 30 % of the messages from n1 to n2, duplicates 10 %, and reorders them";
         "heal_link": HealLink(rest) => "heal_link n1 n2", "ends all faults from n1 to n2";
-        "cut_off": CutOff { node, from } => "cut_off n1 from=clients", "cuts n1 off from all clients, or from=placement";
+        "cut_off": CutOff { node, from } => "cut_off n1 from=clients", "cuts n1 off from all clients; from=placement also works";
         "reconnect": Reconnect { node, to } => "reconnect n1 to=clients", "ends that";
         "heal": Heal {} => "heal", "ends the faults of all links";
     }
@@ -371,7 +371,7 @@ commands! {
         "drop_message": DropMessage { id } => "drop_message append n1 n2", "loses the next append from n1 to n2";
         "delay_message": DelayMessage { id, by_ns } => "delay_message heartbeat n1 n2 by_ns=20ms", "delays the next heartbeat";
         "duplicate_message": DuplicateMessage { id } => "duplicate_message append n1 n3", "delivers the next append twice";
-        "release_message": ReleaseMessage { id } => "release_message append n1 n2", "delivers a single message that is held";
+        "release_message": ReleaseMessage { id } => "release_message append n1 n2", "delivers one message of a held link";
     }
     DISKS {
         "slow_disk": SlowDisk { node, flush_latency_ns } =>
@@ -412,12 +412,12 @@ commands! {
             "compare_and_set key=17 value=5 expected=4",
             "client 1 writes 5 to key 17, if its value is 4";
         "scan": Scan { start, end } => "scan 10 20", "client 1 reads the keys from 10 to 19";
-        "load": Load { on } => "load on", "lets all clients send requests, or off";
+        "load": Load { on } => "load on", "starts all clients; load off stops them";
     }
     STORY {
         "phase": Phase { phase } => "phase 2", "runs the phases up to this one; the next line waits for the end";
         "next_phase": NextPhase {} => "next_phase", "runs the next phase";
-        "luck": Luck { salt } => "luck 17", "changes all later random choices; each number gives others";
+        "luck": Luck { salt } => "luck 17", "makes all later random choices depend on this number";
         "title": Title { text } => "title \"A crash\"", "names the script, with at most 60 characters";
         "say": Say { text } =>
             "say \"**n1** is down\"",

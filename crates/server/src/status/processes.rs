@@ -13,7 +13,7 @@ pub(super) type AllDetails = BTreeMap<Endpoint, Box<Details>>;
 const CHOOSE_HISTORY: &str = "\
 Nothing was deleted, but you must choose which folders the cluster continues with. Stop all processes, save those
 folders with `backup FILE --from-folders FOLDER...`, and make a new cluster with `create FOLDER --from FILE`.
-Or move placement's folder and the unwanted ones aside, and run `accept-old-data` on the rest.";
+Or move placement's folder and the unwanted ones aside, run `accept-old-data` on the rest, and start all processes.";
 
 const REPLACE_FOLDER: &str = "\
 The other nodes serve all keys. Move the folder of each node that has stopped serving aside, and start that node with an
