@@ -73,7 +73,7 @@ impl Stage {
 
     /// Waits until one node accepts a payment, and the others know a leader.
     #[tokio::main(flavor = "current_thread")]
-    async fn wait_for_recovery(&self) {
+    async fn wait_until_healthy(&self) {
         let (began, pay) = (Instant::now(), Question::Pay(Request { from: 0, to: 1, amount: 0 }));
         loop {
             let (mut leaders, mut followers) = (0, 0);
@@ -127,9 +127,11 @@ fn stage(base: u16, break_it: fn(&mut Stage)) -> (Stage, Vec<Recording>, Duratio
     let output = clients.stdout.take().expect("it is a pipe");
     let mut lines = BufReader::new(output).lines().map(|line| line.expect("it prints text"));
     lines.next().expect("somebody could pay");
+    // Two nodes are enough for that, and the third can join much later.
+    stage.wait_until_healthy();
     thread::sleep(Duration::from_secs(1));
     break_it(&mut stage);
-    stage.wait_for_recovery();
+    stage.wait_until_healthy();
     thread::sleep(AFTERMATH);
     clients.kill().expect("the clients are running");
     let pause = |line: String| {
@@ -137,7 +139,8 @@ fn stage(base: u16, break_it: fn(&mut Stage)) -> (Stage, Vec<Recording>, Duratio
     };
     let longest = lines.filter_map(pause).max().unwrap_or_default();
     clients.wait().expect("the clients end");
-    // All files are copied at once. On a busy machine, decoding one takes half a second.
+    // The recordings must end together. If the leader's ends sooner, the rest of the others can look like an outage.
+    stage.nodes.iter_mut().for_each(|node| node.kill().expect("the node is running"));
     let read = |id: usize| std::fs::read(stage.path(&format!("{id}.flight"))).expect("it is there");
     let decode = |bytes: Vec<u8>| Recording::from_bytes(&bytes).expect("it is a recording");
     let recordings = [1, 2, 3].map(read).map(decode).into();
