@@ -127,7 +127,7 @@ fn stage(base: u16, break_it: fn(&mut Stage)) -> (Stage, Vec<Recording>, Duratio
     let output = clients.stdout.take().expect("it is a pipe");
     let mut lines = BufReader::new(output).lines().map(|line| line.expect("it prints text"));
     lines.next().expect("somebody could pay");
-    // Two nodes are enough for that, and the third can join much later.
+    // A payment needs only two nodes, so the third may not have joined yet.
     stage.wait_until_healthy();
     thread::sleep(Duration::from_secs(1));
     break_it(&mut stage);
@@ -139,7 +139,7 @@ fn stage(base: u16, break_it: fn(&mut Stage)) -> (Stage, Vec<Recording>, Duratio
     };
     let longest = lines.filter_map(pause).max().unwrap_or_default();
     clients.wait().expect("the clients end");
-    // The recordings must end together. If the leader's ends sooner, the rest of the others can look like an outage.
+    // Stop all nodes before reading their files. If the leader's recording ended first, the analysis could see an outage.
     stage.nodes.iter_mut().for_each(|node| node.kill().expect("the node is running"));
     let read = |id: usize| std::fs::read(stage.path(&format!("{id}.flight"))).expect("it is there");
     let decode = |bytes: Vec<u8>| Recording::from_bytes(&bytes).expect("it is a recording");

@@ -19,7 +19,7 @@ use crate::status::{Health, ShardHealth};
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Placement learns the outcome of a change from a heartbeat, and perhaps only after an election.
 const REPORTED_WITHIN: Duration = Duration::from_secs(5);
-/// Enough for an election. A shard that takes longer has a problem of its own, which does not undo the change.
+/// How long `--wait` waits for the shards of a complete change to elect leaders. It then succeeds either way.
 const SETTLED_WITHIN: Duration = Duration::from_secs(5);
 
 /// A command that changes a shard.
@@ -250,8 +250,8 @@ async fn wait_for(
     }
 }
 
-/// Placement knows a result as soon as one replica reports it. This waits until the changed shards can be written, and
-/// all their running nodes have the change.
+/// Waits until the changed shards are writable, and their replicas on running nodes are healthy. Placement reports a
+/// change as complete earlier, as soon as one replica has applied it.
 async fn settle(addresses: &Addresses, request: &AdminRequest, shard: ShardId) {
     let is_changed = |it: &&ShardHealth| {
         it.descriptor.shard == shard

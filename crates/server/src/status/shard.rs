@@ -91,7 +91,7 @@ impl ShardHealth {
         }
     }
 
-    /// Whether it can be written, and nothing is wrong with its members on other nodes than these.
+    /// Whether the shard is writable and all its members are healthy, except those on the `absent` nodes.
     pub(crate) fn is_settled(&self, absent: &[NodeId]) -> bool {
         let mut members = self.descriptor.members.iter().zip(&self.faults);
         self.obstacle.is_none()

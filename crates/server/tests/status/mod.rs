@@ -1,6 +1,7 @@
 //! Commands say what has happened, and fail if it is not what the user wanted.
 
 use std::fs::File;
+use std::process::ExitStatus;
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -10,6 +11,12 @@ use shardscope_server::node::NodeConfig;
 use shardscope_server::wire::slow_disk;
 
 use crate::cluster::{Cluster, PROGRAM, Running, Status, free_ports, node, run_clients};
+
+/// Runs `status --json` once, and returns its exit status and output.
+fn json_status(cluster: &Cluster) -> (ExitStatus, Value) {
+    let output = cluster.processes.command().args(["status", "--json"]).output().expect("it runs");
+    (output.status, serde_json::from_slice(&output.stdout).expect("it prints JSON"))
+}
 
 #[test]
 fn status_fails_and_says_why_when_a_shard_has_no_quorum() {
@@ -22,9 +29,8 @@ fn status_fails_and_says_why_when_a_shard_has_no_quorum() {
     assert!(refusal.contains("was not completed"), "{refusal}");
     cluster.processes.kill(node(1));
 
-    let output = cluster.processes.command().args(["status", "--json"]).output().expect("it runs");
-    let status: Value = serde_json::from_slice(&output.stdout).expect("it prints JSON");
-    assert!(!output.status.success());
+    let (exit, status) = json_status(&cluster);
+    assert!(!exit.success());
     assert_eq!(
         (&status["shards"][0]["leader"], &status["shards"][0]["writable"]),
         (&Value::Null, &json!(false))
@@ -93,7 +99,7 @@ fn a_new_shard_can_be_written_when_its_split_returns() {
     cluster.processes.set_node_config(NodeConfig { breakable: true, ..NodeConfig::default() });
     cluster.processes.start_all().expect("the processes start");
     cluster.run(&["status", "--wait"]);
-    // The new shard's election needs several flushes, and placement hears of the split before them.
+    // Slow disks delay the new shard's election until after placement has reported the split as complete.
     let delay = async |all: Addresses| {
         for node in &all.nodes {
             slow_disk(node, &all.secret, Duration::from_millis(100)).await.expect("it answers");
@@ -102,9 +108,7 @@ fn a_new_shard_can_be_written_when_its_split_returns() {
     run_clients(cluster.processes.addresses(), delay).join().expect("no panic");
     for key in ["100", "200", "300"] {
         cluster.insist(&["split", key, "--wait"]);
-        let output =
-            cluster.processes.command().args(["status", "--json"]).output().expect("it runs");
-        let status: Value = serde_json::from_slice(&output.stdout).expect("it prints JSON");
+        let (_, status) = json_status(&cluster);
         let new = status["shards"].as_array().and_then(|all| all.last()).expect("a shard");
         assert_eq!(new["firstKey"].to_string(), key);
         assert_eq!(new["writable"], json!(true), "{status}");
