@@ -13,18 +13,24 @@ use super::file::{Coverage, Ranges, Writer};
 use crate::host::Host;
 use crate::status::gaps;
 use crate::stopped_folder::{StoppedFolder, check_one_history, read};
-use crate::store::Store;
+use crate::store::{ReadError, Store};
 
 pub(crate) async fn write(
     folders: &[PathBuf],
     writer: &mut Writer,
 ) -> Result<Ranges, Box<dyn Error>> {
     let (host, mut sources) = (Host::new(Endpoint::Placement)?, Vec::new());
-    for folder in folders.iter().flat_map(|folder| folders_in(folder)) {
-        eprintln!("reading {}", folder.display());
-        sources.push(read(folder, &host)?);
-        // Lets Ctrl-C take effect.
-        yield_now().await;
+    for named in folders {
+        for folder in folders_in(named) {
+            eprintln!("reading {}", folder.display());
+            match read(folder, &host) {
+                // A process of the cluster has not stored anything yet.
+                Err(ReadError::NoData(folder)) if folder != *named => {}
+                source => sources.push(source?),
+            }
+            // Lets Ctrl-C take effect.
+            yield_now().await;
+        }
     }
     check_one_history(&sources)?;
     let mut history = History::default();

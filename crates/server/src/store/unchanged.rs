@@ -21,7 +21,9 @@ use super::{
 /// advice is meant for a process that starts.
 #[derive(Debug, Error)]
 pub(crate) enum ReadError {
-    #[error("{0} has no data of a node or of placement: name a folder such as data/n1")]
+    #[error(
+        "{0} has no data of a node or of placement: leave it out, or name a folder such as data/n1"
+    )]
     NoData(PathBuf),
     #[error("{0} is in use by a running process: stop that process first")]
     InUse(PathBuf),

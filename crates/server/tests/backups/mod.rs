@@ -4,6 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use shardscope_server::node::NodeConfig;
+use shardscope_server::store::Store;
 
 use crate::cluster::folders::pairs_in;
 use crate::cluster::{Cluster, PROGRAM, Running, largest_memory, node};
@@ -127,4 +128,32 @@ fn a_shard_comes_back_from_its_last_replica() {
     }
     assert_eq!(pairs_in(&one), [(1, 1)].into());
     assert_eq!(restored(&all, "3").scan(), [(1, 1), (600, 6)]);
+}
+
+/// A node with a new disk can be killed after any step of its first start.
+#[test]
+fn a_node_that_has_stored_nothing_does_not_block_the_backup_of_its_cluster() {
+    let cluster = filled(3);
+    let [data, n3] = ["data", "data/n3"].map(|it| cluster.path(it));
+    let [partial, file] = ["partial", "redb"].map(|it| format!("{n3}/shardscope.{it}"));
+    let back_up = |step: &str| {
+        cluster.run(&["backup", &cluster.path(step), "--from-folders", &data]);
+        assert_eq!(pairs_in(&cluster.path(step)), [(1, !1), (2, !2), (3, !3)].into(), "{step}");
+    };
+
+    fs::remove_dir_all(&n3).and_then(|()| fs::create_dir(&n3)).expect("a writable folder");
+    back_up("an empty folder");
+    drop(redb::Database::create(&partial).expect("a writable folder"));
+    back_up("a file with a temporary name");
+    fs::rename(partial, file).expect("a writable folder");
+    back_up("a file without an owner");
+    // A folder that is named on its own could be the mount point of a missing disk.
+    let refusal =
+        cluster.refusal(&["backup", &cluster.path("named"), "--from-folders", &data, &n3]);
+    assert!(
+        refusal.contains("n3 has no data of a node or of placement: leave it out"),
+        "{refusal}"
+    );
+    drop(Store::open(Path::new(&n3), "n3").expect("a writable folder"));
+    back_up("a file without rows");
 }
