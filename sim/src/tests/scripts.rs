@@ -55,6 +55,26 @@ fn the_leader_of_the_only_shard_needs_no_shard() {
     }
 }
 
+#[test]
+fn a_script_that_times_out_says_what_it_waited_for() {
+    let missing_shard = "line 2 names shard_b, but a split that creates it";
+    for (line, what) in [
+        ("when split_applied heal", "split_applied (line 2)"),
+        ("crash leader of shard_b", missing_shard),
+        ("at 1 s pause follower of shard_b", missing_shard),
+        ("when role_changed crash leader of shard_b", missing_shard),
+        ("drop_message vote n4 n5", "the election or the message that line 2 needs"),
+    ] {
+        let mut run = Simulation::new(&Options::seeded(7)).expect("the defaults are valid");
+        let script = Script::parse(&format!("crash leader\n{line}")).expect("the script is valid");
+        let error = script.run(&mut run, Duration::from_secs(5)).expect_err("it waits in vain");
+        assert!(
+            error.to_string().starts_with(&format!("{what} did not happen")),
+            "{line}: {error}"
+        );
+    }
+}
+
 /// Given a run with commands between and during phases, then the script of its recording gives
 /// the same run.
 #[test]

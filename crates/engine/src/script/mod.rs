@@ -245,7 +245,8 @@ impl Script {
                 NextStep::WaitForEvent if simulation.log().time() >= since + limit => {
                     let limit_ms = u64::try_from(limit.as_millis()).unwrap_or(u64::MAX);
                     let state = simulation.view_with(false).placement_note;
-                    return Err(Error::TimedOut { what: runner.waiting_for(), limit_ms, state });
+                    let what = runner.waiting_for(simulation);
+                    return Err(Error::TimedOut { what, limit_ms, state });
                 }
                 NextStep::WaitForEvent => {
                     simulation.fire(since + limit);

@@ -75,17 +75,22 @@ impl ScriptRunner {
     }
 
     /// What the next step waits for, in words.
-    pub(crate) fn waiting_for(&self) -> String {
-        match self.steps.front() {
-            Some(step @ ScriptStep { when: Some(event), line, .. })
-                if !self.is_in_phase || step.is_narration() =>
+    pub(crate) fn waiting_for(&self, simulation: &impl SimulatedCluster) -> String {
+        let Some(step) = self.steps.front().filter(|_| !self.awaits_phase()) else {
+            return "the end of a phase".into();
+        };
+        let line = step.line;
+        if let Some(event) = step.when.as_ref().filter(|_| !self.has_matched) {
+            return format!("{} (line {line})", event.name);
+        }
+        let is_missing = |shard| shard != ONLY_SHARD && !simulation.shards().contains(&shard);
+        match step.cast.map(|cast| cast.is) {
+            Some(RoleSelector::Leads(shard) | RoleSelector::Follows(shard))
+                if is_missing(shard) =>
             {
-                format!("{} (line {line})", event.name)
+                format!("line {line} names {shard}, but a split that creates it")
             }
-            Some(ScriptStep { line, .. }) if !self.is_in_phase => {
-                format!("the election or the message that line {line} needs")
-            }
-            _ => "the end of a phase".into(),
+            _ => format!("the election or the message that line {line} needs"),
         }
     }
 
