@@ -54,6 +54,26 @@ fn the_result_of_each_operation_in_a_script_is_printed_but_not_those_of_the_load
 }
 
 #[test]
+fn the_summary_names_the_operations_that_have_no_result() {
+    for (script, open) in [
+        ("write 7 42\nread 7\nscan 5 9\nwait 1 s", &[][..]),
+        ("write 7 42\nwait 1 s\nread 7", &["read 7"]),
+        ("crash n1\ncrash n2\nwrite 7 42\nscan 5 9\nwait 1 s", &["write 7 42", "scan 5 9"]),
+    ] {
+        let script = format!("phase 1\n{script}");
+        let (code, output, errors) = run(script.as_bytes(), &["--quiet"]);
+        assert_eq!(code, Some(0), "{errors}");
+        let listed = output.lines().filter_map(|it| {
+            Some(it.strip_prefix("  no result before the run ended: ")?.split_once(" s ")?.1)
+        });
+        assert!(listed.eq(open.iter().copied()), "{output}");
+        let json: serde_json::Value =
+            serde_json::from_str(&run(script.as_bytes(), &["--json"]).1).expect("it prints JSON");
+        assert_eq!(json["withoutResult"].as_array().map(Vec::len), Some(open.len()), "{json}");
+    }
+}
+
+#[test]
 fn the_summary_names_the_commands_that_were_not_carried_out() {
     let done = "drain n5\nsplit shard_a 101\nafter 1 s move shard_b n2 n3 learners n4\ntransfer_leader shard_a n2\n\
                 after 1 s merge shard_b shard_a";

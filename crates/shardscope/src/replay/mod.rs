@@ -289,8 +289,7 @@ fn print_run(args: &ReplayArgs, recording: &Recording, kind: FileKind) -> Result
     let violations = run.violations();
     let is_good = difference.is_none() && violations.is_empty();
     if args.json {
-        let report =
-            RunReport::new(kind, difference, run, printer.named.results, printer.open.lines());
+        let report = RunReport::new(kind, difference, run, printer.named, printer.open.lines());
         println!("{}", serde_json::to_string_pretty(&report).map_err(|e| e.to_string())?);
         return Ok(is_good);
     }
@@ -321,6 +320,9 @@ fn print_run(args: &ReplayArgs, recording: &Recording, kind: FileKind) -> Result
     print_end(run);
     for line in printer.open.lines() {
         println!("  not carried out: {line}");
+    }
+    for line in printer.named.without_result() {
+        println!("  no result before the run ended: {line}");
     }
     Ok(is_good)
 }

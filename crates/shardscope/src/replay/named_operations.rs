@@ -3,40 +3,50 @@
 use std::collections::VecDeque;
 
 use shardscope_sim::{
-    Answer, Change, ClientId, Event, EventKind, Key, Operation, Recording, WriteAnswer,
+    Answer, Change, ClientId, Command, Event, EventKind, Operation, Recording, WriteAnswer,
 };
+
+use super::open_commands::script_line;
 
 /// The client that carries out commands, in their order.
 const CLIENT: ClientId = ClientId(1);
 
 pub(super) struct NamedOperations {
     /// The operations that have not begun, each with the time of its command.
-    waiting: VecDeque<(u64, (Key, Operation))>,
+    waiting: VecDeque<(u64, Command)>,
+    /// The operation that has begun, until its first result.
+    unanswered: Option<(u64, Command)>,
     is_under_way: bool,
     pub(super) results: Vec<Event>,
 }
 
 impl NamedOperations {
     pub(super) fn of(recording: &Recording) -> Self {
-        let commands = recording.commands.iter();
-        let waiting = commands.filter_map(|it| Some((it.time_ns, it.command.operation()?)));
-        Self { waiting: waiting.collect(), is_under_way: false, results: Vec::new() }
+        let commands = recording.commands.iter().filter(|it| it.command.operation().is_some());
+        let waiting = commands.map(|it| (it.time_ns, it.command.clone())).collect();
+        Self { waiting, unanswered: None, is_under_way: false, results: Vec::new() }
+    }
+
+    /// The operations that have no result yet, as lines of a script.
+    pub(super) fn without_result(&self) -> Vec<String> {
+        self.unanswered.iter().chain(&self.waiting).map(script_line).collect()
     }
 
     /// Returns whether the event is such a result.
     pub(super) fn note(&mut self, event: &Event) -> bool {
         match event.kind {
             EventKind::Invoked { client: CLIENT, key, operation, .. } => {
-                let begun = self.waiting.pop_front_if(|(at_ns, named)| {
-                    *at_ns <= event.time.as_nanos() && *named == (key, operation)
+                self.unanswered = self.waiting.pop_front_if(|(at_ns, command)| {
+                    *at_ns <= event.time.as_nanos() && command.operation() == Some((key, operation))
                 });
-                self.is_under_way = begun.is_some();
+                self.is_under_way = self.unanswered.is_some();
                 false
             }
             EventKind::Completed { client: CLIENT, .. }
             | EventKind::Scanned { client: CLIENT, .. }
                 if self.is_under_way =>
             {
+                self.unanswered = None;
                 self.results.push(event.clone());
                 true
             }

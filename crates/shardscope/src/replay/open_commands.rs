@@ -57,10 +57,7 @@ impl OpenCommands {
 
     /// The open commands as lines of a script.
     pub(super) fn lines(&self) -> Vec<String> {
-        let line = |(at_ns, command): &(u64, Command)| {
-            format!("at {} {}", Time::from_nanos(*at_ns), Script::format_command(command))
-        };
-        self.commands.iter().map(line).collect()
+        self.commands.iter().map(script_line).collect()
     }
 
     fn learn(&mut self, shard: &Descriptor) {
@@ -93,4 +90,9 @@ impl OpenCommands {
             _ => false,
         }
     }
+}
+
+/// A command and its time in nanoseconds, as a line of a script.
+pub(super) fn script_line((at_ns, command): &(u64, Command)) -> String {
+    format!("at {} {}", Time::from_nanos(*at_ns), Script::format_command(command))
 }

@@ -10,6 +10,7 @@ use shardscope_sim::view::{
 use shardscope_sim::{Event, EventKind, Report, Simulation, Violation};
 
 use super::FileKind;
+use super::named_operations::NamedOperations;
 
 /// Maximum number of outages that are printed as text.
 const LINES_MAX: usize = 40;
@@ -31,6 +32,8 @@ pub(super) struct RunReport {
     operations: OperationCounts,
     /// The results of the operations that commands have asked for.
     results: Vec<Event>,
+    /// The operations that commands have asked for, and that had no result when the run ended.
+    without_result: Vec<String>,
     /// The operator's commands whose result never came about.
     not_carried_out: Vec<String>,
     /// Measured write outages.
@@ -63,7 +66,7 @@ impl RunReport {
         kind: FileKind,
         difference: Option<String>,
         run: &Simulation,
-        results: Vec<Event>,
+        named: NamedOperations,
         not_carried_out: Vec<String>,
     ) -> Self {
         let View { seed, digest, time_ns: end_ns, phase, .. } = run.view();
@@ -87,7 +90,8 @@ impl RunReport {
             phases_completed: phase.completed,
             warning: run.options().warning(),
             operations: history.clients.counts,
-            results,
+            without_result: named.without_result(),
+            results: named.results,
             not_carried_out,
             outages: periods(InterruptionKind::Outage),
             slowdowns: history.slowdowns(&all, run.time()),
