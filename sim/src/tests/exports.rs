@@ -62,6 +62,18 @@ fn an_export_is_complete() {
     }
 }
 
+/// A thousand shards have thousands of major events. Mermaid renders no diagram of more than 50,000 characters.
+#[test]
+fn a_diagram_of_a_thousand_shards_is_small_enough_for_mermaid() {
+    let options = Options { initial_shards: 1_000, last_key: 20_000, ..Options::seeded(7) };
+    let mut run = Simulation::new(&options).expect("the options are valid");
+    run.advance(Duration::from_millis(20), Budget::UNBOUNDED);
+    run.submit(Command::Crash { node: NodeId(1) }).expect("it is up");
+    let diagram = Export::Mermaid.render(&run, 0..=run.time().as_nanos());
+    assert!(diagram.len() <= 50_000, "{} bytes", diagram.len());
+    assert!(diagram.contains("n1 crashed") && diagram.contains(" role_changed"), "{diagram}");
+}
+
 /// Perfetto ignores the end of a span that has no start, and reserves process 0.
 #[test]
 fn every_span_has_a_start() {

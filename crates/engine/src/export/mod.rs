@@ -1,6 +1,7 @@
 //! Exports a period of a run to the formats of other tools, and a whole run as a Rust test.
 
-use std::collections::BTreeMap;
+mod mermaid;
+
 use std::ops::RangeInclusive;
 
 use litemap::LiteMap;
@@ -16,9 +17,6 @@ use crate::moment::SeekTarget;
 use crate::run::{Run, StopConditions};
 use crate::runtime::Time;
 use crate::traffic::{Endpoint, MessageKind};
-
-/// Maximum number of messages in a diagram, to keep it readable.
-const DIAGRAM_MESSAGES_MAX: usize = 200;
 
 /// An export format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -90,7 +88,7 @@ impl Export {
                 events.to_string()
             }
             Self::Perfetto => perfetto(period, warning),
-            Self::Mermaid => mermaid(period, warning),
+            Self::Mermaid => mermaid::diagram(period, warning.as_deref()),
         }
     }
 }
@@ -267,98 +265,4 @@ fn perfetto(period: &Period, warning: Option<String>) -> String {
         json!({ "ph": "M", "name": "process_name", "pid": at + 1, "args": { "name": name } })
     });
     json!({ "traceEvents": names.chain(rows).collect::<Vec<_>>() }).to_string()
-}
-
-fn mermaid(period: &Period, warning: Option<String>) -> String {
-    let messages = period.messages();
-    let mut lines: Vec<DiagramLine> = Vec::new();
-    for event in &period.events {
-        let (id, lost) = match &event.kind {
-            EventKind::MessageDelivered { id, .. } => (id, None),
-            EventKind::MessageDropped { id, reason } => (id, Some(reason)),
-            kind if kind.is_major() => {
-                if let Some(node) = kind.node().map(Endpoint::Node) {
-                    let text = format!("Note over {node}: {kind}");
-                    lines.push(DiagramLine { message: None, ends: vec![node], text });
-                }
-                continue;
-            }
-            _ => continue,
-        };
-        let Some(SentMessage { kind, reply, shard, from, to, .. }) = messages.get(id) else {
-            continue;
-        };
-        let arrow = match (reply, lost) {
-            (false, None) => "->>",
-            (true, None) => "-->>",
-            (false, Some(_)) => "-x",
-            (true, Some(_)) => "--x",
-        };
-        let about = shard.map(|shard| format!(" {shard}")).unwrap_or_default();
-        let lost = lost.map(|reason| format!(", lost: {reason}")).unwrap_or_default();
-        let text = format!("{from}{arrow}{to}: {kind}{about}{lost}");
-        lines.push(DiagramLine { message: Some(kind.to_string()), ends: vec![*from, *to], text });
-    }
-    let left_out = leave_out_frequent(&mut lines);
-    let mut ends: Vec<Endpoint> = lines.iter().flat_map(|line| line.ends.clone()).collect();
-    ends.sort_unstable();
-    ends.dedup();
-    let mut text = String::from("sequenceDiagram\n");
-    let mut write = |line: &str| {
-        // In Mermaid, `;` ends a statement and `#` starts an entity.
-        text += &format!("    {}\n", line.replace([';', '#'], ","));
-    };
-    if let Some(warning) = warning {
-        write(&format!("title {warning}"));
-    }
-    for end in &ends {
-        write(&format!("participant {end}"));
-    }
-    if let (Some(first), false) = (ends.first(), left_out.is_empty()) {
-        let kinds: Vec<String> =
-            left_out.iter().map(|(kind, count)| format!("{count} {kind}")).collect();
-        write(&format!(
-            "Note over {first}: left out: {} messages, choose a shorter period to see them",
-            kinds.join(", ")
-        ));
-    }
-    for line in &lines {
-        write(&line.text);
-    }
-    text
-}
-
-/// A line of a sequence diagram.
-struct DiagramLine {
-    /// The kind of its message; `None` for a note.
-    message: Option<String>,
-    ends: Vec<Endpoint>,
-    text: String,
-}
-
-/// Omits the most frequent kinds of messages until the diagram is readable: rare ones, such as votes, are more
-/// informative. Returns the omitted kinds with their counts.
-fn leave_out_frequent(lines: &mut Vec<DiagramLine>) -> Vec<(String, usize)> {
-    let mut left_out = Vec::new();
-    loop {
-        let mut counts: BTreeMap<String, usize> = BTreeMap::new();
-        for kind in lines.iter().filter_map(|line| line.message.clone()) {
-            *counts.entry(kind).or_default() += 1;
-        }
-        let most = counts.iter().max_by_key(|(_, count)| **count);
-        let Some((kind, count)) =
-            most.filter(|_| counts.values().sum::<usize>() > DIAGRAM_MESSAGES_MAX)
-        else {
-            return left_out;
-        };
-        if *count == lines.len() {
-            // Without them, the diagram would be empty.
-            let older = count - DIAGRAM_MESSAGES_MAX;
-            lines.drain(..older);
-            left_out.push((format!("earlier {kind}"), older));
-            return left_out;
-        }
-        lines.retain(|line| line.message.as_ref() != Some(kind));
-        left_out.push((kind.clone(), *count));
-    }
 }

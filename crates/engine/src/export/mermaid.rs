@@ -1,0 +1,123 @@
+//! Writes a period as a Mermaid sequence diagram: an arrow for each message, and a note for each major event.
+
+use std::collections::BTreeMap;
+
+use super::{Period, SentMessage};
+use crate::event::EventKind;
+use crate::traffic::Endpoint;
+
+/// Maximum number of arrows in a diagram, and of notes, to keep it readable.
+const LINES_MAX: usize = 200;
+
+/// Mermaid refuses a longer text. It counts characters, so a limit on bytes is on the safe side.
+const BYTES_MAX: usize = 50_000;
+
+/// An arrow or a note.
+struct Line {
+    is_note: bool,
+    /// The kind of its message or event.
+    kind: String,
+    ends: [Endpoint; 2],
+    text: String,
+}
+
+pub(super) fn diagram(period: &Period, warning: Option<&str>) -> String {
+    let lines = lines(period);
+    let mut lines_max = LINES_MAX;
+    loop {
+        let text = write(lines.iter().collect(), lines_max, warning);
+        if text.len() <= BYTES_MAX || lines_max == 0 {
+            return text;
+        }
+        lines_max /= 2;
+    }
+}
+
+fn lines(period: &Period) -> Vec<Line> {
+    let messages = period.messages();
+    let line = |event: &EventKind| {
+        let (id, lost) = match event {
+            EventKind::MessageDelivered { id, .. } => (id, None),
+            EventKind::MessageDropped { id, reason } => (id, Some(reason)),
+            _ => {
+                let node = Endpoint::Node(event.node().filter(|_| event.is_major())?);
+                let text = format!("Note over {node}: {event}");
+                return Some(Line {
+                    is_note: true,
+                    kind: event.name().into(),
+                    ends: [node; 2],
+                    text,
+                });
+            }
+        };
+        let SentMessage { kind, reply, shard, from, to, .. } = *messages.get(id)?;
+        let arrow = match (reply, lost) {
+            (false, None) => "->>",
+            (true, None) => "-->>",
+            (false, Some(_)) => "-x",
+            (true, Some(_)) => "--x",
+        };
+        let about = shard.map(|shard| format!(" {shard}")).unwrap_or_default();
+        let lost = lost.map(|reason| format!(", lost: {reason}")).unwrap_or_default();
+        let text = format!("{from}{arrow}{to}: {kind}{about}{lost}");
+        Some(Line { is_note: false, kind: kind.to_string(), ends: [from, to], text })
+    };
+    period.events.iter().filter_map(|event| line(&event.kind)).collect()
+}
+
+/// Writes at most `lines_max` arrows and as many notes, and says what is missing.
+fn write(mut lines: Vec<&Line>, lines_max: usize, warning: Option<&str>) -> String {
+    let left_out = [(false, "messages"), (true, "events")]
+        .map(|(is_note, noun)| (leave_out_frequent(&mut lines, is_note, lines_max), noun));
+    let mut ends: Vec<Endpoint> = lines.iter().flat_map(|line| line.ends).collect();
+    ends.sort_unstable();
+    ends.dedup();
+    let mut text = String::from("sequenceDiagram\n");
+    let mut write = |line: &str| {
+        // In Mermaid, `;` ends a statement and `#` starts an entity.
+        text += &format!("    {}\n", line.replace([';', '#'], ","));
+    };
+    if let Some(warning) = warning {
+        write(&format!("title {warning}"));
+    }
+    for end in &ends {
+        write(&format!("participant {end}"));
+    }
+    for (kinds, noun) in left_out {
+        if let (Some(first), false) = (ends.first(), kinds.is_empty()) {
+            let kinds = kinds.join(", ");
+            write(&format!(
+                "Note over {first}: left out: {kinds} {noun}, choose a shorter period to see them"
+            ));
+        }
+    }
+    for line in lines {
+        write(&line.text);
+    }
+    text
+}
+
+/// Omits the most frequent kinds of arrows, or of notes, until at most `max` are left: rare ones, such as votes, are more
+/// informative. Of the last kind, the latest lines stay. Returns the omitted kinds with their counts.
+fn leave_out_frequent(lines: &mut Vec<&Line>, is_note: bool, max: usize) -> Vec<String> {
+    let mut left_out = Vec::new();
+    loop {
+        let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+        for line in lines.iter().filter(|line| line.is_note == is_note) {
+            *counts.entry(line.kind.clone()).or_default() += 1;
+        }
+        let most = counts.iter().max_by_key(|(_, count)| **count);
+        let Some((kind, &count)) = most.filter(|_| counts.values().sum::<usize>() > max) else {
+            return left_out;
+        };
+        let (omitted, which) =
+            if counts.len() == 1 { (count - max, "earlier ") } else { (count, "") };
+        left_out.push(format!("{omitted} {which}{kind}"));
+        let mut seen = 0;
+        lines.retain(|line| {
+            let is_of_kind = line.is_note == is_note && line.kind == *kind;
+            seen += usize::from(is_of_kind);
+            !is_of_kind || seen > omitted
+        });
+    }
+}
