@@ -66,9 +66,8 @@ fn copy_sources(project: &Project, folder: &Path) -> Result<()> {
     let manifest = folder.join("Cargo.toml");
     let text = fs::read_to_string(&manifest)?;
     fs::write(&manifest, with_members(&text, &crates)?)?;
-    // Removes the packages of all other crates from the copy of `Cargo.lock`.
-    let metadata = cmd!("cargo", "metadata", "--offline", "--format-version=1");
-    process::run_quietly(&metadata.dir(folder), "cargo metadata")
+    // Removes the packages of all other crates from the copy of `Cargo.lock`. The rest keep their versions.
+    process::run_quietly(&cmd!("cargo", "update", "--workspace").dir(folder), "cargo update")
 }
 
 /// The folders of the workspace's crates that the program consists of.

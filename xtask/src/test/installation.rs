@@ -10,6 +10,7 @@ use std::{env, fs};
 
 use anyhow::{Context, Result};
 use duct::cmd;
+use xtask::files::copy_file;
 use xtask::project::Project;
 use xtask::{process, step};
 
@@ -40,13 +41,25 @@ fn test_in(project: &Project, folder: &Path) -> Result<Tally> {
     let from_git = install(project, folder, "git", &["--git", &address, "shardscope"])?;
     let tally = four_phases(project, &from_git)?;
 
-    package::run(project, folder)?;
+    package_with_empty_cache(folder)?;
     let archive = format!("shardscope-{}", project.locked_version("shardscope")?);
     let unpack = cmd!("tar", "--extract", "--file", format!("{archive}.tar.gz"));
     process::run(&unpack.dir(folder), "tar")?;
     let path = format!("{archive}/{}", package::FOLDER);
     let from_package = install(project, folder, "package", &["--path", &path])?;
     Ok(tally + four_phases(project, &from_package)?)
+}
+
+/// Runs `cargo xtask package` as a release does: cargo has downloaded nothing yet.
+fn package_with_empty_cache(folder: &Path) -> Result<()> {
+    let (home, empty) = (env::var_os("CARGO_HOME"), folder.join("cargo-home"));
+    // The user's settings can name a mirror of the registry.
+    let settings = home.map(|home| Path::new(&home).join("config.toml"));
+    if let Some(settings) = settings.filter(|file| file.is_file()) {
+        copy_file(&settings, &empty.join("config.toml"))?;
+    }
+    let package = cmd!(env::current_exe()?, "package", "--out", folder);
+    process::run(&package.env("CARGO_HOME", empty), "cargo xtask package")
 }
 
 /// Rust tests that earlier versions of the page have copied name the folder `sim`, or `core/sim`, which is a link to it.
