@@ -264,7 +264,7 @@ export function drawNames({ call, tikv }, { openraft, scenario }) {
   const property = scenario?.property;
   return html`${call ? drawCall(call, openraft) : nothing}
     ${tikv ? html`<span class="soft">TiKV: ${tikv}</span>` : nothing}
-    ${property ? html`<span class="soft">Checked at every step: ${property}</span>` : nothing}`;
+    ${property ? html`<span class="soft">Checked throughout the run: ${property}</span>` : nothing}`;
 }
 
 /**

@@ -1,8 +1,7 @@
 //! A replica: one shard's raft on one node (TiKV: `Peer`).
 //!
-//! A replica answers raft messages, serves reads and writes, changes its membership, and sleeps while it is idle. It
-//! knows only its own shard. Its node creates it, routes messages to it and destroys it, so a host sees only its
-//! [`ReplicaStatus`].
+//! A replica answers raft messages, serves reads and writes, changes its membership, and sleeps while it is idle. Its
+//! node creates it, routes messages to it and destroys it, so a host sees only its [`ReplicaStatus`].
 
 mod faults;
 mod hand_over;

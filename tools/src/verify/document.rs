@@ -11,7 +11,7 @@ pub(super) fn text(data: &DocumentData<'_>, cli: &Cli) -> String {
     let detected = data.searches.iter().filter(|search| search.detection.is_some()).count();
     format!(
         "# Verification\n\n\
-         The swarm injects random faults, and checks {} properties after every step. Planted bugs show that these checks work:\n\n\
+         The swarm injects random faults, and checks {} properties against the events of each run. Planted bugs show that these checks work:\n\n\
          ```sh\n\
          cargo xtask swarm --list-plants   # describes each bug\n\
          cargo xtask verify                # searches for each bug, and writes this page\n\
