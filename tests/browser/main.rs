@@ -7,6 +7,7 @@ mod conformance;
 mod commands;
 mod engine;
 mod going_back;
+mod old_paths;
 mod phases;
 mod recordings;
 

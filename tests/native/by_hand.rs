@@ -1,7 +1,7 @@
 //! The four phases continue from a reader's own cut, moves and load, and their sentences stay true.
 
+use shardscope_sentences::StepChecker;
 use shardscope_sim::{HotKeys, Load, Options, Script, Session, Simulation};
-use shardscope_tools::sentences::StepChecker;
 
 /// Plays a script, and checks each sentence at its moment.
 fn play(options: &Options, script: &str) -> Session {

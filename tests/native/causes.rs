@@ -4,11 +4,11 @@
 //! (`outages::reports`). The search can be wrong if a replay diverges from the run, for example if a command hits
 //! another node there.
 
-use std::time::Duration;
-
-use shardscope::replay_study::ReplayStudy;
 use shardscope_core::runtime::{Runtime, WakeOrder};
-use shardscope_sim::{CauseSearch, Options, Recording, Script, Simulation, Symptom};
+use shardscope_replay_study::ReplayStudy;
+use shardscope_sim::{CauseSearch, Options, Recording, Symptom};
+
+use crate::run::run;
 
 /// The number of random scripts, which `SEEDS` overrides. Each takes about a hundred replays.
 fn stories() -> u64 {
@@ -21,10 +21,7 @@ fn quiet(seed: u64) -> Options {
 }
 
 fn record(seed: u64, script: &str) -> Recording {
-    let mut run = Simulation::new(&quiet(seed)).expect("valid");
-    let script = Script::parse(script).expect("it is right");
-    script.run(&mut run, Duration::from_secs(30)).expect("it is accepted");
-    run.recording()
+    run(&quiet(seed), script).recording()
 }
 
 fn search(recording: &Recording) -> Option<CauseSearch> {

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use crate::reference::{SEED, run};
+use crate::reference::{SEED, run_phases};
 use shardscope_sim::{
     Budget, Command, Condition, Endpoint, Event, EventKind, Key, MessageKind, NodeId, Options,
     ShardId, Simulation, Traffic,
@@ -35,7 +35,7 @@ const NOT_CHECKED: [&str; 16] = [
 
 #[test]
 fn the_four_phases_check_most_properties() {
-    let simulation = run(&Options::seeded(SEED), |phase, simulation| {
+    let simulation = run_phases(&Options::seeded(SEED), |phase, simulation| {
         assert_safe(simulation, &format!("phase {phase}"));
     });
     for (id, name, compared) in simulation.property_counts() {

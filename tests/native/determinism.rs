@@ -25,7 +25,7 @@
 
 use std::time::Duration;
 
-use crate::reference::{self, SEED, run};
+use crate::reference::{self, SEED, run_phases};
 use shardscope_sim::{
     Budget, Command, NodeId, Options, Recording, Run, SeekTarget, Simulation, StopConditions,
     WakeOrder,
@@ -130,9 +130,9 @@ fn a_step_back_and_forward_leads_to_the_same_state() {
 #[test]
 fn a_seeded_task_order_gives_another_run_that_also_completes() {
     let options = Options { wake_order: WakeOrder::Seeded, ..Options::seeded(SEED) };
-    let drawn = run(&options, |_, _| {});
+    let drawn = run_phases(&options, |_, _| {});
     assert_ne!(drawn.digest().to_string(), reference::expected_digests()[3]);
-    assert_eq!(drawn.digest(), run(&options, |_, _| {}).digest());
+    assert_eq!(drawn.digest(), run_phases(&options, |_, _| {}).digest());
     assert_eq!(drawn.violations(), []);
 }
 

@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use crate::golden::compare_with_golden;
-use crate::reference::{self, SEED, run};
+use crate::reference::{self, SEED, run_phases};
 use shardscope_sim::view::PhaseCostView;
 use shardscope_sim::{Budget, Command, Condition, Event, Options, Simulation};
 
@@ -56,7 +56,7 @@ fn line(event: &Event) -> String {
 #[test]
 fn the_four_phases_end_with_the_expected_placement() {
     for seed in 1..=10 {
-        run(&Options::seeded(seed), |phase, simulation| {
+        run_phases(&Options::seeded(seed), |phase, simulation| {
             assert_eq!(table(simulation), TABLES[usize::from(phase) - 1], "seed {seed}, {phase}");
         });
     }
@@ -67,7 +67,7 @@ fn the_four_phases_end_with_the_expected_placement() {
 fn the_events_of_the_four_phases_are_up_to_date() {
     let detail = std::env::var("RUST_LOG").is_ok_and(|level| level == "debug" || level == "trace");
     let (mut text, mut seen, mut detail_seen) = (String::new(), 0, 0);
-    let mut simulation = run(&Options::seeded(SEED), |phase, simulation| {
+    let mut simulation = run_phases(&Options::seeded(SEED), |phase, simulation| {
         let events = simulation.major_events_since(seen);
         seen = events.last().map_or(seen, |e| e.seq);
         for event in &events {
@@ -118,7 +118,7 @@ fn the_digests_of_the_four_phases_are_up_to_date() {
 #[test]
 fn the_four_phases_fail_no_operation_and_interrupt_writes_briefly() {
     for seed in 1..=100 {
-        let simulation = run(&Options::seeded(seed), |_, _| {});
+        let simulation = run_phases(&Options::seeded(seed), |_, _| {});
         let view = simulation.view();
         for client in &view.clients {
             assert_eq!(
@@ -149,7 +149,7 @@ fn the_four_phases_fail_no_operation_and_interrupt_writes_briefly() {
 #[test]
 fn the_four_phases_improve_throughput_and_latency() {
     for seed in 1..=5 {
-        let mut simulation = run(&Options::seeded(seed), |_, _| {});
+        let mut simulation = run_phases(&Options::seeded(seed), |_, _| {});
         simulation.advance(AFTERWARDS, Budget::UNBOUNDED);
         let costs = simulation.view().phase.costs;
         let [before, after] = [&costs[0], &costs[3]];
@@ -169,7 +169,7 @@ fn the_four_phases_improve_throughput_and_latency() {
 /// acknowledged writes.
 #[test]
 fn the_four_phases_keep_every_acknowledged_write() {
-    let mut simulation = run(&Options::seeded(SEED), |_, _| {});
+    let mut simulation = run_phases(&Options::seeded(SEED), |_, _| {});
     simulation.submit(Command::Load { on: false }).expect("always possible");
     let before = simulation.view().clients[0].ok;
     for key in 1..=200 {
@@ -192,7 +192,7 @@ fn the_four_phases_keep_every_acknowledged_write() {
 #[test]
 fn new_learners_get_a_snapshot_in_the_four_phases() {
     let mut installed = Vec::new();
-    run(&Options::seeded(SEED), |phase, simulation| {
+    run_phases(&Options::seeded(SEED), |phase, simulation| {
         if phase == 3 {
             installed = simulation
                 .major_events_since(0)

@@ -3,16 +3,13 @@
 //! A replay can switch seeds at the start or at any later moment. The delays between commands stay the same, and so do
 //! the random choices before that moment.
 
-use std::time::Duration;
+use shardscope_replay_study::ReplayStudy;
+use shardscope_sim::{Options, Recording, Run, Scenario, StopConditions};
 
-use shardscope::replay_study::ReplayStudy;
-use shardscope_sim::{Options, Recording, Run, Scenario, Script, Simulation, StopConditions};
+use crate::run::run;
 
 fn record_crash() -> Recording {
-    let mut run = Simulation::new(&Options::seeded(7)).expect("valid");
-    let script = Script::parse("phase 1\nafter 100 ms crash n1\nwait 4 s").expect("it is right");
-    script.run(&mut run, Duration::from_secs(30)).expect("it is accepted");
-    run.recording()
+    run(&Options::seeded(7), "phase 1; after 100 ms crash n1; wait 4 s").recording()
 }
 
 /// If the leader crashes, the outage takes about two seconds with every seed. A leader transfer

@@ -32,7 +32,7 @@ enum Followers {
 
 /// Isolates a leader that has a lease from both followers. They elect a new leader, which accepts a write. Then the
 /// client reads from the old leader. Returns the violations.
-fn run(options: &Options, followers: Followers) -> Vec<Violation> {
+fn violations_of(options: &Options, followers: Followers) -> Vec<Violation> {
     let [n1, n2, n3] = [1, 2, 3].map(NodeId);
     let mut simulation = Simulation::new(options).expect("valid");
     simulation.advance(Duration::from_secs(1), Budget::UNBOUNDED);
@@ -68,7 +68,7 @@ fn seeds() -> u64 {
 /// The number of seeds with a stale read. Asserts that no other property is violated.
 fn count_stale_reads(read_policy: ReadPolicy, followers: Followers) -> u64 {
     let found = |seed: &u64| {
-        let violations = run(&options(*seed, read_policy), followers);
+        let violations = violations_of(&options(*seed, read_policy), followers);
         for violation in &violations {
             assert!(matches!(violation.id, "S16" | "S27"), "seed {seed}: {}", violation.text);
         }
@@ -86,7 +86,7 @@ fn lease_reads_can_be_stale_after_the_clocks_of_the_followers_jump() {
     println!("a stale read under {found} of {} seeds", seeds());
     assert!(found * 2 > seeds(), "{found} of {}", seeds());
     let violations =
-        (1..).map(|seed| run(&options(seed, ReadPolicy::Lease), Followers::SkipTheLease));
+        (1..).map(|seed| violations_of(&options(seed, ReadPolicy::Lease), Followers::SkipTheLease));
     let first = violations.into_iter().find(|v| !v.is_empty()).expect("most seeds have it");
     let names: Vec<&str> = first.iter().map(|violation| violation.name).collect();
     assert_eq!(names, ["linearizable histories", "an order explains the histories"]);

@@ -74,7 +74,7 @@ fn play(mut session: Session) -> Session {
     session
 }
 
-fn run(name: &str, seed: u64) -> Session {
+fn play_lesson(name: &str, seed: u64) -> Session {
     play(Session::new(&options(name, seed)).expect(name))
 }
 
@@ -87,7 +87,7 @@ fn the_client_is_harmed_without_each_rule_and_not_with_it() {
     let with_rule = LESSONS.iter().map(Lesson::view).filter(|it| it.rule.is_some());
     assert!(with_rule.map(|it| it.name).eq(HARMS.iter().map(|it| it.0)));
     for (&(name, harm), seed) in HARMS.iter().flat_map(|it| SEEDS.map(move |seed| (it, seed))) {
-        let sessions = [run(name, seed), run(&format!("{name}-off"), seed)];
+        let sessions = [play_lesson(name, seed), play_lesson(&format!("{name}-off"), seed)];
         let runs = sessions.each_ref().map(|it| it.run().simulation());
         let harms = runs.map(|run| harm_in(&run.log().trace().since(0, usize::MAX)));
         assert_eq!(harms, [None, Some(harm)], "{name}, seed {seed}");
@@ -114,7 +114,7 @@ fn the_client_is_harmed_without_each_rule_and_not_with_it() {
 /// Each sentence of a run, with the facts of its picture that do not depend on who wins an election.
 fn stops_of(name: &str, seed: u64) -> Vec<(String, String)> {
     let mut session = Session::new(&options(name, seed)).expect(name);
-    let steps = Simulation::commentary(&run(name, seed)).steps;
+    let steps = Simulation::commentary(&play_lesson(name, seed)).steps;
     let stops = steps.into_iter().map(|step| {
         let at = SeekTarget::Time(step.holds_ns.expect("known") + 1);
         session.advance(at, StopConditions::default(), || true).expect("accepted");
@@ -185,7 +185,7 @@ fn a_script_can_use_each_switch() {
 #[test]
 fn every_export_says_that_a_rule_is_off() {
     for (name, is_off) in [("why-route", false), ("why-route-off", true), ("why-three-off", true)] {
-        let session = run(name, 7);
+        let session = play_lesson(name, 7);
         let run = session.run().simulation();
         let formats = [Export::Text, Export::Json, Export::Perfetto, Export::Mermaid];
         let others = [

@@ -1,9 +1,9 @@
 //! The public paths of earlier versions still exist, and old methods still do what they did.
 //!
-//! Crates that this package does not depend on have an `old_paths.rs` among their own tests.
+//! The other crates have an `old_paths.rs` among their own tests, or in `tests/browser` or `tools/tests/suite`.
 //!
 //! A public name that changes stays as a deprecated alias, and these tests fail to compile if an old path is removed.
-//! They and `stable_api` also call some of the old methods. The suite "the public API" allows no break after `f8dd8bf`.
+//! They and `stable_api` also call some of the old methods. The suite "the public API" allows no break after `3cb0e7ef`.
 //! Code for earlier commits can meet these:
 //!
 //! - The enums of messages, commands, entries and events, such as `Message`, `EventKind` and `Handover`, have more variants.
@@ -29,9 +29,7 @@ use shardscope_core::raft::birth;
 use shardscope_core::raft::types::{NodeBatch, NodeDisk, Part, RowKey};
 use shardscope_core::runtime::channel::{Closed, oneshot};
 use shardscope_core::runtime::{Owner, Runtime, WakeOrder};
-use shardscope_server::client::{SERIALS_EACH, id_of, last_serial};
-use shardscope_sim::{ClientId, Question};
-use shardscope_web::Engine;
+use shardscope_sim::Question;
 
 #[test]
 fn a_oneshot_channel_delivers_its_value_or_reports_that_the_other_side_is_gone() {
@@ -87,18 +85,9 @@ fn a_streak_uses_the_default_threshold() {
 }
 
 #[test]
-fn old_variants_are_patterns_and_sessions_keep_their_numbers() {
+fn old_variants_are_patterns() {
     assert!(matches!(Question::FaultError, Question::NotDone));
     assert!(matches!((Reply::ShardNotFound, Reply::NotReady), (Reply::NotHere, Reply::NotNow)));
-    assert_eq!((id_of(5), last_serial(5)), (ClientId(6), 5 * SERIALS_EACH));
-}
-
-#[test]
-fn the_wasm_class_keeps_its_methods() {
-    // These two pass JavaScript values, so a native test can only name them.
-    let _ = (Engine::exportEvents, Engine::messageHistory);
-    let Ok(engine) = Engine::new() else { panic!("the default options are valid") };
-    assert!(engine.has_phases() && !engine.digest().is_empty());
 }
 
 #[allow(unused_imports, reason = "the build fails if a path is missing")]
@@ -261,67 +250,4 @@ mod sim_paths {
         TestAssertions, Time, Timed, TimedCommand, Timeline, Traffic, Tree, Usage, VERSION,
         Violation, WakeOrder, Wanted, Way, Whoever, WriteAnswer,
     };
-}
-
-#[allow(unused_imports, reason = "the build fails if a path is missing")]
-mod server_paths {
-    use shardscope_server::addresses::{Address, Addresses, HostPort, InvalidHostPort, NoAddress};
-    use shardscope_server::admin::{
-        AdminError, AdminRequest, AdminResponse, ClusterStatus, PendingRequest, RequestError,
-        request, request_with_retry,
-    };
-    use shardscope_server::client::{
-        Connected, ConnectedClient, OperateError, OperationError, SERIALS_EACH, add_client,
-        allocate_session, another, client_id, connect, execute, id_of, last_serial, load,
-        manual_load, operate, session,
-    };
-    use shardscope_server::cluster::{ClusterError, interrupted, run, stop_signal};
-    use shardscope_server::command_line::{
-        ClusterArgs, Command, Expected, ProcessArgs, main, run as _,
-    };
-    use shardscope_server::create::{ALL_KEYS, CreateError, create};
-    use shardscope_server::frame::admin::{
-        AdminError as _, AdminRequest as _, AdminResponse as _, ClusterStatus as _,
-    };
-    use shardscope_server::frame::watch::{ProcessStatus, SentTotals, WatchCursor, WatchUpdate};
-    use shardscope_server::frame::{
-        FRAME_BYTES_MAX, Frame, FrameError, HANDSHAKE_FRAME_BYTES_MAX, STRANGERS_BYTES_MAX,
-        VERSION, codec,
-    };
-    use shardscope_server::host::{Door, Host, RuntimeHandle, stop_signal as _};
-    use shardscope_server::node::{
-        ELECTION_TIMEOUT_MS, Habits, Home, LONGEST_WAY, MESSAGE_DELAY_MAX, NodeConfig,
-        ProcessConfig, ServeError, run as _,
-    };
-    use shardscope_server::placement::{PlacementConfig, run as _};
-    use shardscope_server::processes::Processes;
-    use shardscope_server::secret::{Secret, SecretError};
-    use shardscope_server::slow_link::SlowLink;
-    use shardscope_server::store::{DiskFailure, Failed, FlushDelay, Store, StoreError, Stored};
-    use shardscope_server::watch::{
-        Known, News, ProcessStatus as _, Standing, WatchCursor as _, WatchUpdate as _, watch,
-    };
-    use shardscope_server::wire::{
-        CloseReason, Ended, PendingRequest as _, Sent, SentTotals as _, TcpWire, cut, cut_links,
-        slow_disk,
-    };
-    use shardscope_server::wish::{
-        AskError, Asked, Granted, Refused, Status, Wish, ask, ask_patiently,
-    };
-}
-
-#[allow(unused_imports, reason = "the build fails if a path is missing")]
-mod other_paths {
-    use openraft_recorder::{
-        ASLEEP, Ending, Gap, Kind, NEVER_ANSWERED, OpenRecord, Outcome, Record, RecordedBuilder,
-        RecordedConnection, RecordedLog, RecordedMachine, RecordedNetwork, Recorder, Recording,
-        Request, SIZE, STATES_PER_MEMBERS, State, TICK, Timestamp,
-    };
-    use shardscope::incident::{IncidentArgs, run};
-    use shardscope::page::{PageFile, all, find, is_included};
-    use shardscope::replay::{ReplayArgs, examples, main};
-    use shardscope::replay_study::{LOCAL_PAGE, ReplayStudy};
-    use shardscope::serve::{ServeArgs, run as _};
-    use shardscope_incident::Incident;
-    use shardscope_web::{Engine, last_panic, start};
 }

@@ -1,15 +1,13 @@
 //! The reports of the incidents in `docs/incidents`: their facts, and the changes that they recommend.
 
-use std::time::Duration;
-
-use shardscope::replay_study::ReplayStudy;
+use shardscope_replay_study::{REPORT_SEEDS, ReplayStudy};
 use shardscope_sim::view::ActivityKind;
 use shardscope_sim::{
     MeasuredReplay, MessageKind, Options, ReplayFindings, ReplayPlan, Report, ScriptFile, Setting,
-    Simulation,
 };
 
 use crate::golden::{compare_with_golden, is_renewing};
+use crate::run::{run, try_run};
 
 const INCIDENTS: [&str; 3] = ["clients-only", "disk-hangs", "one-link"];
 /// The manual shows the report of this incident.
@@ -20,20 +18,12 @@ fn read(file: &str) -> String {
     std::fs::read_to_string(path).expect("it is part of the repository")
 }
 
-fn run(script: &str) -> Simulation {
-    let file = ScriptFile::parse(script).expect("it is right");
-    let options = file.options_from(&Options::default()).expect("they are in range");
-    let mut run = Simulation::new(&options).expect("they are in range");
-    file.script.run(&mut run, Duration::from_secs(30)).expect("it is accepted");
-    run
-}
-
 fn plan(incident: &str) -> ReplayPlan {
     let script = match INCIDENTS.contains(&incident) {
         true => read(&format!("docs/incidents/{incident}.txt")),
         false => crate::outages::script(incident),
     };
-    ReplayPlan::from_run(&run(&script))
+    ReplayPlan::from_run(&try_run(&Options::default(), &script).expect(incident))
 }
 
 /// Replays an incident with another seed, without a countermeasure and with it.
@@ -64,7 +54,7 @@ fn a_change_that_spreads_the_faults_says_so() {
         let script = format!(
             "phase 1\ncrash n1\nafter 3 s restart n1\nafter {pause} crash leader of shard_a\nwait 3 s"
         );
-        let measures = ReplayPlan::from_run(&run(&script)).countermeasures();
+        let measures = ReplayPlan::from_run(&run(&Options::default(), &script)).countermeasures();
         let transfer = measures.iter().find(|measure| measure.change == "drain");
         let cost = &transfer.expect("it is offered").cost;
         assert_eq!(cost.contains("more time between the faults"), is_spread, "{cost}");
@@ -75,21 +65,21 @@ fn a_change_that_spreads_the_faults_says_so() {
 fn the_worked_examples_are_up_to_date_and_their_scripts_repeat_them() {
     for name in INCIDENTS {
         let folder = if name == SAMPLE { "docs/incidents" } else { "tests/golden/reports" };
-        let original = run(&read(&format!("docs/incidents/{name}.txt")));
+        let original = run(&Options::default(), &read(&format!("docs/incidents/{name}.txt")));
         let kept = read(&format!("{folder}/{name}.md"));
         let report = Report::of(&original, &ReplayFindings::default(), None);
         // The rest of a report takes hundreds of replays, so it is regenerated only when these lines change.
         let text = report.to_markdown();
         if let Some(line) = text.lines().find(|line| !kept.contains(line)) {
             assert!(is_renewing(), "run `cargo xtask renew`: {name}.md lacks {line}");
-            let whole = ReplayStudy::of(&original.recording(), shardscope::replay::REPORT_SEEDS)
+            let whole = ReplayStudy::of(&original.recording(), REPORT_SEEDS)
                 .map(|study| study.with_plan(Some(ReplayPlan::from_run(&original))))
                 .and_then(|study| study.report());
             let whole = whole.expect("all replays run").to_markdown();
             compare_with_golden(&format!("../../{folder}/{name}.md"), &whole);
         }
         let script = &report.sections.last().expect("it ends with the script").code;
-        assert_eq!(run(script).digest(), original.digest(), "{name}");
+        assert_eq!(run(&Options::default(), script).digest(), original.digest(), "{name}");
     }
 }
 
@@ -135,7 +125,7 @@ fn half_the_timeouts_are_half_of_those_of_the_run() {
 /// With TiKV's timeouts, that takes half a minute: a replay has to wait for it.
 #[test]
 fn a_shard_recovers_with_the_defaults_of_each_system() {
-    let crashed = run("phase 1\ncrash leader\nwait 3 s");
+    let crashed = run(&Options::default(), "phase 1\ncrash leader\nwait 3 s");
     let settings = Setting::all(crashed.options());
     for (system, outage_ms) in
         [("TiKV", 28_000..45_000), ("etcd", 2_900..4_500), ("OpenRaft", 400..1_200)]
@@ -163,7 +153,7 @@ fn a_script_may_name_an_option_that_has_its_default() {
 
 #[test]
 fn a_diagram_of_a_whole_run_names_its_activities_and_says_what_is_missing() {
-    let run = run("phase 3\nafter 6 s crash n1\nwait 3 s");
+    let run = run(&Options::default(), "phase 3\nafter 6 s crash n1\nwait 3 s");
     let diagram = run.message_diagram(0..=run.time().as_nanos());
     let nodes = |kind| -> Vec<u16> {
         diagram.activities.iter().filter(|one| one.kind == kind).map(|one| one.node).collect()

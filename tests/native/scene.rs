@@ -1,22 +1,9 @@
 //! The details that the page's scene draws: keys in replicas and snapshots, and the sides of a partition.
 
+use shardscope_sim::{Command, Options, Simulation};
 use std::collections::BTreeSet;
-use std::time::Duration;
 
-use shardscope_sim::{Command, Options, Script, Simulation};
-
-fn run(options: &Options, script: &str) -> Simulation {
-    let mut run = Simulation::new(options).expect("valid");
-    follow(&mut run, script);
-    run
-}
-
-fn follow(run: &mut Simulation, script: &str) {
-    Script::parse(&script.replace("; ", "\n"))
-        .expect(script)
-        .run(run, Duration::from_secs(30))
-        .expect(script);
-}
+use crate::run::{continue_with, run};
 
 /// The positions of the cells with a value, for each replica.
 fn filled(run: &Simulation) -> Vec<Vec<usize>> {
@@ -32,10 +19,10 @@ fn a_write_fills_and_marks_its_cell_on_one_replica_after_another() {
     };
     assert_eq!(filled(&run), [vec![41], vec![], vec![]]);
     assert_eq!(marked(&run), [vec![42], vec![], vec![]]);
-    follow(&mut run, "wait 1 s");
+    continue_with(&mut run, "wait 1 s");
     assert_eq!(filled(&run), [[41]; 3]);
     assert!(marked(&run).concat().is_empty());
-    follow(&mut run, "delete 42; wait 1 s");
+    continue_with(&mut run, "delete 42; wait 1 s");
     assert!(filled(&run).concat().is_empty());
 }
 
@@ -70,9 +57,9 @@ fn a_merged_shard_stays_on_each_node_until_that_node_absorbs_it() {
         run.scene_details().unabsorbed.iter().map(|r| (r.node, r.range)).collect()
     };
     assert_eq!(left(&run), [(2, Some((101, 200))), (3, Some((101, 200)))]);
-    follow(&mut run, "wait 1 s");
+    continue_with(&mut run, "wait 1 s");
     assert_eq!(left(&run), [(3, Some((101, 200)))]);
-    follow(&mut run, "restart n3; wait 3 s");
+    continue_with(&mut run, "restart n3; wait 3 s");
     assert_eq!(left(&run), []);
 }
 
@@ -84,9 +71,9 @@ fn the_side_with_most_running_voters_has_the_majority() {
     };
     // The learners on n4 and n5 do not count.
     assert_eq!(sides(&run), [(vec![1, 4, 5], vec![]), (vec![2, 3], vec![1, 2])]);
-    follow(&mut run, "crash n3");
+    continue_with(&mut run, "crash n3");
     assert_eq!(sides(&run), [(vec![1, 4, 5], vec![]), (vec![2, 3], vec![])]);
     // A single link in one direction ends the partition.
-    follow(&mut run, "heal_link n2 n4");
+    continue_with(&mut run, "heal_link n2 n4");
     assert_eq!(sides(&run), []);
 }

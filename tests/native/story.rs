@@ -1,19 +1,17 @@
 //! The model teaches what the story says: each phase is worth its cost, and shards fail independently.
 
-use std::time::Duration;
+use shardscope_sim::Options;
 
-use shardscope_sim::{Options, Script, Simulation};
-
-fn run(seed: u64, script: &str) -> Simulation {
-    let mut run = Simulation::new(&Options::seeded(seed)).expect("valid");
-    let script = Script::parse(&script.replace("; ", "\n")).expect(script);
-    script.run(&mut run, Duration::from_secs(10)).expect("no command is refused");
-    run
-}
+use crate::run::run;
 
 /// The requests of each shard in the last second.
 fn rates(seed: u64, script: &str) -> Vec<u32> {
-    run(seed, script).view().shards.iter().map(|shard| shard.ops_per_second).collect()
+    run(&Options::seeded(seed), script)
+        .view()
+        .shards
+        .iter()
+        .map(|shard| shard.ops_per_second)
+        .collect()
 }
 
 #[test]
@@ -46,7 +44,9 @@ fn a_healthy_shard_keeps_its_clients_while_the_other_has_no_leader() {
 
 #[test]
 fn a_leader_that_also_follows_is_busy_with_both() {
-    let busy_ms = run(7, "phase 2; transfer_leader shard_b n2; wait 2 s").scene_details().busy_ms;
+    let busy_ms = run(&Options::seeded(7), "phase 2; transfer_leader shard_b n2; wait 2 s")
+        .scene_details()
+        .busy_ms;
     for (leading, following) in &busy_ms[..2] {
         assert!(*following > 150 && leading + following > 900, "{busy_ms:?}");
     }
@@ -56,7 +56,7 @@ fn a_leader_that_also_follows_is_busy_with_both() {
 #[test]
 fn a_majority_completes_the_phases() {
     for fault in ["crash n1", "pause n3", "isolate n2"] {
-        let run = run(7, &format!("phase 1; {fault}; phase 4"));
+        let run = run(&Options::seeded(7), &format!("phase 1; {fault}; phase 4"));
         assert_eq!((run.phase(), run.violations()), (4, Vec::new()), "{fault}");
     }
 }

@@ -3,29 +3,18 @@
 use std::time::Duration;
 
 use shardscope_runtime::time_text::span;
+use shardscope_sentences::check_sentences;
 use shardscope_sim::view::{Interruption, InterruptionKind, Obstacle, Outage, Statement, View};
 use shardscope_sim::{
     Event, EventKind, Options, Recording, ReplayComparison, ReplayOutcome, ReplayPlan,
     ReplaySummary, Scenario, Script, Simulation,
 };
-use shardscope_tools::sentences::check_sentences;
+
+use crate::run::{run, try_run};
 
 const LIMIT: Duration = Duration::from_secs(30);
 const MS: u64 = 1_000_000;
 const SEEDS: [u64; 3] = [7, 8, 21];
-
-/// Runs a script whose lines are separated by `;`.
-fn run_with(options: &Options, script: &str) -> Simulation {
-    let mut run = Simulation::new(options).expect("valid options");
-    let lines: Vec<&str> = script.split(';').map(str::trim).collect();
-    let script = Script::parse(&lines.join("\n")).expect("it can be read");
-    script.run(&mut run, LIMIT).expect("no command is refused");
-    run
-}
-
-fn run(seed: u64, script: &str) -> Simulation {
-    run_with(&Options::seeded(seed), script)
-}
 
 /// The headline without its markup, and its statement.
 fn headline(view: &View) -> (String, Option<&Statement>) {
@@ -50,7 +39,7 @@ fn outcomes(plan: &ReplayPlan) -> Vec<ReplayOutcome> {
 fn an_outage_is_never_counted_across_a_time_in_which_keys_could_be_written() {
     for seed in SEEDS {
         let run = run(
-            seed,
+            &Options::seeded(seed),
             "phase 1; wait 1 s; cut n1 n3; cut n3 n1; after 2 s elect n3 shard_a; after 2 s elect n3 \
              shard_a; after 1 s heal; wait 4 s",
         );
@@ -77,7 +66,7 @@ fn replays_find_the_violation_of_the_run() {
                   offset_ns=5s drift_ppm=0; isolate n1; wait 50 ms; write 42 2; wait 1500 ms; read \
                   42; wait 3 s";
     let options = Scenario::named("stale-lease-read").expect("it is built in").options(7);
-    let run = run_with(&options, script);
+    let run = try_run(&options, script).expect("no command is refused");
     assert!(!run.violations().is_empty());
     let summary = ReplaySummary::of(outcomes(&ReplayPlan::from_run(&run)).iter());
     assert_eq!((summary.counted, summary.violated), (10, 10));
@@ -87,7 +76,10 @@ fn replays_find_the_violation_of_the_run() {
 #[test]
 fn an_outage_that_does_not_end_has_a_cause_and_no_length() {
     for seed in SEEDS {
-        let run = run(seed, "phase 1; wait 500 ms; fill_disk n2; fill_disk n3; wait 6 s");
+        let run = run(
+            &Options::seeded(seed),
+            "phase 1; wait 500 ms; fill_disk n2; fill_disk n3; wait 6 s",
+        );
         let view = run.view();
         let (said, statement) = headline(&view);
         assert_eq!(said, "Keys 1–200 cannot be written: the disks of n2 and n3 are full.");
@@ -113,7 +105,7 @@ fn handing_over_before_each_stop_avoids_the_outage() {
     let script = "phase 1; wait 500 ms; crash n3; after 300 ms split shard_a 101; after 300 ms restart n3; \
                   after 20 ms crash n2; after 600 ms restart n2; after 20 ms crash n1; after 600 ms restart \
                   n1; wait 5 s";
-    let mut runs = (7..=20).map(|seed| run(seed, script));
+    let mut runs = (7..=20).map(|seed| run(&Options::seeded(seed), script));
     let run = runs
         .find(|run| {
             headline(&run.view()).0.starts_with("Keys 1–200 could not be written for up to 1.")
@@ -134,7 +126,8 @@ fn handing_over_before_each_stop_avoids_the_outage() {
 #[test]
 fn a_replica_on_a_stuck_disk_keeps_its_data() {
     // With some seeds the handover takes so long that the headline is about that outage.
-    let mut runs = (1..=20).map(|seed| run(seed, "phase 1; wait 1 s; hold_disk n1; wait 6 s"));
+    let mut runs = (1..=20)
+        .map(|seed| run(&Options::seeded(seed), "phase 1; wait 1 s; hold_disk n1; wait 6 s"));
     let is_outage = |one: &Interruption| one.kind == InterruptionKind::Outage;
     let view = runs.find(|run| !run.interruptions().iter().any(is_outage)).expect("brief").view();
     let replica = view.replicas.iter().find(|r| r.node == 1).expect("it is on the disk");
@@ -146,9 +139,11 @@ fn a_replica_on_a_stuck_disk_keeps_its_data() {
 /// If all nodes of a shard are down, the page still shows the shard, and says that its keys are unwritable.
 #[test]
 fn a_shard_does_not_vanish_with_its_nodes() {
-    let view =
-        run(7, "phase 1; phase 2; phase 3; phase 4; after 500 ms crash n4; crash n5; wait 500 ms")
-            .view();
+    let view = run(
+        &Options::seeded(7),
+        "phase 1; phase 2; phase 3; phase 4; after 500 ms crash n4; crash n5; wait 500 ms",
+    )
+    .view();
     assert_eq!(
         view.shards.iter().map(|s| s.name.as_str()).collect::<Vec<_>>(),
         ["shard_a", "shard_b"]
@@ -160,8 +155,9 @@ fn a_shard_does_not_vanish_with_its_nodes() {
 /// The headline names faults that affect no client, and does not describe the leader as "cut off".
 #[test]
 fn a_harmless_fault_is_named_for_what_it_is() {
-    let said =
-        |script: &str| headline(&run(7, &format!("phase 1; wait 500 ms; {script}")).view()).0;
+    let said = |script: &str| {
+        headline(&run(&Options::seeded(7), &format!("phase 1; wait 500 ms; {script}")).view()).0
+    };
     assert_eq!(
         said("cut n1 n3; cut n3 n1; wait 1 s"),
         "n1 and n3 cannot reach each other. Writes still succeed."
@@ -206,17 +202,17 @@ fn a_harmless_fault_is_named_for_what_it_is() {
 #[test]
 fn one_latency_is_measured_everywhere() {
     let script = "phase 1; phase 2; phase 3; phase 4; wait 2 s";
-    let view = run(7, script).view();
+    let view = run(&Options::seeded(7), script).view();
     let (first, last) = (&view.phase.costs[0], &view.phase.costs[3]);
     let slowest = view.shards.iter().map(|shard| shard.latency_ns).max().expect("two shards");
     assert!(last.latency_ns <= slowest && slowest < first.latency_ns, "{first:?} {last:?}");
-    let before = run(7, "phase 1").view();
+    let before = run(&Options::seeded(7), "phase 1").view();
     assert_eq!(before.shards[0].latency_ns, first.latency_ns, "the same number before and after");
 }
 
 #[test]
 fn an_outage_has_one_definition() {
-    let run = run(7, "phase 1; wait 500 ms; crash n1; wait 5 s");
+    let run = run(&Options::seeded(7), "phase 1; wait 500 ms; crash n1; wait 5 s");
     let outages = run.outages();
     let failures: Vec<&Outage> =
         outages.iter().filter(|outage| !outage.is_handover(run.time().as_nanos())).collect();
@@ -231,7 +227,7 @@ fn an_outage_has_one_definition() {
 #[test]
 fn an_outage_is_blamed_on_a_fault_that_can_have_caused_it() {
     let hit = |script: &str| -> Vec<(String, Option<(u64, u64)>)> {
-        let view = run(7, script).view();
+        let view = run(&Options::seeded(7), script).view();
         view.incidents.into_iter().map(|incident| (incident.what, incident.hit)).collect()
     };
     let [placement, n1] = &hit("phase 1; crash_placement; crash n1; wait 3 s")[..] else {
@@ -255,7 +251,7 @@ fn a_shard_that_answers_nobody_is_not_called_writable() {
     let lossy =
         |to| format!("lossy_link n1 {to} loss_permille=600 duplicate_permille=100 reorder_ns=5ms");
     let script = format!("phase 1; {}; {}; wait 5 s", lossy("n2"), lossy("n3"));
-    let mut views = (1..=20).map(|seed| run(seed, &script).view());
+    let mut views = (1..=20).map(|seed| run(&Options::seeded(seed), &script).view());
     let view = views.find(|view| view.shards[0].ops_per_second == 0);
     let (said, _) = headline(&view.expect("with most seeds, no request succeeds"));
     assert!(said.contains("cannot be written"), "{said}");
@@ -270,7 +266,7 @@ fn an_ordered_election_is_nobodys_fault() {
         for seed in SEEDS {
             let script =
                 format!("phase 1; wait 1 s; {fault}; elect follower of shard_a shard_a; wait 3 s");
-            let run = run(seed, &script);
+            let run = run(&Options::seeded(seed), &script);
             let outage = run.outages().last().copied().expect("the leader steps down");
             assert!(outage.ordered_ns.is_some(), "{fault}, seed {seed}: {outage:?}");
             for incident in run.view().incidents {
@@ -289,7 +285,8 @@ fn an_outage_belongs_to_all_faults_that_left_no_majority() {
         "crash n1; after 100 ms crash n2; after 5 s restart n1; wait 4 s",
     ] {
         for seed in SEEDS {
-            let view = run(seed, &format!("phase 1; wait 500 ms; {script}")).view();
+            let view =
+                run(&Options::seeded(seed), &format!("phase 1; wait 500 ms; {script}")).view();
             let outages: Vec<Option<u64>> = view.incidents.iter().map(|i| i.outage_ns).collect();
             assert!(outages[0] > Some(2_000 * MS), "{script}, seed {seed}: {outages:?}");
             assert_eq!(outages, [outages[0]; 2], "{script}, seed {seed}");
@@ -304,7 +301,7 @@ fn two_elections_in_a_row_are_no_violation() {
     let script = "phase 1; wait 500 ms; pause n1; after 2 s resume n1; after 100 ms pause n2; after 2 s \
                   resume n2; wait 3 s";
     for seed in 1..=8 {
-        assert_eq!(run(seed, script).violations(), [], "seed {seed}");
+        assert_eq!(run(&Options::seeded(seed), script).violations(), [], "seed {seed}");
     }
 }
 
@@ -312,7 +309,7 @@ fn two_elections_in_a_row_are_no_violation() {
 #[test]
 fn replays_of_a_fault_at_the_end_of_a_phase_count() {
     let run = run(
-        7,
+        &Options::seeded(7),
         "phase 1; wait 500 ms; phase 2; crash n1; after 200 ms restart n1; after 1 s pause n2; wait 1 s",
     );
     let summary = ReplaySummary::of(outcomes(&ReplayPlan::from_run(&run)).iter());
@@ -321,7 +318,7 @@ fn replays_of_a_fault_at_the_end_of_a_phase_count() {
 
 #[test]
 fn a_replay_that_does_not_count_names_the_refused_command() {
-    let plan = ReplayPlan::from_run(&run(7, "phase 1; crash n5; wait 100 ms"));
+    let plan = ReplayPlan::from_run(&run(&Options::seeded(7), "phase 1; crash n5; wait 100 ms"));
     let plan = ReplayPlan::from_text(&plan.to_text().replace("crash", "restart")).expect("valid");
     let outcome = plan.replay(8).expect("valid options");
     let last = &outcome.happened.last().expect("there are events").text;
@@ -347,7 +344,7 @@ fn a_crash_during_a_split_has_an_outage() {
 #[test]
 fn the_applied_index_is_shown_while_a_raft_waits_for_its_disk() {
     let script = "phase 1; hold_apply n3 shard_a; wait 300 ms; hold_disk n3; elect n3 shard_a; wait 10 ms; release_apply n3 shard_a; wait 10 ms";
-    let run = run(7, script);
+    let run = run(&Options::seeded(7), script);
     let applied = |event: &Event| match event.kind {
         EventKind::Applied { node, index, .. } if node.0 == 3 => Some(index),
         _ => None,
@@ -361,7 +358,7 @@ fn the_applied_index_is_shown_while_a_raft_waits_for_its_disk() {
 #[test]
 fn a_node_that_has_yet_to_apply_a_split_is_not_called_faulty() {
     let run = run(
-        7,
+        &Options::seeded(7),
         "phase 1; hold_disk n1; split shard_a 2; wait 40 ms; crash n1; release_disk n1; restart n1; wait 600 ms",
     );
     let (said, _) = headline(&run.view());
@@ -371,7 +368,7 @@ fn a_node_that_has_yet_to_apply_a_split_is_not_called_faulty() {
 #[test]
 fn a_learner_that_is_to_stay_one_is_promised_no_vote() {
     let run = run(
-        7,
+        &Options::seeded(7),
         "load on; slow_link n1 n4 by_ns=600ms; move shard_a n1 n2 n3 learners n4; wait 10 s",
     );
     let note = run.view().placement_note;
@@ -381,8 +378,10 @@ fn a_learner_that_is_to_stay_one_is_promised_no_vote() {
 /// A leader that steps down starts its raft again, and must wait for its disk first.
 #[test]
 fn a_shard_is_shown_while_its_only_replica_cannot_start() {
-    let run =
-        run(7, "load on; wait 1 s; hold_disk n1; wait 20 ms; lose_disk n2; lose_disk n3; wait 4 s");
+    let run = run(
+        &Options::seeded(7),
+        "load on; wait 1 s; hold_disk n1; wait 20 ms; lose_disk n2; lose_disk n3; wait 4 s",
+    );
     assert_eq!(run.view().shards.len(), 1);
 }
 
@@ -390,14 +389,14 @@ fn a_shard_is_shown_while_its_only_replica_cannot_start() {
 fn a_frozen_shard_is_not_said_to_have_lacked_a_leader() {
     let script = "wait 100 ms; merge shard_a shard_b; when merge_proposed crash n3; wait 3 s";
     let (say, _) =
-        headline(&run_with(&Options { initial_shards: 2, ..Options::seeded(7) }, script).view());
+        headline(&run(&Options { initial_shards: 2, ..Options::seeded(7) }, script).view());
     assert!(say.starts_with("Keys 101–200 were held up by a merge for"), "{say}");
 }
 
 /// A write that begins late measures only the end of the time in which the page has shown the keys as unavailable.
 #[test]
 fn the_headline_names_the_longest_time_in_which_keys_were_unavailable() {
-    let run = run(7, "wait 100 ms; crash n1; wait 1 s; write 7 1; wait 4 s");
+    let run = run(&Options::seeded(7), "wait 100 ms; crash n1; wait 1 s; write 7 1; wait 4 s");
     let (say, _) = headline(&run.view());
     let [measured, inferred] = run.interruptions()[..] else { panic!("{:?}", run.interruptions()) };
     let [measured, inferred] = [measured, inferred].map(|one| span(one.lasted_ns(0)));
@@ -407,6 +406,14 @@ fn the_headline_names_the_longest_time_in_which_keys_were_unavailable() {
 
 #[test]
 fn a_short_phase_has_the_throughput_that_the_scene_showed() {
-    let shown: u32 = run(7, "phase 3").view().shards.iter().map(|shard| shard.ops_per_second).sum();
-    assert_eq!(run(7, "phase 4").view().phase.costs[2].operations_per_second, u64::from(shown));
+    let shown: u32 = run(&Options::seeded(7), "phase 3")
+        .view()
+        .shards
+        .iter()
+        .map(|shard| shard.ops_per_second)
+        .sum();
+    assert_eq!(
+        run(&Options::seeded(7), "phase 4").view().phase.costs[2].operations_per_second,
+        u64::from(shown)
+    );
 }

@@ -16,7 +16,10 @@ pub(crate) const PHASE_LIMIT: Duration = Duration::from_secs(20);
 
 /// Runs the four phases with `options` and calls `at_end` at the end of each.
 #[cfg(not(target_arch = "wasm32"))]
-pub(crate) fn run(options: &Options, mut at_end: impl FnMut(u8, &mut Simulation)) -> Simulation {
+pub(crate) fn run_phases(
+    options: &Options,
+    mut at_end: impl FnMut(u8, &mut Simulation),
+) -> Simulation {
     let mut simulation = new_simulation(options);
     for phase in 1..=4 {
         run_phase(&mut simulation, phase);

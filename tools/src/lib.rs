@@ -1,5 +1,4 @@
-//! The programs behind `cargo xtask swarm`, `verify`, `torture`, `replay` and `bench`, and the checker of the page's
-//! sentences. The tests in `tests/` use them too.
+//! The programs behind `cargo xtask swarm`, `verify`, `torture`, `replay` and `bench`.
 
 #![forbid(unsafe_code)]
 

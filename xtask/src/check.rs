@@ -3,18 +3,20 @@
 //! A failed check does not stop the others, so one run reports all failures.
 
 use std::fs;
+use std::path::PathBuf;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, bail, ensure};
 use duct::cmd;
 
 use crate::layers;
 use crate::page::{self, Build};
 use crate::setup::npm;
 use crate::setup::rust::{self, WASM};
-use crate::test::{DATABASES_MANIFEST, EXAMPLE_MANIFEST};
-use xtask::process;
+use crate::test::{DATABASES_MANIFEST, EXAMPLE_MANIFEST, packages};
+use xtask::files::files_below;
 use xtask::project::Project;
 use xtask::step::Summary;
+use xtask::{browsers, process};
 
 const DENY_WARNINGS: [&str; 3] = ["--", "--deny", "warnings"];
 
@@ -42,6 +44,7 @@ pub(crate) fn run(project: &Project) -> Result<()> {
     check("clippy", &|| clippy(project));
     check("clippy for wasm32", &|| clippy_for_wasm(project));
     check("imports in one direction", &|| layers::check(&project.root));
+    check("the tests share their builds", &|| packages::check(project));
     // The page's types include those of its bindings.
     check("build: the page's engine", &|| page::build(project, Build::Development));
     check("JavaScript types", &|| types(project));
@@ -52,6 +55,7 @@ pub(crate) fn run(project: &Project) -> Result<()> {
             .context("run `npx biome check --write`, and fix the rest by hand")
     });
     check("bundled JavaScript libraries", &|| vendored(project));
+    check("the oldest browsers", &|| oldest_browsers(project));
     println!("\n{summary}");
     if failed.is_empty() {
         println!("All checks passed.");
@@ -125,4 +129,34 @@ fn vendored(project: &Project) -> Result<()> {
         return Ok(());
     }
     bail!("{BUNDLE} is out of date: run `npx esbuild {} --outfile={BUNDLE}`", ARGUMENTS.join(" "))
+}
+
+/// `cargo xtask serve`, the simulator and `cargo install` ship the page's sources without esbuild. Checks that esbuild would add
+/// nothing to them for the oldest browsers, such as a prefix.
+fn oldest_browsers(project: &Project) -> Result<()> {
+    npm::set_up(project)?;
+    let mut sources = files_below(&project.www())?;
+    sources.retain(|file| file.extension().is_some_and(|end| end == "css" || end == "js"));
+    let [newest, oldest] =
+        ["newest", "oldest"].map(|name| project.target.join("browsers").join(name));
+    for (folder, target) in
+        [(&newest, "--target=esnext".into()), (&oldest, browsers::esbuild_target())]
+    {
+        let options =
+            ["--log-level=warning".into(), target, format!("--outdir={}", folder.display())];
+        let arguments = options.map(PathBuf::from).into_iter().chain(sources.clone());
+        process::run(&cmd(project.npm_program("esbuild"), arguments), "esbuild")?;
+    }
+    for source in &sources {
+        let path = source.strip_prefix(project.www())?;
+        let [newest, oldest] = [&newest, &oldest].map(|folder| folder.join(path));
+        ensure!(
+            fs::read(&newest)? == fs::read(&oldest)?,
+            "{} does not work as it is in the README's browsers: see `diff {} {}`",
+            source.display(),
+            newest.display(),
+            oldest.display()
+        );
+    }
+    Ok(())
 }

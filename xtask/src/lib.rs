@@ -1,10 +1,11 @@
-//! Shared by the programs `xtask` and `page-tools`: paths, files, steps and child processes.
+//! Shared by the programs `xtask` and `page-tools`: paths, files, browsers, steps and child processes.
 
 #![forbid(unsafe_code)]
 
 #[macro_use(print, println)]
 extern crate shardscope_io;
 
+pub mod browsers;
 pub mod files;
 pub mod process;
 pub mod project;

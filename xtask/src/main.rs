@@ -114,7 +114,7 @@ fn command_line() -> Command {
 
 fn test_command() -> Command {
     Command::new("test")
-        .about("Run the native tests, and one browser test of the page's four phases")
+        .about("Test what the page is made of: the sharding layer, the simulation, the engine, and the four phases in a browser")
         .arg(
             Arg::new("part")
                 .value_parser(["native", "wasm", "page"])
@@ -132,7 +132,7 @@ fn test_command() -> Command {
                 .long("ci")
                 .action(ArgAction::SetTrue)
                 .conflicts_with_all(["part", "all"])
-                .help("Run the tests that CI runs after the usual ones"),
+                .help("Run what CI adds: the server, the simulator, the tools, long tests, wasm-pack and the whole page"),
         )
         .arg(
             Arg::new("only")

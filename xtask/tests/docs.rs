@@ -1,10 +1,30 @@
-//! Every link within the manual leads to a file, and to a heading if it names one.
+//! The manual agrees with the repository: its links, its sample of a test, and the browsers that it names.
 
 use std::fs;
 use std::path::Path;
 
+use xtask::browsers;
 use xtask::files::files_below;
 
+#[test]
+fn the_readme_and_the_page_name_the_browsers_that_it_is_built_for() {
+    let names = browsers::OLDEST.map(|(name, version)| format!("{name} {version}")).join(", ");
+    for text in [include_str!("../../README.md"), include_str!("../../www/main.js")] {
+        assert!(text.contains(&format!("{names}, or newer")), "{names}");
+    }
+}
+
+#[test]
+fn the_sample_in_contributing_is_a_test_that_runs() {
+    let (_comment, sample) =
+        include_str!("../../tests/native/sample.rs").split_once("\n\n").expect("code follows");
+    assert!(
+        include_str!("../../CONTRIBUTING.md").contains(&format!("```rust\n{sample}```")),
+        "{sample}"
+    );
+}
+
+/// Each link leads to a file, and to a heading if it names one.
 #[test]
 fn the_links_of_the_manual_lead_somewhere() -> anyhow::Result<()> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");

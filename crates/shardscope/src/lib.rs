@@ -22,5 +22,6 @@ mod outputs;
 pub mod page;
 mod progress;
 pub mod replay;
-pub mod replay_study;
 pub mod serve;
+
+pub use shardscope_replay_study as replay_study;

@@ -1,13 +1,11 @@
 //! Tests of the engine with the sharded cluster.
 
-mod causes;
 mod command_reference;
 mod explanations;
 mod exports;
 mod message_history;
 mod own_captions;
 mod replays;
-mod script_files;
 mod scripts;
 
 use shardscope_engine::cluster::SimulatedCluster as _;

@@ -7,7 +7,8 @@
 use shardscope_sim::{AutoSplit, EventKind, Key, Options};
 
 use super::{APART, MERGED, ranges, two_shards};
-use crate::user_reports::{continue_with, count, observe, run, run_file};
+use crate::run::{continue_with, run};
+use crate::user_reports::{count, observe};
 
 #[test]
 #[ignore = "longest: runs with `cargo xtask test --all`"]
@@ -87,10 +88,13 @@ fn busy_shards_are_not_merged_while_clients_wait_for_another_one() {
         "slow_disk N flush_latency_ns=450ms",
     ] {
         let faults = ["n4", "n5", "n6"].map(|node| fault.replace('N', node)).join("\n");
-        let run = run_file(&format!(
-            "option initial_shards = 5\noption nodes = 6\noption auto_merge = on\noption clients = 12\n\
+        let run = run(
+            &Options::default(),
+            &format!(
+                "option initial_shards = 5\noption nodes = 6\noption auto_merge = on\noption clients = 12\n\
              move shard_e n4 n5 n6\nload on\nwait 5 s\n{faults}\nwait 60 s"
-        ));
+            ),
+        );
         assert!(ranges(&run).starts_with(&[(1, 40), (41, 80), (81, 120), (121, 160)]), "{fault}");
     }
 }

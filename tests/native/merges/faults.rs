@@ -14,7 +14,8 @@ use shardscope_sim::{
 };
 
 use super::{APART, MERGE, MERGED, assert_serves, ranges, two_shards, under_load};
-use crate::user_reports::{continue_with, count, observe, refusal, run};
+use crate::run::{continue_with, refusal, run};
+use crate::user_reports::{count, observe};
 
 fn position(events: &[Event], name: &str) -> Option<usize> {
     events.iter().position(|event| event.kind.name() == name)

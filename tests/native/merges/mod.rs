@@ -7,11 +7,12 @@
 mod cold;
 mod faults;
 
+use shardscope_sentences::check_sentences;
 use shardscope_sim::view::InterruptionKind;
 use shardscope_sim::{Answer, Command, EventKind, Options, ReadFrom, ShardId, Simulation};
-use shardscope_tools::sentences::check_sentences;
 
-use crate::user_reports::{continue_with, count, observe, run};
+use crate::run::{continue_with, run};
+use crate::user_reports::{count, observe};
 
 const MERGE: &str = "merge shard_a shard_b";
 const MERGED: &[(u64, u64)] = &[(1, 200)];

@@ -7,9 +7,11 @@ mod scripted;
 use std::time::Duration;
 
 use shardscope_engine::cluster::SimulatedCluster as _;
+use shardscope_sentences::{check_interruptions, check_sentences};
 use shardscope_sim::view::{Interruption, InterruptionKind};
-use shardscope_sim::{Options, ReplayFindings, ReplayPlan, Report, ScriptFile, Simulation};
-use shardscope_tools::sentences::{check_interruptions, check_sentences};
+use shardscope_sim::{Options, ReplayFindings, ReplayPlan, Report, Simulation};
+
+use crate::run::try_run;
 
 const MS: u64 = 1_000_000;
 
@@ -18,16 +20,9 @@ pub(crate) fn script(name: &str) -> String {
     std::fs::read_to_string(path).expect("it is part of the repository")
 }
 
-fn try_run(script: &str) -> Option<Simulation> {
-    let file = ScriptFile::parse(script).expect(script);
-    let options = file.options_from(&Options::default()).expect("they are in range");
-    let mut run = Simulation::new(&options).expect("they are in range");
-    file.script.run(&mut run, Duration::from_secs(30)).ok().map(|()| run)
-}
-
 /// Runs a script, and checks every statement about the run against the oracle.
-fn run(script: &str) -> Simulation {
-    let run = try_run(script).expect("no command is refused");
+fn checked_run(script: &str) -> Simulation {
+    let run = try_run(&Options::default(), script).expect("no command is refused");
     check_sentences(&run.recording(), 20).assert_passed(200, script);
     run
 }
@@ -35,7 +30,8 @@ fn run(script: &str) -> Simulation {
 /// Returns the script with the first seed whose run satisfies `is_wanted`.
 fn with_seed_where(script: &str, is_wanted: impl Fn(&Simulation) -> bool) -> String {
     let mut scripts = (1..=30).map(|seed| format!("option seed = {seed}\n{script}"));
-    let found = scripts.find(|script| try_run(script).is_some_and(|run| is_wanted(&run)));
+    let found = scripts
+        .find(|script| try_run(&Options::default(), script).is_ok_and(|run| is_wanted(&run)));
     found.unwrap_or_else(|| panic!("no seed gives the wanted run of\n{script}"))
 }
 
@@ -73,7 +69,7 @@ fn outages_that_roles_and_links_do_not_show_are_measured() {
             run.outcome().outage_ns / MS > least_ms.max(inferred_ms + 300)
         };
         let runs: Vec<Simulation> =
-            [script(name)].into_iter().chain(scripts).map(|s| run(&s)).collect();
+            [script(name)].into_iter().chain(scripts).map(|s| checked_run(&s)).collect();
         assert!(runs.iter().any(is_hidden), "{name}");
     }
 }
@@ -87,7 +83,7 @@ fn the_oracle_rejects_inferred_outages() {
             let states = states.map(|state| Interruption::inferred(state, 0));
             states.map(|one| Interruption { kind: InterruptionKind::Outage, ..one }).collect()
         };
-        let recording = run(&script(name)).recording();
+        let recording = checked_run(&script(name)).recording();
         assert!(!check_interruptions(&recording, inferred).failures.is_empty(), "{name}");
     }
 }
@@ -95,10 +91,10 @@ fn the_oracle_rejects_inferred_outages() {
 #[test]
 fn a_leader_that_returns_in_vain_does_not_divide_an_outage() {
     for name in ["isolated-and-frozen", "one-outage-told-as-two"] {
-        let run = run(&script(name));
+        let run = checked_run(&script(name));
         assert_eq!(run.summary().outages.len(), 1, "{name}: {:?}", run.interruptions());
     }
-    let run = run(&script("leader-that-never-led"));
+    let run = checked_run(&script("leader-that-never-led"));
     // Clients that have backed off can add short ones.
     let long = lengths_ms(&run, InterruptionKind::Outage).into_iter().filter(|ms| *ms > 1_000);
     assert_eq!(long.count(), 2);
@@ -113,7 +109,9 @@ fn a_leader_that_returns_in_vain_does_not_divide_an_outage() {
 /// outages but no leaderless interval.
 #[test]
 fn a_write_that_succeeds_refutes_an_inferred_interruption() {
-    let run = run("option write_percent = 100\nload on\nafter 1 s hold_apply n1 shard_a\nwait 6 s");
+    let run = checked_run(
+        "option write_percent = 100\nload on\nafter 1 s hold_apply n1 shard_a\nwait 6 s",
+    );
     assert!(run.history().availability.longest_gap(run.time()) > 1_000 * MS);
     assert!(lengths_ms(&run, InterruptionKind::Outage).len() > 1, "{:?}", run.interruptions());
     assert_eq!(lengths_ms(&run, InterruptionKind::NoLeader), [0; 0]);
@@ -124,7 +122,7 @@ fn a_write_that_succeeds_refutes_an_inferred_interruption() {
 fn a_time_without_a_leader_goes_on_after_a_write_that_succeeded() {
     let holds = "hold_apply n1 shard_a\nhold_apply n2 shard_a\nhold_apply n3 shard_a";
     let ends = "restart n1\nrelease_apply n2 shard_a\nrelease_apply n3 shard_a";
-    let run = run(&format!(
+    let run = checked_run(&format!(
         "phase 3\nload on\nafter 1 s {holds}\nafter 300 ms crash n1\nafter 1200 ms {ends}\nwait 2 s"
     ));
     let states = run.history().availability.outages();
@@ -145,7 +143,7 @@ fn a_time_without_a_leader_goes_on_after_a_write_that_succeeded() {
 fn the_time_until_an_election_counts_from_the_fault() {
     let campaign_of = |run: &Simulation| run.history().availability.outages().last()?.campaign_ns;
     let script = "load on\nat 1 s crash n2\nat 1400 ms fill_disk n3\nwait 5 s";
-    let run = run(&with_seed_where(script, |run| campaign_of(run).is_some()));
+    let run = checked_run(&with_seed_where(script, |run| campaign_of(run).is_some()));
     let campaign_ns = campaign_of(&run);
     let told: Vec<_> =
         run.view().incidents.iter().filter_map(|one| Some(one.at_ns + one.noticed_ns?)).collect();
@@ -157,7 +155,7 @@ fn the_time_until_an_election_counts_from_the_fault() {
 fn a_leader_that_wakes_in_time_costs_no_election() {
     for seed in 1..=5 {
         let load = format!("option seed = {seed}\noption write_percent = 100\nload on");
-        let run = run(&format!("{load}\nafter 1 s pause n1 for 1500 ms\nwait 4 s"));
+        let run = checked_run(&format!("{load}\nafter 1 s pause n1 for 1500 ms\nwait 4 s"));
         assert!(run.outcome().outage_ns < 2_200 * MS, "seed {seed}: {:?}", run.interruptions());
         assert!(run.major_events_since(0).iter().all(|event| event.kind.name() != "stepped_down"));
     }
@@ -166,7 +164,7 @@ fn a_leader_that_wakes_in_time_costs_no_election() {
 /// All clients wait for the upper keys, so no client notices that the lower keys lose their leader.
 #[test]
 fn each_range_has_its_own_interruption_and_every_replay_recovers() {
-    let run = run(&script("two-ranges"));
+    let run = checked_run(&script("two-ranges"));
     let failures: Vec<_> =
         run.interruptions().into_iter().filter(|one| one.lasted_ns(0) > 1_000 * MS).collect();
     let found: Vec<_> = failures.iter().map(|one| (one.kind, one.first, one.last)).collect();
@@ -178,10 +176,10 @@ fn each_range_has_its_own_interruption_and_every_replay_recovers() {
 
 #[test]
 fn without_writes_a_missing_leader_is_no_outage() {
-    let run = run("wait 1 s\ncrash n1\nwait 5 s");
+    let run = checked_run("wait 1 s\ncrash n1\nwait 5 s");
     assert!(lengths_ms(&run, InterruptionKind::Outage).is_empty());
     assert!(title(&run).starts_with("Keys 1–200 had no working leader for "), "{}", title(&run));
-    assert_eq!(title(&self::run("wait 1 s")), "No violation; no writes were attempted");
+    assert_eq!(title(&checked_run("wait 1 s")), "No violation; no writes were attempted");
 }
 
 #[test]
@@ -189,12 +187,12 @@ fn low_throughput_is_an_incident() {
     // With the third link, no other leader would be faster.
     let slow =
         "slow_link n1 n2 by_ns=100ms\nslow_link n1 n3 by_ns=100ms\nslow_link n2 n3 by_ns=100ms";
-    let run = run(&format!("phase 1\nwait 2 s\n{slow}\nwait 8 s\nheal\nwait 2 s"));
+    let run = checked_run(&format!("phase 1\nwait 2 s\n{slow}\nwait 8 s\nheal\nwait 2 s"));
     let slowdowns = run.history().slowdowns(&run.interruptions(), run.time());
     let [slowdown] = slowdowns[..] else { panic!("{slowdowns:?}") };
     assert!((7_500 * MS..=8_500 * MS).contains(&(slowdown.to_ns - slowdown.from_ns)));
     assert!(title(&run).starts_with("Throughput fell to "), "{}", title(&run));
-    let idle = self::run("phase 1\nwait 2 s\nload off\nwait 4 s");
+    let idle = checked_run("phase 1\nwait 2 s\nload off\nwait 4 s");
     assert_eq!(title(&idle), "No outage and no violation");
 }
 
@@ -202,16 +200,16 @@ fn low_throughput_is_an_incident() {
 #[test]
 fn an_outage_outlasts_the_patience_of_its_clients_only_if_they_go_on() {
     let down = "crash n2\ncrash n3\nwait 70 s";
-    let busy = run(&format!("option write_percent = 100\nload on\nwait 1 s\n{down}"));
+    let busy = checked_run(&format!("option write_percent = 100\nload on\nwait 1 s\n{down}"));
     assert!(matches!(lengths_ms(&busy, InterruptionKind::Outage)[..], [69_900..70_100]));
-    let once = run(&format!("write 1 1\n{down}"));
+    let once = checked_run(&format!("write 1 1\n{down}"));
     let [outage, state] = once.interruptions()[..] else { panic!("{:?}", once.interruptions()) };
     assert!(outage.is_abandoned && state.is_open() && !state.is_measured());
 }
 
 /// The headline at the end of a script, with its details.
 fn headline(script: &str) -> String {
-    let captions = run(script).view().captions;
+    let captions = checked_run(script).view().captions;
     let newest = captions.last().expect("there is a headline");
     format!("{} {}", newest.say, newest.more).replace("**", "").replace('\u{a0}', " ")
 }
@@ -233,12 +231,12 @@ fn a_leader_that_applies_nothing_still_counts_for_the_quorum() {
 
 #[test]
 fn a_replay_does_not_take_a_former_leader_for_the_leader() {
-    assert!(replays_itself(&run("phase 2\nhold_disk n1\nafter 2 s crash n1\nwait 1 s")));
+    assert!(replays_itself(&checked_run("phase 2\nhold_disk n1\nafter 2 s crash n1\nwait 1 s")));
 }
 
 #[test]
 fn an_earlier_sentence_of_the_story_names_the_leader_of_its_time() {
-    let view = run("phase 1\nafter 500 ms crash n1\nwait 4 s").view();
+    let view = checked_run("phase 1\nafter 500 ms crash n1\nwait 4 s").view();
     let hot = view.captions.iter().find(|caption| caption.id == "hot").expect("phase 1 has ended");
     assert!(hot.say.starts_with("**n1** serves"), "{}", hot.say);
 }

@@ -1,10 +1,12 @@
 //! Random scripts with overlapping faults, on one shard and on several.
 
 use shardscope_core::runtime::{Rng, Runtime, WakeOrder};
+use shardscope_sentences::check_sentences;
+use shardscope_sim::Options;
 use shardscope_sim::view::Interruption;
-use shardscope_tools::sentences::check_sentences;
 
-use super::{replays_itself, try_run};
+use super::replays_itself;
+use crate::run::try_run;
 
 /// The starts of the scripts: one shard or several, under heavy or light load.
 const STARTS: [&str; 6] = [
@@ -74,7 +76,9 @@ fn random_script(seed: u64) -> String {
 fn random_faults_agree_with_the_oracle() {
     let number = |name, default| std::env::var(name).map_or(default, |n| n.parse().expect(name));
     let (runs, first) = (number("SEEDS", 24), number("FIRST_SEED", 1));
-    let valid = (first..).map(random_script).filter_map(|script| Some((try_run(&script)?, script)));
+    let valid = (first..)
+        .map(random_script)
+        .filter_map(|script| Some((try_run(&Options::default(), &script).ok()?, script)));
     let (mut with_outage, mut wrong) = (0, Vec::new());
     for (run, script) in valid.take(runs as usize) {
         let failures = check_sentences(&run.recording(), 24).failures;

@@ -1,14 +1,15 @@
 //! Internal limits do not change a report's conclusions, and a report claims no more than its replays show.
 
-use shardscope::replay_study::ReplayStudy;
+use shardscope_replay_study::ReplayStudy;
 use shardscope_runtime::time_text::clock;
 use shardscope_sim::view::InterruptionKind;
-use shardscope_sim::{Prevention, ReplayFindings, ReplayPlan, Report};
+use shardscope_sim::{Options, Prevention, ReplayFindings, ReplayPlan, Report};
 
-use super::{MS, lengths_ms, run, script, with_seed_where};
+use super::{MS, checked_run, lengths_ms, script, with_seed_where};
+use crate::run::try_run;
 
 fn report(script: &str) -> Report {
-    let run = run(script);
+    let run = checked_run(script);
     let study = ReplayStudy::of(&run.recording(), 6).expect("it can be run");
     study.with_plan(Some(ReplayPlan::from_run(&run))).report().expect("all replays run")
 }
@@ -31,7 +32,7 @@ fn an_early_cause_is_found_among_many_commands() {
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn many_faults_do_not_push_out_one_that_lasts() {
-    let run = run(&script("thirteen-faults"));
+    let run = checked_run(&script("thirteen-faults"));
     let report = Report::of(&run, &Default::default(), None);
     assert_has(&report.to_markdown(), &["| n2 crashed", "| n3 crashed"]);
     assert_has(&report.sections[1].picture, &["n2 crashed"]);
@@ -50,7 +51,7 @@ fn lost_disks_are_causes_and_stay_lost() {
         "did not end within 1",
     ];
     assert_has(&text, &expected);
-    let view = run(&script("lost-disks")).view();
+    let view = checked_run(&script("lost-disks")).view();
     let headline = view.captions.last().expect("there is a headline");
     assert_has(&headline.more, &["cannot recover by itself"]);
 }
@@ -58,7 +59,7 @@ fn lost_disks_are_causes_and_stay_lost() {
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_leader_hands_over_to_a_healthy_follower() {
-    let plan = ReplayPlan::from_run(&run(&script("transfer-to-a-sick-follower")));
+    let plan = ReplayPlan::from_run(&checked_run(&script("transfer-to-a-sick-follower")));
     let outcome = plan.with_change("drain").and_then(|plan| plan.replay(8)).expect("it runs");
     assert!((1..50 * MS).contains(&outcome.outage_ns), "{outcome:?}");
 }
@@ -82,7 +83,7 @@ fn an_option_can_be_a_cause_and_a_repair_cannot() {
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn other_timing_is_no_cure_for_a_stale_read() {
-    let run = super::try_run(&script("clock-jump")).expect("no command is refused");
+    let run = try_run(&Options::default(), &script("clock-jump")).expect("no command is refused");
     let study = ReplayStudy::of(&run.recording(), 10);
     let text = study.and_then(|study| study.report()).expect("all replays run").to_markdown();
     assert_has(&text, &["\"quorum reads\" helps most", "Only quorum reads rule out stale reads"]);
@@ -112,22 +113,23 @@ fn a_short_outage_does_not_hide_a_long_time_without_a_leader() {
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn refused_work_and_new_leaders_are_among_the_events() {
     let script = "phase 1\nafter 1 s slow_link n1 n3 by_ns=400ms\nafter 1 s transfer_leader shard_a n3\nafter 3 s crash n1\nwait 5 s";
-    let text = Report::of(&run(script), &Default::default(), None).to_markdown();
+    let text = Report::of(&checked_run(script), &Default::default(), None).to_markdown();
     assert_has(&text, &["refused to transfer leadership to n3", "leads shard_a in term 7"]);
 }
 
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_change_that_no_seed_can_run_is_refused_with_the_reason() {
-    let study = ReplayStudy::of(&run("load on\nafter 1 s crash n1\nwait 3 s").recording(), 2);
+    let study =
+        ReplayStudy::of(&checked_run("load on\nafter 1 s crash n1\nwait 3 s").recording(), 2);
     let study = study.expect("it can be run");
     let error = study.what_if("crash n9").expect_err("there is no n9");
     assert_has(&error, &["no seed gets through the script", "n9"]);
-    let plan = ReplayPlan::from_run(&run("after 1 s crash n1")).with_change("crash n9");
+    let plan = ReplayPlan::from_run(&checked_run("after 1 s crash n1")).with_change("crash n9");
     let after = vec![plan.and_then(|plan| plan.measure(7)).expect("it runs")];
     let tried = Prevention { measure: Default::default(), before: vec![Default::default()], after };
     let findings = ReplayFindings { preventions: vec![tried], ..Default::default() };
-    let text = Report::of(&run("wait 1 s"), &findings, None).to_markdown();
+    let text = Report::of(&checked_run("wait 1 s"), &findings, None).to_markdown();
     assert_has(&text, &["the script stopped in 1 seed, first with this error: ", "n9"]);
 }
 
@@ -162,7 +164,7 @@ fn each_node_hands_over_what_it_leads_in_the_replay() {
         let stops = format!(
             "after 1 s crash n1 for 1 s\nafter {gap} crash n2 for 1 s\nafter {gap} crash n3 for 1 s"
         );
-        let plan = ReplayPlan::from_run(&run(&format!(
+        let plan = ReplayPlan::from_run(&checked_run(&format!(
             "option initial_shards = {shards}\nload on\n{stops}\nwait 3 s"
         )));
         for seed in 7..10 {
@@ -185,7 +187,7 @@ fn an_earlier_outage_does_not_stand_in_for_the_longest_one() {
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_leader_that_steps_down_after_it_was_replaced_is_no_new_failure() {
-    let run = run("load on\nafter 1 s pause n1\nisolate n1\nafter 4 s resume n1\nwait 4 s");
+    let run = checked_run("load on\nafter 1 s pause n1\nisolate n1\nafter 4 s resume n1\nwait 4 s");
     let text = Report::of(&run, &Default::default(), None).to_markdown();
     assert_has(&text, &["n1 stepped down as leader of shard_a; n", "had already replaced it"]);
 }
@@ -193,7 +195,7 @@ fn a_leader_that_steps_down_after_it_was_replaced_is_no_new_failure() {
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_title_names_the_earlier_of_two_failures_first() {
-    let run = run("load on\nafter 1 s crash n1\nafter 4 s crash leader\nwait 3 s");
+    let run = checked_run("load on\nafter 1 s crash n1\nafter 4 s crash leader\nwait 3 s");
     let title = Report::of(&run, &Default::default(), None).title;
     let (first, second) = title.split_once(". ").expect("two findings");
     assert!(!first.contains("since") && second.contains("since"), "{title}");
@@ -203,7 +205,7 @@ fn a_title_names_the_earlier_of_two_failures_first() {
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_change_can_be_named_as_in_the_report() {
     let script = "load on\nafter 1 s crash n2\nafter 1 s crash n3\nwait 1 s";
-    let study = ReplayStudy::of(&run(script).recording(), 2).expect("it can be run");
+    let study = ReplayStudy::of(&checked_run(script).recording(), 2).expect("it can be run");
     let text = study.what_if("five replicas").expect("it is a row of the report");
     assert_has(&text, &["five replicas, 2 seeds: median outage none"]);
 }
@@ -212,7 +214,7 @@ fn a_change_can_be_named_as_in_the_report() {
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_write_without_a_working_leader_proves_nothing_about_the_next_shard() {
-    let run = run(
+    let run = checked_run(
         "at 1 s split shard_a 101\nat 2 s hold_apply n1 shard_a\nhold_apply n1 shard_b\nafter 10 ms write 5 1\nwait 1100 ms",
     );
     let right = run.interruptions().into_iter().rfind(|one| one.last == 200);
@@ -230,7 +232,7 @@ fn an_outage_of_other_keys_does_not_stand_in_for_the_longest_one() {
             run.interruptions().into_iter().filter(|one| one.kind == InterruptionKind::Outage);
         outages.max_by_key(|one| one.lasted_ns(now)).is_some_and(|longest| longest.first == 101)
     });
-    let recording = run(script).recording();
+    let recording = checked_run(script).recording();
     let [merge, crash] = recording.commands.last_chunk().expect("it ends with these commands");
     let [merge, crash] = [merge, crash].map(|timed| clock(timed.time_ns).replace('\u{a0}', " "));
     let cause =
@@ -243,7 +245,7 @@ fn an_outage_of_other_keys_does_not_stand_in_for_the_longest_one() {
 fn an_outage_that_lasts_is_not_judged_by_the_length_of_an_earlier_one() {
     let script = "option clients = 2\nload on\nat 1 s hold_disk n2\nhold_disk n3 for 6 s\nrelease_disk n2\n\
                   at 12 s pause leader\nwait 600 ms";
-    let study = ReplayStudy::of(&run(script).recording(), 2).expect("it can be run");
+    let study = ReplayStudy::of(&checked_run(script).recording(), 2).expect("it can be run");
     let search = study.search_causes().expect("all replays run").expect("there is an outage");
     let causes: Vec<_> = search.causes().iter().map(|cause| cause.removal.time_ns).collect();
     assert_eq!(causes, [12_000 * MS], "{search:?}");
@@ -255,7 +257,7 @@ fn options_that_recordings_leave_out_by_default_can_be_causes() {
     let options =
         ["option auto_merge = on", "option pre_vote = off", "option sleep_after_ms = 2000"];
     for option in options {
-        let plan = ReplayPlan::from_run(&run(&format!("{option}\nwait 10 ms")));
+        let plan = ReplayPlan::from_run(&checked_run(&format!("{option}\nwait 10 ms")));
         let [removal] = &plan.removals()[..] else { panic!("{option} cannot be reset") };
         let (reset, _) = plan.with_change(&removal.change).expect(option).for_seed(1);
         assert_eq!(reset, shardscope_sim::Options::seeded(1), "{option}");
@@ -265,7 +267,8 @@ fn options_that_recordings_leave_out_by_default_can_be_causes() {
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_change_can_name_the_shard_of_a_recent_split() {
-    let plan = ReplayPlan::from_run(&run("at 1 s split shard_a 101\nat 2 s crash n3\nwait 1 s"));
+    let plan =
+        ReplayPlan::from_run(&checked_run("at 1 s split shard_a 101\nat 2 s crash n3\nwait 1 s"));
     let outcome = plan.with_change("move shard_b n1 n2 n4").and_then(|plan| plan.replay(7));
     assert!(!outcome.expect("it runs").is_refused);
 }

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use shardscope_sim::{Prevention, ReplayFindings, ReplayPlan, Report, Run, Simulation};
+use shardscope_sim::{Options, Prevention, ReplayFindings, ReplayPlan, Report, Run, Simulation};
 
-use crate::user_reports::run_file;
+use crate::run::run;
 
 const MERGE: &str = "option initial_shards = 2\nload on\nafter 1 s merge shard_a shard_b\n";
 const POWER_CUT: &str = "when merge_applied crash n1\ncrash n2\ncrash n3\ncrash_placement\nafter 1 s restart n2\nrestart n3\nwait 4 s";
@@ -15,7 +15,7 @@ fn assert_same_commands(plan: &ReplayPlan, script: &str) {
         let (options, steps) = plan.for_seed(seed);
         let mut replay = Simulation::new(&options).expect("the options are valid");
         steps.run(&mut replay, Duration::from_secs(30)).expect("no command is refused");
-        let own = run_file(&format!("option seed = {seed}\n{script}"));
+        let own = run(&Options::default(), &format!("option seed = {seed}\n{script}"));
         assert_eq!(replay.recording().commands, own.recording().commands, "seed {seed}: {script}");
     }
 }
@@ -31,21 +31,22 @@ fn a_replay_names_nodes_and_waits_for_events_as_its_script_does() {
         "after 1 s crash leader for 4 s\nafter 1 s crash leader",
         "phase 2\nmove shard_a n1 n2 n4\nwhen snapshot_installed crash n4",
     ] {
-        assert_same_commands(&ReplayPlan::from_run(&run_file(script)), script);
+        assert_same_commands(&ReplayPlan::from_run(&run(&Options::default(), script)), script);
     }
 }
 
 #[test]
 fn without_the_balancer_a_crash_still_hits_the_named_node() {
     let script = "option nodes = 3\noption initial_shards = 3\nafter 2 s transfer_leader shard_a n2\nafter 35 s crash n1\nwait 3 s";
-    let plan = ReplayPlan::from_run(&run_file(&format!("option balance = on\n{script}")));
+    let plan =
+        ReplayPlan::from_run(&run(&Options::default(), &format!("option balance = on\n{script}")));
     assert_same_commands(&plan.with_change("balance = off").expect("it is an option"), script);
 }
 
 /// A recording does not say how its commands were chosen, so its replays follow the leaders.
 #[test]
 fn all_seeds_count_although_a_shard_was_absorbed() {
-    let run = run_file(&format!("{MERGE}{POWER_CUT}"));
+    let run = run(&Options::default(), &format!("{MERGE}{POWER_CUT}"));
     let recorded = Run::replay(&run.recording()).expect("it can be run").into_simulation();
     let without_merge =
         ReplayPlan::from_run(&run).with_change("without 2").expect("there is such a command");
@@ -64,7 +65,10 @@ fn a_row_says_that_a_requested_change_did_not_happen() {
         ("split shard_a 50", "hold_disk n2; hold_disk n3"),
         ("drain n3", "voters = 5"),
     ] {
-        let run = run_file(&format!("option initial_shards = 2\nafter 2 s {command}\nwait 5 s"));
+        let run = run(
+            &Options::default(),
+            &format!("option initial_shards = 2\nafter 2 s {command}\nwait 5 s"),
+        );
         let replays = |change| {
             vec![
                 ReplayPlan::from_run(&run)
@@ -87,14 +91,17 @@ fn a_row_says_that_a_requested_change_did_not_happen() {
 
 #[test]
 fn replicas_are_added_before_a_drain() {
-    let run = run_file("load on\nafter 1 s drain n3\nafter 2 s crash n1\nwait 1 s");
+    let run = run(&Options::default(), "load on\nafter 1 s drain n3\nafter 2 s crash n1\nwait 1 s");
     let plan = ReplayPlan::from_run(&run).with_change("first move shard_a n1 n2 n3 n4 n5");
     assert!(!plan.and_then(|plan| plan.replay(7)).expect("it runs").is_refused);
 }
 
 #[test]
 fn five_replicas_need_no_names_of_shards_that_placement_has_split() {
-    let run = run_file("option shard_keys_max = 60\nload on\nafter 3 s crash n1\nwait 3 s");
+    let run = run(
+        &Options::default(),
+        "option shard_keys_max = 60\nload on\nafter 3 s crash n1\nwait 3 s",
+    );
     let plan = ReplayPlan::from_run(&run);
     let five = plan.experiments().into_iter().find(|it| it.asks.contains("five replicas"));
     let plan = plan.with_change(&five.expect("it is offered").change).expect("it is valid");

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use crate::user_reports::{continue_with, run};
+use crate::run::{continue_with, run};
 use crate::world::{A, B, N1, N2, N3, N4, N5, World, leads, split_applied};
 use shardscope_sim::{
     Command, CommandError, Condition, EventKind, Key, MessageKind, NodeId, Options, PlacementStep,

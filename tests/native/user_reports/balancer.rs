@@ -14,7 +14,8 @@
 
 use shardscope_sim::{EventKind, NodeId, Options};
 
-use super::{count, observe, run};
+use super::{count, observe};
+use crate::run::run;
 
 fn is_move(kind: &EventKind) -> bool {
     matches!(kind, EventKind::BalanceMoves { .. })

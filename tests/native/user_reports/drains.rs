@@ -2,7 +2,10 @@
 
 use shardscope_sim::Simulation;
 
-use super::{assert_complete, continue_with, has_outage, refusal, run_file};
+use shardscope_sim::Options;
+
+use super::{assert_complete, has_outage};
+use crate::run::{continue_with, refusal, run};
 
 const BALANCED: &str = "option initial_shards = 4\noption nodes = 4\noption balance = on\n";
 
@@ -12,8 +15,10 @@ fn is_used(run: &Simulation, node: u16) -> bool {
 
 #[test]
 fn a_drained_node_stays_empty_until_it_is_undrained() {
-    let mut run =
-        run_file(&format!("{BALANCED}load on\nafter 5 s drain n1\nwhen node_drained\nwait 5 s"));
+    let mut run = run(
+        &Options::default(),
+        &format!("{BALANCED}load on\nafter 5 s drain n1\nwhen node_drained\nwait 5 s"),
+    );
     assert!(!is_used(&run, 1));
     assert_complete(&run);
     for line in ["move shard_a n1 n2 n3", "transfer_leader shard_a n1", "drain n1"] {
@@ -25,14 +30,16 @@ fn a_drained_node_stays_empty_until_it_is_undrained() {
 
 #[test]
 fn undrain_cancels_a_move_that_has_started() {
-    let run = run_file("after 1 s drain n2\nwhen placement_step undrain n2\nwait 3 s");
+    let run =
+        run(&Options::default(), "after 1 s drain n2\nwhen placement_step undrain n2\nwait 3 s");
     assert_complete(&run);
     assert!(is_used(&run, 2));
 }
 
 #[test]
 fn a_node_stays_drained_while_shards_split_and_merge() {
-    let mut run = run_file("back_up\nafter 1 s drain n5\nwhen node_drained\nwait 100 ms");
+    let mut run =
+        run(&Options::default(), "back_up\nafter 1 s drain n5\nwhen node_drained\nwait 100 ms");
     for change in ["split shard_a 101", "merge shard_a shard_b"] {
         continue_with(&mut run, change);
         for _ in 0..300 {
@@ -46,9 +53,12 @@ fn a_node_stays_drained_while_shards_split_and_merge() {
 #[test]
 fn a_drain_survives_placement_and_its_disk() {
     for fault in ["crash_placement", "lose_placement", "restore_placement"] {
-        let run = run_file(&format!(
-            "{BALANCED}back_up\nafter 2 s drain n1\nafter 30 ms {fault}\nrestart_placement\nwait 15 s"
-        ));
+        let run = run(
+            &Options::default(),
+            &format!(
+                "{BALANCED}back_up\nafter 2 s drain n1\nafter 30 ms {fault}\nrestart_placement\nwait 15 s"
+            ),
+        );
         assert!(!is_used(&run, 1), "{fault}");
         assert_eq!(run.scene_details().drained, [1], "{fault}");
     }
@@ -57,9 +67,12 @@ fn a_drain_survives_placement_and_its_disk() {
 #[test]
 fn without_a_spare_node_only_the_leaderships_move() {
     for sleep_ms in [0, 1_500] {
-        let run = run_file(&format!(
-            "option nodes = 3\noption initial_shards = 6\noption sleep_after_ms = {sleep_ms}\nafter 3 s drain n1\nwait 3 s"
-        ));
+        let run = run(
+            &Options::default(),
+            &format!(
+                "option nodes = 3\noption initial_shards = 6\noption sleep_after_ms = {sleep_ms}\nafter 3 s drain n1\nwait 3 s"
+            ),
+        );
         assert_complete(&run);
         assert!(run.view().shards.iter().all(|shard| matches!(shard.leader, Some(2 | 3))));
         assert_eq!(
@@ -71,7 +84,8 @@ fn without_a_spare_node_only_the_leaderships_move() {
 
 #[test]
 fn a_slow_spare_node_does_not_get_the_leadership() {
-    let run = run_file(
+    let run = run(
+        &Options::default(),
         "option clients = 2\noption think_ns = 30 ms\nload on\nwait 1 s\n\
          slow_disk n4 flush_latency_ns=200ms\ndrain n1\nwait 10 s",
     );
@@ -80,14 +94,17 @@ fn a_slow_spare_node_does_not_get_the_leadership() {
 
 #[test]
 fn a_dead_node_is_drained_at_once() {
-    let run =
-        run_file("option replace_after_ms = 0\nafter 1 s crash n2\ndrain n2\nwhen node_drained");
+    let run = run(
+        &Options::default(),
+        "option replace_after_ms = 0\nafter 1 s crash n2\ndrain n2\nwhen node_drained",
+    );
     assert_eq!(run.view().shards[0].voters, [1, 3, 4]);
 }
 
 #[test]
 fn a_drain_waits_while_another_voter_is_down() {
-    let mut run = run_file("option nodes = 4\nafter 1 s crash n3\ndrain n2\nwait 8 s");
+    let mut run =
+        run(&Options::default(), "option nodes = 4\nafter 1 s crash n3\ndrain n2\nwait 8 s");
     assert_eq!(
         (&run.view().shards[0].voters[..], run.scene_details().drained),
         (&[1, 2, 3, 4][..], vec![])
@@ -102,9 +119,12 @@ fn all_first_nodes_can_be_removed_for_good() {
     let removals = [1, 2, 3]
         .map(|id| format!("drain n{id}\nwhen node_drained\nafter 100 ms lose_disk n{id}\n"))
         .concat();
-    let run = run_file(&format!(
-        "option nodes = 6\nback_up\nwait 1 s\n{removals}crash n6\nlose_placement\nrestart_placement\n\
+    let run = run(
+        &Options::default(),
+        &format!(
+            "option nodes = 6\nback_up\nwait 1 s\n{removals}crash n6\nlose_placement\nrestart_placement\n\
          after 6 s split shard_a 101\nwait 3 s"
-    ));
+        ),
+    );
     assert_eq!(run.descriptors().len(), 2);
 }

@@ -5,7 +5,8 @@
 
 use shardscope_sim::{EventKind, Options};
 
-use super::{count, latencies, observe, run};
+use super::{count, latencies, observe};
+use crate::run::run;
 
 #[test]
 fn a_leader_that_was_frozen_briefly_stays() {

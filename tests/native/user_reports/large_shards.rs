@@ -2,11 +2,15 @@
 
 use shardscope_sim::EventKind;
 
-use super::{count, observe, refusal, run_file};
+use shardscope_sim::Options;
+
+use super::{count, observe};
+use crate::run::{refusal, run};
 
 #[test]
 fn shards_stay_small_and_are_not_merged_again() {
-    let mut run = run_file(
+    let mut run = run(
+        &Options::default(),
         "option shard_keys_max = 60\noption auto_merge = on\noption sleep_after_ms = 1500\nload on\nafter 8 s load off\nwait 4 s",
     );
     let view = run.view();
@@ -30,6 +34,6 @@ fn shards_stay_small_and_are_not_merged_again() {
 
 #[test]
 fn the_four_phases_refuse_splits_by_size() {
-    let mut run = run_file("option shard_keys_max = 30\nwait 1 ms");
+    let mut run = run(&Options::default(), "option shard_keys_max = 30\nwait 1 ms");
     assert!(refusal(&mut run, "phase 1").contains("remove the option shard_keys_max"));
 }

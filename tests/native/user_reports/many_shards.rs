@@ -2,7 +2,8 @@
 
 use shardscope_sim::{Endpoint, EventKind, MessageKind, NodeId, Options, Simulation};
 
-use super::{assert_complete, continue_with, run};
+use super::assert_complete;
+use crate::run::{continue_with, run};
 use crate::single_client::{events_since, last_seq};
 
 fn two_hundred_shards() -> Options {

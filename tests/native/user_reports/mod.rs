@@ -18,45 +18,13 @@ mod unreachable_leader;
 
 use std::time::Duration;
 
-use shardscope_sim::{Event, EventKind, Options, Script, ScriptFile, Simulation};
+use shardscope_sim::{Event, EventKind, Simulation};
 
+use crate::run::continue_with;
 use crate::single_client::{events_since, last_seq};
-
-/// Longer than any wait for an event in these scripts.
-const LIMIT: Duration = Duration::from_secs(30);
-
-/// Runs a script. All properties must hold.
-pub(crate) fn run(options: &Options, script: &str) -> Simulation {
-    let mut simulation = Simulation::new(options).expect("the options are valid");
-    continue_with(&mut simulation, script);
-    simulation
-}
-
-/// Like [`run`], for a script that sets its own options.
-pub(crate) fn run_file(text: &str) -> Simulation {
-    let file = ScriptFile::parse(text).expect("the script has no mistake");
-    let options = file.options_from(&Options::default()).expect("the options are valid");
-    let mut simulation = run(&options, "");
-    file.script.run(&mut simulation, LIMIT).unwrap_or_else(|e| panic!("{e}: {text}"));
-    assert_eq!(simulation.violations(), [], "{text}");
-    simulation
-}
-
-/// Why the cluster refuses a line of a script.
-pub(crate) fn refusal(simulation: &mut Simulation, line: &str) -> String {
-    let script = Script::parse(line).expect("the script has no mistake");
-    script.run(simulation, LIMIT).expect_err(line).to_string()
-}
 
 fn has_outage(simulation: &Simulation) -> bool {
     simulation.interruptions().iter().any(shardscope_sim::view::Interruption::is_failure)
-}
-
-pub(crate) fn continue_with(simulation: &mut Simulation, script: &str) {
-    let parsed = Script::parse(script).expect("the script has no mistake");
-    let seed = simulation.options().seed;
-    parsed.run(simulation, LIMIT).unwrap_or_else(|e| panic!("seed {seed}: {e}"));
-    assert_eq!(simulation.violations(), [], "seed {seed}");
 }
 
 /// Runs a script, waits for `seconds`, and returns all events of both.

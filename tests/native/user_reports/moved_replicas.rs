@@ -8,7 +8,8 @@
 
 use shardscope_sim::{AutoSplit, NodeId, Options};
 
-use super::{assert_complete, continue_with, run};
+use super::assert_complete;
+use crate::run::{continue_with, run};
 
 /// Twelve clients make the only shard hot, so placement splits it.
 fn one_hot_shard(seed: u64) -> Options {

@@ -4,7 +4,7 @@ use shardscope_sim::{
     Endpoint, Event, EventKind, MessageKind, NodeId, Options, ReadFrom, ShardId, Simulation,
 };
 
-use super::{continue_with, run};
+use crate::run::{continue_with, run};
 use crate::single_client::{A, events_since, last_seq, readers};
 
 /// A client beside `n4`, which the shard's first members are far away from.

@@ -18,7 +18,8 @@ use std::time::Duration;
 use shardscope_core::key::Key;
 use shardscope_sim::Options;
 
-use super::{latencies, observe, run};
+use super::{latencies, observe};
+use crate::run::run;
 
 #[test]
 fn no_client_waits_much_longer_than_the_others() {

@@ -14,7 +14,8 @@ use std::time::Duration;
 
 use shardscope_sim::{EventKind, Options};
 
-use super::{count, latencies, leader, observe, run};
+use super::{count, latencies, leader, observe};
+use crate::run::run;
 
 /// Delays the messages between these pairs of nodes, in both directions.
 fn slow_links(pairs: &[(u16, u16)], ms: u64) -> String {

@@ -10,7 +10,8 @@
 
 use shardscope_sim::{EventKind, Options};
 
-use super::{continue_with, count, observe, run};
+use super::{count, observe};
+use crate::run::{continue_with, run};
 
 /// The leader would take several snapshots while it sends one.
 fn slow_links(seed: u64) -> Options {

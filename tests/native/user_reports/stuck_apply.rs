@@ -5,10 +5,10 @@
 //! that wait to be applied, and stores no entry and no vote meanwhile. The page names that reason, and neither `T1` nor
 //! `T9` counts on such a replica.
 
+use shardscope_sentences::check_sentences;
 use shardscope_sim::{EventKind, OperationOutcome, Options, Simulation};
-use shardscope_tools::sentences::check_sentences;
 
-use super::{continue_with, run};
+use crate::run::{continue_with, run};
 use crate::single_client::{events_since, last_seq};
 
 /// How many writes and reads succeed in ten seconds.

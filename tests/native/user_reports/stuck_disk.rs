@@ -4,7 +4,8 @@ use shardscope_core::event::EventKind;
 use shardscope_sim::Options;
 use shardscope_sim::view::ClientView;
 
-use super::{continue_with, count, latencies, observe, run};
+use super::{count, latencies, observe};
+use crate::run::{continue_with, run};
 
 /// Given a sleeping leader that cannot wake, because its disk is stuck with its last commit index: so many messages
 /// wait that it replies "busy". Its clients still find the new leader in time, as property `T1` checks.

@@ -6,7 +6,8 @@
 
 use shardscope_sim::{AutoSplit, EventKind, Options, Simulation};
 
-use super::{assert_complete, count, observe, run};
+use super::{assert_complete, count, observe};
+use crate::run::run;
 
 fn nodes_of_first_shard(simulation: &Simulation) -> Vec<u16> {
     let mut nodes: Vec<u16> =

@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use xtask::files::{copy_file, files_below};
 use xtask::project::{ENGINE, Project};
-use xtask::{process, step};
+use xtask::{browsers, process, step};
 
 use crate::single_file;
 use crate::versions;
@@ -197,7 +197,9 @@ fn esbuild(
         argument.push(folder);
         argument
     };
-    let fixed = ["--minify", "--log-level=warning"].iter().chain(options).map(Into::into);
+    let target = browsers::esbuild_target();
+    let fixed = ["--minify", "--log-level=warning", &target];
+    let fixed = fixed.iter().chain(options).map(Into::into);
     let arguments = fixed.chain([folder("--outbase=", from), folder("--outdir=", to)]);
     let arguments = arguments.chain(files.iter().map(|file| file.clone().into_os_string()));
     process::run(&cmd(project.npm_program("esbuild"), arguments), "esbuild")

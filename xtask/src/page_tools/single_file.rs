@@ -11,6 +11,7 @@ use base64::prelude::BASE64_STANDARD;
 use duct::cmd;
 use sha2::{Digest, Sha256};
 use shardscope_single_file::{SingleFile, pack, style_sheets};
+use xtask::browsers;
 use xtask::project::Project;
 
 /// The worker of a single file. It contains the bindings, because it cannot import anything.
@@ -67,7 +68,8 @@ fn bundled(project: &Project, name: &str, text: Option<&str>, form: &str) -> Res
     let esbuild = project.npm_program("esbuild");
     // The worker passes the engine to the bindings, so the address where they would look for it is not used.
     let base = "--define:import.meta.url=\"about:blank\"";
-    let fixed = ["--bundle", "--minify", "--log-level=error", base, form];
+    let target = browsers::esbuild_target();
+    let fixed = ["--bundle", "--minify", "--log-level=error", &target, base, form];
     let command = match text {
         None => cmd(esbuild, [&[name], &fixed[..]].concat()),
         Some(text) => cmd(esbuild, fixed).stdin_bytes(text),

@@ -10,9 +10,9 @@ use duct::cmd;
 use xtask::process;
 use xtask::project::Project;
 
-use super::Context;
-use super::native::{PROFILE, WORKSPACE};
+use super::native::PROFILE;
 use super::tally::Tally;
+use super::{Context, packages};
 
 const FILE: &str = "www/engine/view.d.ts";
 
@@ -32,7 +32,7 @@ pub(super) fn renew(project: &Project) -> Result<()> {
 fn generate(project: &Project) -> Result<String> {
     let build = ["build", "--example=types", "--features=shardscope-web/types"];
     // With the packages of the tests' build, it shares their dependencies.
-    let packages = WORKSPACE.into_iter().filter(|word| *word != "--exclude=shardscope-web");
+    let packages = packages::with_web();
     let levels =
         CRATES.map(|name| format!("--config=profile.dev.package.shardscope-{name}.opt-level=0"));
     let arguments = build.into_iter().chain(packages).map(str::to_owned).chain(levels);

@@ -10,6 +10,7 @@ mod installation;
 mod native;
 mod old_programs;
 mod packaged;
+pub(crate) mod packages;
 mod semver;
 mod suites;
 mod tally;
@@ -25,13 +26,13 @@ use xtask::project::Project;
 use xtask::step::Summary;
 
 pub(crate) use native::{DATABASES_MANIFEST, EXAMPLE_MANIFEST, renew};
-use suites::{Build, Level, Part, SUITES, Suite};
+use suites::{Build, Level, NAMED, Part, SUITES, Suite};
 use tally::Tally;
 
 /// Which tests to run.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Selection {
-    /// The native tests without the long ones, and one browser test of the page's four phases.
+    /// The quick native tests of what the page is made of, and its four phases in a browser.
     Usual,
     /// What CI runs after the usual tests.
     Ci,
@@ -70,14 +71,18 @@ impl Selection {
         })
     }
 
-    fn has(&self, suite: &Suite) -> bool {
+    fn suites(&self) -> Vec<&'static Suite> {
+        let those =
+            |has: &dyn Fn(&Suite) -> bool| SUITES.iter().filter(|suite| has(suite)).collect();
         match self {
-            Self::Usual => suite.level == Level::Usual,
-            Self::Ci => suite.level == Level::Ci,
-            Self::All => true,
-            Self::Part(part) => suite.part == *part,
-            Self::Named(_) => (suite.level, suite.part) == (Level::Usual, Part::Native),
-            Self::Suites(names) => names.iter().any(|name| suite.name.contains(name)),
+            Self::Usual => those(&|suite| suite.level == Level::Usual),
+            Self::Ci => those(&|suite| suite.level == Level::Ci),
+            Self::All => those(&|_| true),
+            Self::Part(part) => those(&|suite| suite.part == *part),
+            Self::Named(_) => vec![&NAMED],
+            Self::Suites(names) => {
+                those(&|suite| names.iter().any(|name| suite.name.contains(name)))
+            }
         }
     }
 
@@ -97,7 +102,7 @@ pub(crate) fn run(project: &Project, selection: &Selection, stress: Stress) -> R
     let context = Context { project, selection };
     let (mut summary, mut total) = (Summary::default(), Tally::default());
     let mut built: Vec<(&Build, bool)> = Vec::new();
-    for suite in SUITES.iter().filter(|suite| selection.has(suite)) {
+    for suite in selection.suites() {
         let can_run = suite.needs.iter().all(|build| {
             if let Some((_, is_built)) = built.iter().find(|(done, _)| done.name == build.name) {
                 return *is_built;
@@ -116,8 +121,23 @@ pub(crate) fn run(project: &Project, selection: &Selection, stress: Stress) -> R
             total = total + tally.settled();
         }
     }
-    println!("\n{summary}\n{total}");
+    println!("\n{summary}");
+    if *selection == Selection::Usual {
+        println!("{}", left_out());
+    }
+    println!("{total}");
     Ok(if total.failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+/// Names the suites that the usual tests leave out, and the commands that run them.
+fn left_out() -> String {
+    let in_ci: String =
+        Selection::Ci.suites().iter().map(|suite| format!("  {}\n", suite.name)).collect();
+    let nightly = SUITES.iter().filter(|suite| suite.level == Level::Nightly).count();
+    format!(
+        "Left out, and run by `cargo xtask test --ci`:\n{in_ci}\
+         `cargo xtask test --all` runs everything, with {nightly} more suites, and takes hours.\n"
+    )
 }
 
 /// Runs `work`; if `is_busy`, beside a spinning thread for each core.

@@ -1,7 +1,4 @@
 //! The builds and the suites that need no browser.
-//!
-//! Cargo compiles a crate again for each set of features. So all suites of the workspace use one build, with the same
-//! packages and features.
 
 use std::time::Duration;
 use std::{env, thread};
@@ -13,24 +10,13 @@ use xtask::project::Project;
 
 use super::tally::{Runner, Tally};
 use super::unit_tests::without_optimization;
-use super::{Context, Selection, declarations, history};
+use super::{Context, Selection, declarations, history, packages};
 use crate::cluster::SERVER;
 use crate::page::TOOLS_PROFILE;
 use crate::setup::apt;
 
 /// The profile of all tests, which `cargo test`, `wasm-pack test` and `cargo xtask serve` use too.
 pub(super) const PROFILE: &str = "dev";
-
-/// The workspace's build. It has the planted bugs, which do nothing unless a run names one. The page's engine has none,
-/// and its runs are compared with those of this build.
-pub(super) const WORKSPACE: [&str; 6] = [
-    "--workspace",
-    "--exclude=shardscope-web",
-    "--exclude=openraft-simulator",
-    "--exclude=workspace-features",
-    "--exclude=xtask-page",
-    "--features=shardscope-tests/plants,xtask/page-tools",
-];
 
 /// The simulator is built alone, as its users build it: without OpenRaft's feature `single-threaded`.
 /// Its runs spend much of their time in tokio. `tests/page/application.spec.js` has the same arguments.
@@ -55,8 +41,8 @@ pub(crate) const DATABASES_MANIFEST: &str = "tests/databases/Cargo.toml";
 /// They share most of their build with the example.
 const DATABASES: [&str; 5] = [EXAMPLE[0], DATABASES_MANIFEST, EXAMPLE[2], EXAMPLE[3], EXAMPLE[4]];
 
-/// The commits of the servers from which a running cluster can be upgraded. They send frames of formats 2, 4, 7 and 9.
-const OLD_COMMITS: [&str; 4] = ["9a94c08", "4009e41", "0b14323", "f8dd8bf"];
+/// The commits of the servers from which a running cluster can be upgraded. They send frames of formats 2, 4, 7, 9 and 10.
+const OLD_COMMITS: [&str; 5] = ["9a94c08", "4009e41", "0b14323", "f8dd8bf", "3cb0e7ef"];
 /// The names of the tests that need that server contain this.
 const UPGRADE_TESTS: &str = "upgrade::";
 /// The names of the slowest tests contain one of these. They run only at night.
@@ -89,8 +75,12 @@ const EXTRA_DRAWS: &str = "SHARDSCOPE_EXTRA_DRAWS";
 /// A test runner needs cargo's lock for a moment. If a build got it first, the tests would wait for that build.
 const RUNNER_HEAD_START: Duration = Duration::from_secs(5);
 
+pub(super) fn build_page_crates(context: &Context<'_>) -> Result<()> {
+    build_tests(context.project, &packages::page())
+}
+
 pub(super) fn build(context: &Context<'_>) -> Result<()> {
-    build_tests(context.project, &WORKSPACE)
+    build_tests(context.project, &packages::workspace())
 }
 
 pub(super) fn build_simulator(context: &Context<'_>) -> Result<()> {
@@ -126,13 +116,24 @@ fn build_old_server(project: &Project, commit: &str) -> Result<()> {
     process::run(&command.env("CARGO_PROFILE_DEV_OPT_LEVEL", "0").dir(sources), "cargo build")
 }
 
-pub(super) fn usual(&Context { project, selection }: &Context<'_>) -> Result<Tally> {
-    match selection {
-        Selection::Named(name) => {
-            cargo_test(project, &WORKSPACE, &["--include-ignored", "--skip", UPGRADE_TESTS, name])
-        }
-        _ => cargo_test(project, &WORKSPACE, &[]),
-    }
+pub(super) fn page_crates(context: &Context<'_>) -> Result<Tally> {
+    cargo_test(context.project, &packages::page(), &[])
+}
+
+pub(super) fn other_crates(context: &Context<'_>) -> Result<Tally> {
+    cargo_test(context.project, &packages::others(), &[])
+}
+
+/// The tests that `--only` names, long ones too.
+pub(super) fn named(&Context { project, selection }: &Context<'_>) -> Result<Tally> {
+    let Selection::Named(name) = selection else {
+        unreachable!("only `--only` selects this suite")
+    };
+    cargo_test(
+        project,
+        &packages::workspace(),
+        &["--include-ignored", "--skip", UPGRADE_TESTS, name],
+    )
 }
 
 /// The tests that are marked `#[ignore]`, without those of other suites.
@@ -148,7 +149,11 @@ pub(super) fn long(context: &Context<'_>) -> Result<Tally> {
                 drop(build_simulator(context));
             });
         }
-        cargo_test(context.project, &WORKSPACE, &without_nightly_tests("--ignored", &[]))
+        cargo_test(
+            context.project,
+            &packages::workspace(),
+            &without_nightly_tests("--ignored", &[]),
+        )
     })
 }
 
@@ -161,7 +166,7 @@ pub(super) fn shifted_seeds(&Context { project, .. }: &Context<'_>) -> Result<Ta
         Tally::of(&command.env(EXTRA_DRAWS, &draws), runner).map(Tally::settled)
     };
     let filter = without_nightly_tests("--include-ignored", &PINNED_TESTS);
-    Ok(run(&WORKSPACE, &filter)? + run(&SIMULATOR, &[])?)
+    Ok(run(&packages::workspace(), &filter)? + run(&SIMULATOR, &[])?)
 }
 
 /// A filter that starts with `flag`, and skips the tests of the nightly suites and those in `more`.
@@ -171,7 +176,11 @@ fn without_nightly_tests<'a>(flag: &'a str, more: &[&'a str]) -> Vec<&'a str> {
 }
 
 pub(super) fn longest(context: &Context<'_>) -> Result<Tally> {
-    cargo_test(context.project, &WORKSPACE, &[&["--ignored"], &LONGEST_TESTS[..]].concat())
+    cargo_test(
+        context.project,
+        &packages::workspace(),
+        &[&["--ignored"], &LONGEST_TESTS[..]].concat(),
+    )
 }
 
 pub(super) fn simulator(context: &Context<'_>) -> Result<Tally> {
@@ -189,7 +198,7 @@ pub(super) fn doctests(&Context { project, .. }: &Context<'_>) -> Result<Tally> 
         let command = cargo(project, &["test", "--doc", "--no-fail-fast"], packages, &[])?;
         Tally::of(&command, Runner::Libtest).map(Tally::settled)
     };
-    Ok(run(&WORKSPACE)? + run(&SIMULATOR)?)
+    Ok(run(&packages::workspace())? + run(&SIMULATOR)?)
 }
 
 /// As it runs where tokio cannot be simulated.
@@ -210,12 +219,12 @@ pub(super) fn databases(context: &Context<'_>) -> Result<Tally> {
 }
 
 pub(super) fn upgrades(&Context { project, .. }: &Context<'_>) -> Result<Tally> {
-    let (runner, command) = test_command(project, &WORKSPACE, &["--ignored", UPGRADE_TESTS])?;
-    let [first, second, third, fourth] = OLD_COMMITS.map(|commit| {
+    let (runner, command) =
+        test_command(project, &packages::workspace(), &["--ignored", UPGRADE_TESTS])?;
+    OLD_COMMITS.iter().try_fold(Tally { completed: true, ..Tally::default() }, |tally, commit| {
         let old = history::sources(project, commit)?.join("target/debug").join(SERVER);
-        Tally::of(&command.env("SHARDSCOPE_OLD_SERVER", old), runner).map(Tally::settled)
-    });
-    Ok(first? + second? + third? + fourth?)
+        Ok(tally + Tally::of(&command.env("SHARDSCOPE_OLD_SERVER", old), runner)?.settled())
+    })
 }
 
 /// Kills, pauses and isolates real processes for a minute, while clients check their replies.
@@ -224,7 +233,6 @@ pub(super) fn torture(&Context { project, .. }: &Context<'_>) -> Result<Tally> {
     run_program(project, "torture", &[&server, "--seconds=60"])
 }
 
-/// From seed 20001 on, each seed draws from all modes.
 pub(super) fn long_swarm(context: &Context<'_>) -> Result<Tally> {
     run_program(context.project, "swarm", &["--seeds=1..501"])
 }
@@ -241,7 +249,7 @@ pub(super) fn rustdoc(context: &Context<'_>) -> Result<Tally> {
 
 /// `cargo xtask renew`: writes all files that are generated from the code or from its runs.
 pub(crate) fn renew(project: &Project) -> Result<()> {
-    let (_, command) = test_command(project, &WORKSPACE, &[GOLDEN_TESTS])?;
+    let (_, command) = test_command(project, &packages::workspace(), &[GOLDEN_TESTS])?;
     process::run(&command.env("UPDATE_GOLDEN", "1"), "the test runner")?;
     declarations::renew(project)?;
     println!("The generated files are up to date. Read their changes before you commit them.");

@@ -15,11 +15,12 @@ use super::tally::Tally;
 use super::{Context, history};
 
 /// A commit, and the folder of an application with its tests.
-const APPLICATIONS: [(&str, &str); 4] = [
+const APPLICATIONS: [(&str, &str); 5] = [
     ("6f16fd6", "simulator/example"),
     ("4009e41", "simulator/example"),
     ("0b14323", "examples/bank"),
     ("f8dd8bf", "examples/bank"),
+    ("3cb0e7ef", "examples/bank"),
 ];
 
 /// The commit whose `core/examples/split.rs` must compile.

@@ -7,7 +7,7 @@ use super::tally::Tally;
 use super::{Context, history};
 use crate::setup::cargo_tools;
 
-const BASELINE: &str = "f8dd8bf";
+const BASELINE: &str = "3cb0e7ef";
 
 /// Each library, with the features that its users choose for the newest OpenRaft.
 const LIBRARIES: [(&str, &[&str]); 4] = [

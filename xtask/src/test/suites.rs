@@ -43,6 +43,8 @@ pub(crate) enum Part {
     Page,
 }
 
+const PAGE_CRATES: Build =
+    Build { name: "build: the page's crates", run: native::build_page_crates };
 const NATIVE: Build = Build { name: "build: native", run: native::build };
 const SIMULATOR: Build = Build { name: "build: openraft-simulator", run: native::build_simulator };
 const EXAMPLE: Build = Build { name: "build: the example", run: native::build_example };
@@ -61,21 +63,26 @@ const fn suite(
     Suite { name, level, part, needs, run }
 }
 
+/// What `--only` runs.
+pub(super) const NAMED: Suite =
+    suite("the named tests", (Level::Usual, Part::Native), &[NATIVE], native::named);
+
 /// All suites, in the order in which they run.
 #[rustfmt::skip]
-pub(super) const SUITES: [Suite; 28] = {
+pub(super) const SUITES: [Suite; 29] = {
     use Level::{Ci, Nightly, Usual};
     use Part::{Native, Page, Wasm};
     [
-        suite("native tests", (Usual, Native), &[NATIVE], native::usual),
+        suite("native tests of the page's crates", (Usual, Native), &[PAGE_CRATES], native::page_crates),
         suite("the four phases in a browser", (Usual, Page), &[ENGINE], browser::four_phases),
+        suite("native tests of the server and tools", (Ci, Native), &[NATIVE], native::other_crates),
         suite("long tests and planted bugs", (Ci, Native), &[NATIVE], native::long),
         suite("other applications", (Ci, Native), &[SIMULATOR], native::simulator),
         suite("TypeScript declarations", (Ci, Native), &[], declarations::test),
+        suite("wasm tests in Chrome", (Ci, Wasm), &[WASM], browser::wasm_in_chrome),
         suite("page tests", (Ci, Page), &[NATIVE, SIMULATOR, ENGINE, PAGE], browser::page),
         suite("the longest tests", (Nightly, Native), &[NATIVE], native::longest),
         suite("shifted seeds", (Nightly, Native), &[NATIVE, SIMULATOR], native::shifted_seeds),
-        suite("wasm tests in Chrome", (Nightly, Wasm), &[WASM], browser::wasm_in_chrome),
         suite("wasm tests in Firefox", (Nightly, Wasm), &[WASM], browser::wasm_in_firefox),
         suite("faults on real processes", (Nightly, Native), &[NATIVE], native::torture),
         suite("an application with tonic", (Nightly, Native), &[SIMULATOR], native::whole_nodes),

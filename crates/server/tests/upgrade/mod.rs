@@ -1,6 +1,6 @@
-//! Upgrades a cluster that sends frames of format 2, 4, 7 or 9, process by process while clients write.
+//! Upgrades a cluster that sends frames of format 2, 4, 7, 9 or 10, process by process while clients write.
 //!
-//! These tests need the old program in `SHARDSCOPE_OLD_SERVER`. `cargo xtask test --all` builds all four and runs them with
+//! These tests need the old program in `SHARDSCOPE_OLD_SERVER`. `cargo xtask test --all` builds all five and runs them with
 //! each.
 //!
 //! They inject no faults. `cargo xtask torture --upgrade-from` does, but no suite runs it.

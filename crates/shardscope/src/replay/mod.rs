@@ -22,6 +22,7 @@ use self::printer::Printer;
 use self::report::{RunReport, describe_run, print_end, print_observations};
 use crate::outputs::check_outputs;
 use crate::progress::with_progress;
+pub use crate::replay_study::REPORT_SEEDS;
 use crate::replay_study::ReplayStudy;
 
 /// The end of the help text, with `program` as the command's name.
@@ -226,9 +227,6 @@ fn print_study(args: &ReplayArgs, study: &ReplayStudy) -> Result<(), String> {
     }
     Ok(())
 }
-
-/// The number of seeds with which a report tries each change.
-pub const REPORT_SEEDS: u32 = 10;
 
 /// Writes a report as HTML if the file name ends with `.html`, and as Markdown otherwise. Returns a message for the
 /// user.

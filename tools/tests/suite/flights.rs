@@ -15,7 +15,8 @@ use shardscope_sim::view::Fault;
 use shardscope_tools::sentences::check_flights;
 
 fn file(shard: &str, node: u16) -> Vec<u8> {
-    let path = format!("{}/golden/flights/{shard}-n{node}.flight.gz", env!("CARGO_MANIFEST_DIR"));
+    let path =
+        format!("{}/../tests/golden/flights/{shard}-n{node}.flight.gz", env!("CARGO_MANIFEST_DIR"));
     let mut bytes = Vec::new();
     GzDecoder::new(File::open(path).expect("it exists"))
         .read_to_end(&mut bytes)

@@ -1,8 +1,10 @@
-//! `cargo xtask replay FILE --likely | --decided | --what-if …`: replays the commands of a recording with many seeds,
+//! `shardscope run FILE --likely | --decided | --what-if …`: replays the commands of a recording with many seeds,
 //! on all cores, and compares the outcomes.
 //!
-//! `shardscope_sim` defines the questions and derives the answers. This module runs the replays and formats
+//! `shardscope_sim` defines the questions and derives the answers. This crate runs the replays and formats
 //! the answers.
+
+#![forbid(unsafe_code)]
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -24,6 +26,9 @@ const BASIS: &str = "each run counts with its longest outage, or with a longer t
 /// Where `shardscope` and `cargo xtask serve` serve the page by default. The link in a report works only while one of
 /// them does.
 pub const LOCAL_PAGE: &str = "http://127.0.0.1:8080/";
+
+/// The number of seeds with which a report tries each change.
+pub const REPORT_SEEDS: u32 = 10;
 
 /// A recorded run, and replays of its commands with other seeds.
 pub struct ReplayStudy {
@@ -71,11 +76,14 @@ impl ReplayStudy {
     }
 
     /// How many replays have started.
-    pub(crate) fn replayed(&self) -> usize {
+    #[doc(hidden)]
+    pub fn replayed(&self) -> usize {
         self.replayed.load(Ordering::Relaxed)
     }
 
-    pub(crate) fn check_change(&self, change: &str) -> Result<(), String> {
+    /// Fails if the change cannot be applied to this run.
+    #[doc(hidden)]
+    pub fn check_change(&self, change: &str) -> Result<(), String> {
         if change.trim_matches([' ', ';']).is_empty() {
             return Err("the change is missing, for example: pre_vote = off".into());
         }
@@ -267,7 +275,8 @@ impl ReplayStudy {
     }
 
     /// The report, which tries each change with `seeds` seeds, including the user's `own` change.
-    pub(crate) fn report_with(&self, seeds: u32, own: Option<&str>) -> Result<Report, String> {
+    #[doc(hidden)]
+    pub fn report_with(&self, seeds: u32, own: Option<&str>) -> Result<Report, String> {
         let search = self.search_causes()?;
         let mut measures = search.as_ref().map_or_else(Vec::new, |_| self.plan.countermeasures());
         let own = own.map(|change| (change.to_owned(), change.to_owned()));

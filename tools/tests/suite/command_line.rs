@@ -159,9 +159,10 @@ fn json_counts_all_clients_and_lists_the_outages() {
     let json = |script: &[u8]| -> serde_json::Value {
         serde_json::from_str(&run(script, &["--json"]).1).expect("it is JSON")
     };
-    let busy = json(include_bytes!("../../tests/native/outages/scripts/eighty-clients.txt"));
+    let busy = json(include_bytes!("../../../tests/native/outages/scripts/eighty-clients.txt"));
     let printed =
-        run(include_bytes!("../../tests/native/outages/scripts/eighty-clients.txt"), &["--all"]).1;
+        run(include_bytes!("../../../tests/native/outages/scripts/eighty-clients.txt"), &["--all"])
+            .1;
     assert_eq!(busy["operations"]["succeeded"], printed.matches(": Ok").count());
     let crashed = json(b"option write_percent = 100\nload on\nafter 1 s crash n1\nwait 5 s");
     let [outage] = &crashed["outages"].as_array().expect("a list")[..] else { panic!("{crashed}") };
@@ -171,7 +172,7 @@ fn json_counts_all_clients_and_lists_the_outages() {
 
 #[test]
 fn a_report_heeds_the_other_options_and_a_violation_fails_it() {
-    let stale = include_bytes!("../../tests/native/outages/scripts/clock-jump.txt");
+    let stale = include_bytes!("../../../tests/native/outages/scripts/clock-jump.txt");
     let folder = tempfile::tempdir().expect("a temporary folder");
     let path = folder.path().join("report.md").display().to_string();
     let (code, output, _) =

@@ -2,21 +2,21 @@
 
 use std::time::Duration;
 
-use shardscope_engine::cluster::CAUSES_MAX;
+use shardscope_engine::cluster::{CAUSES_MAX, SimulatedCluster as _};
+use shardscope_sim::{Budget, Event, EventKind, Options, Script, Simulation};
 
-use super::kept_events;
-use crate::{Budget, Event, EventKind, Options, Script, Simulation};
+use crate::run::try_run;
 
-fn run(seed: u64, text: &str) -> Simulation {
-    run_with(&Options::seeded(seed), text)
-}
-
-fn run_with(options: &Options, text: &str) -> Simulation {
-    let mut run = Simulation::new(options).expect("the options are valid");
-    let script = Script::parse(&text.replace("; ", "\n")).expect("the script is valid");
-    script.run(&mut run, Duration::from_secs(20)).expect("no command is refused");
+/// Runs a script, and gives its last command time to take effect.
+fn run_and_wait(options: &Options, script: &str) -> Simulation {
+    let mut run = try_run(options, script).expect(script);
     run.advance(Duration::from_millis(100), Budget::UNBOUNDED);
     run
+}
+
+/// All events that the run still keeps.
+fn kept_events(run: &Simulation) -> Vec<Event> {
+    run.log().trace().since(0, usize::MAX)
 }
 
 fn causes(run: &Simulation, event: &Event) -> Vec<String> {
@@ -30,7 +30,7 @@ fn a_step_down_leads_to_the_higher_term() {
     let script = "phase 1; wait 1 s; cut n1 n3; cut n3 n1; after 2 s elect n3 shard_a; after 2 s elect n3 \
                   shard_a; after 1 s heal; wait 1 s";
     for seed in [7, 8, 9] {
-        let run = run(seed, script);
+        let run = run_and_wait(&Options::seeded(seed), script);
         let is_step_down = |event: &&Event| {
             event.time.as_nanos() > 1_000_000_000
                 && event.kind.to_string().starts_with("n1 is a follower of shard_a")
@@ -54,7 +54,10 @@ fn a_step_down_leads_to_the_higher_term() {
 #[test]
 fn an_election_leads_to_the_fault_that_silenced_the_leader() {
     for (seed, fault) in [(7, "crash n1"), (8, "isolate n1"), (9, "pause n1")] {
-        let run = run(seed, &format!("phase 1; after 500 ms {fault}; wait 5 s"));
+        let run = run_and_wait(
+            &Options::seeded(seed),
+            &format!("phase 1; after 500 ms {fault}; wait 5 s"),
+        );
         let events = kept_events(&run);
         let leads = |event: &&Event| format!("{:#}", event.kind).ends_with(" leads shard_a");
         let causes = causes(&run, events.iter().rfind(leads).expect("another node leads"));
@@ -84,7 +87,7 @@ fn a_silence_leads_to_its_own_fault() {
             "split shard_a 101; after 200 ms move shard_a n1 n2 n3 learners n4; after 500 ms {before}; \
              at 3 s {fault}; after 250 ms {after}; wait 3 s"
         );
-        let run = run(seed, &script);
+        let run = run_and_wait(&Options::seeded(seed), &script);
         let kept = kept_events(&run);
         let first = |text: &str| {
             let is_it = |event: &&Event| event.kind.to_string().contains(text);
@@ -105,13 +108,16 @@ fn a_silence_leads_to_its_own_fault() {
 fn a_full_disk_stays_the_cause_after_it_was_held_and_released() {
     let faults =
         ["n2", "n3"].map(|node| format!("fill_disk {node}; hold_disk {node}; release_disk {node}"));
-    let run = run(7, &format!("at 500 ms {}; at 2 s write 5 5; wait 4 s", faults.join("; ")));
+    let run = run_and_wait(
+        &Options::seeded(7),
+        &format!("at 500 ms {}; at 2 s write 5 5; wait 4 s", faults.join("; ")),
+    );
     assert_traced(&run, "n1 stepped down", "given: fill disk n");
 }
 
 #[test]
 fn a_leader_that_cannot_hand_over_has_not_lost_its_quorum() {
-    let run = run(7, "at 3 s hold_disk n1; write 5 5; wait 4 s");
+    let run = run_and_wait(&Options::seeded(7), "at 3 s hold_disk n1; write 5 5; wait 4 s");
     assert_traced(&run, "stepped down", "n1 had not completed the transfer of shard_a to n");
 }
 
@@ -120,14 +126,17 @@ fn a_leader_that_cannot_hand_over_has_not_lost_its_quorum() {
 fn a_replica_that_a_split_creates_late_leads_to_that_split() {
     let script = "at 100 ms hold_apply n2 shard_a; split shard_a 101; at 500 ms slow_disk n2 40 ms; \
                   at 600 ms transfer_leader shard_b n3; at 640 ms release_apply n2 shard_a; wait 500 ms";
-    let causes = causes_of_last(&run(7, script), "in the split");
+    let causes = causes_of_last(&run_and_wait(&Options::seeded(7), script), "in the split");
     let is_release = |text: &String| text.ends_with("given: release apply n2");
     assert!(causes.last().is_some_and(is_release), "{causes:#?}");
 }
 
 #[test]
 fn a_follower_that_resumes_is_not_taken_for_the_leader() {
-    let run = run(7, "at 500 ms pause n2; crash n3; after 3 s resume n2; wait 4 s");
+    let run = run_and_wait(
+        &Options::seeded(7),
+        "at 500 ms pause n2; crash n3; after 3 s resume n2; wait 4 s",
+    );
     let causes = causes_of_last(&run, "campaigns");
     assert!(!causes.iter().any(|text| text.contains("n2, the leader")), "{causes:#?}");
     let faults = ["given: pause n2", "given: crash n3"];
@@ -137,7 +146,10 @@ fn a_follower_that_resumes_is_not_taken_for_the_leader() {
 
 #[test]
 fn an_order_that_times_out_leads_to_its_command() {
-    let run = run(7, "at 500 ms crash n3; at 1 s transfer_leader shard_a n3; wait 2 s");
+    let run = run_and_wait(
+        &Options::seeded(7),
+        "at 500 ms crash n3; at 1 s transfer_leader shard_a n3; wait 2 s",
+    );
     assert_traced(&run, "refused to transfer", "given: transfer leader shard_a n3");
 }
 
@@ -146,8 +158,9 @@ fn an_order_that_times_out_leads_to_its_command() {
 fn a_pause_before_a_retry_serves_no_request() {
     let script =
         "load on; at 500 ms hold_disk n1; after 5 s load off; release_disk n1; wait 500 ms";
-    let causes =
-        (1..=10).flat_map(|seed| causes_of_last(&run(seed, script), "installed the snapshot"));
+    let causes = (1..=10).flat_map(|seed| {
+        causes_of_last(&run_and_wait(&Options::seeded(seed), script), "installed the snapshot")
+    });
     let causes: Vec<_> = causes.collect();
     assert!(!causes.iter().any(|text| text.contains("serving a request")), "{causes:#?}");
     assert!(causes.iter().any(|text| text.contains("had waited for")), "{causes:#?}");
@@ -157,7 +170,10 @@ fn a_pause_before_a_retry_serves_no_request() {
 fn of_two_candidates_in_one_term_the_chain_names_the_one_that_asked() {
     let script =
         "at 500 ms transfer_leader shard_a n2; after 1 ms transfer_leader shard_a n3; wait 1 s";
-    let causes = causes_of_last(&run(7, script), "n1 is a follower of shard_a in term 7");
+    let causes = causes_of_last(
+        &run_and_wait(&Options::seeded(7), script),
+        "n1 is a follower of shard_a in term 7",
+    );
     let asks = |text: &String| Some(text.strip_suffix("'s request for a vote")?.to_owned());
     let asked = causes.iter().find_map(asks).expect("a request brought the term");
     let given = asked.replace("n1 got", "a command was given: transfer leader shard_a");
@@ -168,12 +184,16 @@ fn of_two_candidates_in_one_term_the_chain_names_the_one_that_asked() {
 fn the_snapshot_of_a_new_learner_leads_to_the_move() {
     let script =
         "load on; at 600 ms split shard_a 101; after 500 ms move shard_a n1 n2 n4; wait 300 ms";
-    assert_traced(&run(7, script), "installed the snapshot of shard_a", "given: move shard_a");
+    assert_traced(
+        &run_and_wait(&Options::seeded(7), script),
+        "installed the snapshot of shard_a",
+        "given: move shard_a",
+    );
 }
 
 #[test]
 fn the_writes_of_clients_are_not_commands() {
-    let run = run(7, "at 1 s load on; wait 10 ms");
+    let run = run_and_wait(&Options::seeded(7), "at 1 s load on; wait 10 ms");
     let kept = kept_events(&run);
     let is_start = |event: &&Event| matches!(event.kind, EventKind::Invoked { .. });
     let event = kept.iter().find(is_start).expect("a client starts");
@@ -182,7 +202,7 @@ fn the_writes_of_clients_are_not_commands() {
 
 /// The last cause of each major event after phase 1, apart from a client's repair of its route.
 fn starts_under_load(seed: u64, script: &str) -> Vec<(String, String)> {
-    let mut run = run(seed, "phase 1");
+    let mut run = run_and_wait(&Options::seeded(seed), "phase 1");
     let mut seen = kept_events(&run).last().map_or(0, |event| event.seq);
     let mut starts = Vec::new();
     // Only the latest events have causes.
@@ -238,8 +258,8 @@ fn assert_traced(run: &Simulation, event: &str, cause: &str) {
 #[test]
 fn commands_that_overlap_keep_their_own_steps() {
     for seed in [7, 8, 9] {
-        let run = run(
-            seed,
+        let run = run_and_wait(
+            &Options::seeded(seed),
             "phase 2; move shard_b n1 n2 n4; after 10 ms transfer_leader shard_b n2; wait 600 ms",
         );
         assert_traced(&run, "transfers the leadership", "given: transfer leader shard_b n2");
@@ -247,8 +267,10 @@ fn commands_that_overlap_keep_their_own_steps() {
         assert_traced(&run, "epoch 2.2 on", "add learner n4");
     }
     let transfers = "transfer_leader shard_a n2; transfer_leader shard_b n3; wait 300 ms";
-    let run =
-        run(7, &format!("phase 2; load off; {transfers}; split shard_a 51; split shard_b 151"));
+    let run = run_and_wait(
+        &Options::seeded(7),
+        &format!("phase 2; load off; {transfers}; split shard_a 51; split shard_b 151"),
+    );
     assert_traced(&run, "shard_a: split at 51", "given: split shard_a");
     assert_traced(&run, "shard_b: split at 151", "given: split shard_b");
 }
@@ -258,7 +280,11 @@ fn commands_that_overlap_keep_their_own_steps() {
 fn a_transfer_that_outlasts_a_move_leads_to_its_command() {
     let script = "phase 2; hold n1 n2 shard_b; move shard_b n1 n2 n4; after 10 ms transfer_leader shard_b n2; \
                   after 300 ms release n1 n2 shard_b; wait 600 ms";
-    assert_traced(&run(7, script), "transfers the leadership", "given: transfer leader shard_b n2");
+    assert_traced(
+        &run_and_wait(&Options::seeded(7), script),
+        "transfers the leadership",
+        "given: transfer leader shard_b n2",
+    );
 }
 
 /// Given a slow disk on which two shards wait for the same flushes.
@@ -266,7 +292,10 @@ fn a_transfer_that_outlasts_a_move_leads_to_its_command() {
 fn a_chain_stays_in_its_shard_when_shards_share_a_flush() {
     for seed in [7, 8, 9] {
         let transfers = "transfer_leader shard_a n2; transfer_leader shard_b n2";
-        let run = run(seed, &format!("phase 2; slow_disk n2 5 ms; {transfers}; wait 300 ms"));
+        let run = run_and_wait(
+            &Options::seeded(seed),
+            &format!("phase 2; slow_disk n2 5 ms; {transfers}; wait 300 ms"),
+        );
         for shard in ["shard_a", "shard_b"] {
             assert_traced(
                 &run,
@@ -280,7 +309,7 @@ fn a_chain_stays_in_its_shard_when_shards_share_a_flush() {
 #[test]
 fn the_election_after_a_failed_transfer_leads_to_that_transfer() {
     let script = "wait 5 s; transfer_leader shard_a n2; when transfer_started crash n2; wait 5 s";
-    let run = run(7, script);
+    let run = run_and_wait(&Options::seeded(7), script);
     let causes = causes_of_last(&run, "campaigns");
     assert!(!causes.iter().any(|text| text == "the run began"), "{causes:#?}");
 }
@@ -289,14 +318,17 @@ fn the_election_after_a_failed_transfer_leads_to_that_transfer() {
 #[test]
 fn a_moved_shard_is_woken_by_the_write() {
     let options = Options { sleep_after_ms: 1_500, ..Options::seeded(8) };
-    let run = run_with(&options, "wait 500 ms; move shard_a n1 n2 n4; wait 4 s; write 5 5");
+    let run = run_and_wait(&options, "wait 500 ms; move shard_a n1 n2 n4; wait 4 s; write 5 5");
     let causes = causes_of_last(&run, "n1 wakes");
     assert!(causes.last().is_some_and(|text| text.ends_with("starts: write 5")), "{causes:#?}");
 }
 
 #[test]
 fn each_learner_leads_to_the_step_that_added_it() {
-    let run = run(7, "phase 1; move shard_a n1 n2 n3 learners n4 n5; wait 300 ms");
+    let run = run_and_wait(
+        &Options::seeded(7),
+        "phase 1; move shard_a n1 n2 n3 learners n4 n5; wait 300 ms",
+    );
     assert_traced(&run, "n4 is a learner", "add learner n4");
     assert_traced(&run, "n5 is a learner", "add learner n5");
     assert_traced(&run, "n5 is a learner", "move shard_a n1 n2 n3 learners n4 n5");
@@ -304,7 +336,8 @@ fn each_learner_leads_to_the_step_that_added_it() {
 
 #[test]
 fn an_isolated_leader_of_two_shards_is_traced_in_each() {
-    let run = run(7, "phase 2; load off; wait 200 ms; isolate n1; wait 3 s");
+    let run =
+        run_and_wait(&Options::seeded(7), "phase 2; load off; wait 200 ms; isolate n1; wait 3 s");
     assert_traced(&run, "stepped down as leader of shard_b", "the quorum of shard_b");
     // Its followers never hear that it steps down.
     let causes = causes_of_last(&run, "campaigns");
@@ -339,7 +372,7 @@ fn every_chain_reaches_what_started_it() {
         "phase 1; after 500 ms isolate n1 for 3 s; wait 2 s",
     ];
     for (seed, script) in (7..).zip(scripts) {
-        let run = run(seed, script);
+        let run = run_and_wait(&Options::seeded(seed), script);
         let kept = kept_events(&run);
         for event in kept.iter().rev().filter(|event| event.kind.is_major()).take(60) {
             let causes = causes(&run, event);

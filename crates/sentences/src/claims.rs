@@ -18,14 +18,14 @@ const SECOND_NS: u64 = 1_000_000_000;
 type Phrase = (&'static str, fn(&Ledger, u16) -> bool);
 
 /// Compares the claims of one view with the ledger.
-pub(super) struct Claims<'a> {
+pub(crate) struct Claims<'a> {
     view: &'a View,
     ledger: &'a Ledger,
     check: &'a mut SentenceCheck,
 }
 
 /// Compares everything that a view says with the events, and adds the results to `check`.
-pub(super) fn compare(view: &View, ledger: &Ledger, check: &mut SentenceCheck) {
+pub(crate) fn compare(view: &View, ledger: &Ledger, check: &mut SentenceCheck) {
     let mut claims = Claims { view, ledger, check };
     claims.check_nodes();
     claims.check_leaders();

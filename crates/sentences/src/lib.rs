@@ -28,8 +28,10 @@
 //! - A replica that applies no entries and has been sent a snapshot does not count towards a quorum, because it stores
 //!   nothing.
 
+#![forbid(unsafe_code)]
+
 mod claims;
-mod flights;
+mod filmed;
 mod ledger;
 mod oracle;
 mod outages;
@@ -39,7 +41,7 @@ use shardscope_engine::cluster::SimulatedCluster as _;
 use shardscope_sim::view::{Interruption, View};
 use shardscope_sim::{Recording, Run, SeekTarget, Simulation, StopConditions};
 
-pub use flights::check_flights;
+pub use filmed::FilmChecker;
 use ledger::Ledger;
 use outages::Outages;
 pub use steps::{StepChecker, ToldStep};

@@ -8,24 +8,24 @@ use std::ops::Range;
 use shardscope_sim::{ClientId, Event, EventKind, OperationOutcome, ShardId};
 
 /// The shortest outage, as the docs state it.
-pub(super) const SHORTEST_NS: u64 = 250_000_000;
+pub(crate) const SHORTEST_NS: u64 = 250_000_000;
 
 /// An outage of some keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Gap {
+pub(crate) struct Gap {
     /// First key.
-    pub(super) first: u64,
+    pub(crate) first: u64,
     /// Last key, inclusive.
-    pub(super) last: u64,
+    pub(crate) last: u64,
     /// When it began.
-    pub(super) from_ns: u64,
+    pub(crate) from_ns: u64,
     /// When it ended; `None` while it lasts.
-    pub(super) to_ns: Option<u64>,
+    pub(crate) to_ns: Option<u64>,
 }
 
 impl Gap {
     /// How long it lasted, or has lasted until `now_ns`.
-    pub(super) fn length_ns(&self, now_ns: u64) -> u64 {
+    pub(crate) fn length_ns(&self, now_ns: u64) -> u64 {
         self.to_ns.unwrap_or(now_ns) - self.from_ns
     }
 }
@@ -40,7 +40,7 @@ struct Operation {
 
 /// All operations of a run.
 #[derive(Default)]
-pub(super) struct Oracle {
+pub(crate) struct Oracle {
     operations: Vec<Operation>,
     positions: BTreeMap<(ClientId, u64), usize>,
     /// Each key that has been the first key of a range, and the intervals in which it was.
@@ -54,7 +54,7 @@ pub(super) struct Oracle {
 }
 
 impl Oracle {
-    pub(super) fn note(&mut self, event: &Event) {
+    pub(crate) fn note(&mut self, event: &Event) {
         let now_ns = event.time.as_nanos();
         let (shard, range) = match event.kind {
             EventKind::Invoked { client, serial, key, operation } => {
@@ -114,7 +114,7 @@ impl Oracle {
     }
 
     /// The time of the last merge whose boundary still lies among these keys; 0 if there is none.
-    pub(super) fn merged_ns(&self, first: u64, last: u64) -> u64 {
+    pub(crate) fn merged_ns(&self, first: u64, last: u64) -> u64 {
         self.merged.range(first..=last).map(|(_, ns)| *ns).max().unwrap_or(0)
     }
 
@@ -130,26 +130,26 @@ impl Oracle {
     }
 
     /// The first and last key of each piece that no boundary has ever divided.
-    pub(super) fn ranges(&self) -> Vec<(u64, u64)> {
+    pub(crate) fn ranges(&self) -> Vec<(u64, u64)> {
         let lasts = self.borders.keys().skip(1).map(|next| next - 1).chain([self.last_key]);
         self.borders.keys().copied().zip(lasts).collect()
     }
 
     /// The number of operations that ended with `outcome` between two times.
-    pub(super) fn count(&self, outcome: OperationOutcome, from_ns: u64, to_ns: u64) -> u64 {
+    pub(crate) fn count(&self, outcome: OperationOutcome, from_ns: u64, to_ns: u64) -> u64 {
         let ends = self.operations.iter().filter_map(|operation| operation.end);
         ends.filter(|(ns, how)| *how == outcome && (from_ns..to_ns).contains(ns)).count() as u64
     }
 
     /// When each write to these keys began, and when it was acknowledged.
-    pub(super) fn writes(&self, first: u64, last: u64) -> impl Iterator<Item = (u64, Option<u64>)> {
+    pub(crate) fn writes(&self, first: u64, last: u64) -> impl Iterator<Item = (u64, Option<u64>)> {
         let own =
             self.operations.iter().filter(move |o| o.is_write && (first..=last).contains(&o.key));
         own.map(|o| (o.from_ns, o.end.filter(|end| end.1 == OperationOutcome::Ok).map(|end| end.0)))
     }
 
     /// The outages of each piece, including those from when it was part of a larger range.
-    pub(super) fn gaps(&self, now_ns: u64) -> Vec<Gap> {
+    pub(crate) fn gaps(&self, now_ns: u64) -> Vec<Gap> {
         self.ranges()
             .into_iter()
             .flat_map(|(first, last)| self.gaps_of(first, last, now_ns))

@@ -2,21 +2,15 @@
 
 use std::time::Duration;
 
-use crate::{Budget, NodeId, Options, ReadFrom, ReadPolicy, SCENARIOS, ScriptFile, Simulation};
+use shardscope_sim::{
+    Budget, NodeId, Options, ReadFrom, ReadPolicy, SCENARIOS, ScriptFile, Simulation,
+};
 
-const LIMIT: Duration = Duration::from_secs(30);
+use crate::run::try_run;
 
 fn options(text: &str) -> Result<Options, String> {
     let file = ScriptFile::parse(text).map_err(|error| error.to_string())?;
     file.options_from(&Options::default()).map_err(|error| error.to_string())
-}
-
-fn run(text: &str, base: &Options) -> Simulation {
-    let file = ScriptFile::parse(text).expect("the script is valid");
-    let options = file.options_from(base).expect("the options are valid");
-    let mut run = Simulation::new(&options).expect("the options are valid");
-    file.script.run(&mut run, LIMIT).expect("no command is refused");
-    run
 }
 
 #[test]
@@ -104,11 +98,12 @@ fn a_shared_script_has_the_same_violation() {
         let own = Options { scenario: String::new(), ..scenario.options(seed) };
         let shared = ScriptFile::complete(scenario.script, &own).expect("the script is valid");
         let [first, second] = [(scenario.script, &own), (&*shared, &Options::default())]
-            .map(|(text, base)| run(text, base));
+            .map(|(text, base)| try_run(base, text).expect(text));
         assert_eq!(first.digest(), second.digest(), "{shared}");
         assert_ne!(second.violations(), [], "{shared}");
         let recorded = ScriptFile::format_recording(&first.recording());
-        let again = run(&(recorded + "wait 4 s"), &Options::default());
+        let again =
+            try_run(&Options::default(), &(recorded + "wait 4 s")).expect("it was recorded");
         assert_eq!(again.violations().first().map(|found| found.id), scenario.finds);
     }
 }

@@ -12,7 +12,7 @@ use super::oracle::{Gap, Oracle, SHORTEST_NS};
 const SECOND_NS: u64 = 1_000_000_000;
 
 /// The true outages at one moment.
-pub(super) struct Outages<'a> {
+pub(crate) struct Outages<'a> {
     oracle: &'a Oracle,
     gaps: Vec<Gap>,
     now_ns: u64,
@@ -20,7 +20,7 @@ pub(super) struct Outages<'a> {
 }
 
 impl<'a> Outages<'a> {
-    pub(super) fn new(oracle: &'a Oracle, now_ns: u64, check: &'a mut SentenceCheck) -> Self {
+    pub(crate) fn new(oracle: &'a Oracle, now_ns: u64, check: &'a mut SentenceCheck) -> Self {
         Self { oracle, gaps: oracle.gaps(now_ns), now_ns, check }
     }
 
@@ -42,7 +42,7 @@ impl<'a> Outages<'a> {
     }
 
     /// Checks the list that the timeline draws and that `--json` prints.
-    pub(super) fn check_list(&mut self, all: &[Interruption]) {
+    pub(crate) fn check_list(&mut self, all: &[Interruption]) {
         let mut said = Vec::new();
         for (first, last) in self.oracle.ranges() {
             let own = all.iter().filter(|one| one.is_measured() && one.touches(first, last));
@@ -60,7 +60,7 @@ impl<'a> Outages<'a> {
     }
 
     /// Checks the outage lengths that the Numbers panel attributes to faults.
-    pub(super) fn check_faults(&mut self, view: &View, all: &[Interruption]) {
+    pub(crate) fn check_faults(&mut self, view: &View, all: &[Interruption]) {
         for incident in &view.incidents {
             let is_it = |one: &Interruption| {
                 one.to_ns >= Some(incident.at_ns) && Some(one.lasted_ns(0)) == incident.outage_ns
@@ -72,7 +72,7 @@ impl<'a> Outages<'a> {
     }
 
     /// Checks the Numbers panel and the headline.
-    pub(super) fn check_view(&mut self, view: &View) {
+    pub(crate) fn check_view(&mut self, view: &View) {
         for shard in &view.shards {
             let own = self.of(shard.first, shard.last);
             if let Some(longest_ns) = self.longest_ns(&own) {
@@ -140,7 +140,7 @@ impl<'a> Outages<'a> {
     }
 
     /// Checks the branches, comparisons, Futures, operation counts and the report.
-    pub(super) fn check_run(&mut self, run: &Simulation) {
+    pub(crate) fn check_run(&mut self, run: &Simulation) {
         let count = |outcome| self.oracle.count(outcome, 0, u64::MAX);
         let counts = OperationCounts {
             succeeded: count(OperationOutcome::Ok),

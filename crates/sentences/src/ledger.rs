@@ -12,8 +12,8 @@ use super::oracle::Oracle;
 
 /// The state of a cluster, from its events.
 #[derive(Default)]
-pub(super) struct Ledger {
-    pub(super) nodes: BTreeMap<u16, NodeFacts>,
+pub(crate) struct Ledger {
+    pub(crate) nodes: BTreeMap<u16, NodeFacts>,
     /// The links whose messages are lost.
     cut: BTreeSet<Traffic>,
     /// The links whose messages are held.
@@ -30,10 +30,10 @@ pub(super) struct Ledger {
     disturbed: Time,
     pending: BTreeMap<ClientId, (Time, u64, bool)>,
     /// The operations that succeeded, in the order of their answers.
-    pub(super) answered: Vec<Answered>,
+    pub(crate) answered: Vec<Answered>,
     /// The nodes that have lost their disk.
-    pub(super) emptied: BTreeSet<u16>,
-    pub(super) oracle: Oracle,
+    pub(crate) emptied: BTreeSet<u16>,
+    pub(crate) oracle: Oracle,
     /// The shards and versions that some replica has frozen, and that some replica has thawed.
     frozen: BTreeSet<(u64, u64)>,
     thawed: BTreeSet<(u64, u64)>,
@@ -43,28 +43,28 @@ pub(super) struct Ledger {
 
 /// The faults of a node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct NodeFacts {
-    pub(super) is_down: bool,
-    pub(super) is_paused: bool,
-    pub(super) has_full_disk: bool,
-    pub(super) has_stuck_disk: bool,
-    pub(super) is_hidden: bool,
+pub(crate) struct NodeFacts {
+    pub(crate) is_down: bool,
+    pub(crate) is_paused: bool,
+    pub(crate) has_full_disk: bool,
+    pub(crate) has_stuck_disk: bool,
+    pub(crate) is_hidden: bool,
 }
 
 /// A client's operation that succeeded.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Answered {
-    pub(super) from: Time,
-    pub(super) to: Time,
-    pub(super) key: u64,
-    pub(super) is_write: bool,
+pub(crate) struct Answered {
+    pub(crate) from: Time,
+    pub(crate) to: Time,
+    pub(crate) key: u64,
+    pub(crate) is_write: bool,
     /// Whether a command started or ended a fault during the operation.
-    pub(super) is_disturbed: bool,
+    pub(crate) is_disturbed: bool,
 }
 
 impl Ledger {
     /// Whether a merge was in progress at that time, so that a shard was frozen or about to be.
-    pub(super) fn awaited_placement(&self, at: Time) -> bool {
+    pub(crate) fn awaited_placement(&self, at: Time) -> bool {
         self.merges.iter().any(|(_, from, to)| (*from..=*to).contains(&at))
     }
 
@@ -111,16 +111,16 @@ impl Ledger {
     }
 
     /// Whether a replica applies no entries, and has not installed the last snapshot that it was sent.
-    pub(super) fn has_stuck_snapshot(&self, node: u16, shard: u64) -> bool {
+    pub(crate) fn has_stuck_snapshot(&self, node: u16, shard: u64) -> bool {
         let replica = (NodeId(node), ShardId(shard));
         self.held_apply.contains(&replica) && self.sent_snapshot.contains(&replica)
     }
 
-    pub(super) fn is_frozen(&self, shard: u64) -> bool {
+    pub(crate) fn is_frozen(&self, shard: u64) -> bool {
         self.frozen.difference(&self.thawed).any(|(frozen, _)| *frozen == shard)
     }
 
-    pub(super) fn note(&mut self, event: &Event) {
+    pub(crate) fn note(&mut self, event: &Event) {
         self.oracle.note(event);
         self.note_merge(event);
         self.note_snapshot(&event.kind);
@@ -199,12 +199,12 @@ impl Ledger {
         self.nodes.entry(node.0).or_default()
     }
 
-    pub(super) fn facts(&self, node: u16) -> NodeFacts {
+    pub(crate) fn facts(&self, node: u16) -> NodeFacts {
         self.nodes.get(&node).copied().unwrap_or_default()
     }
 
     /// Whether no message passes between a node and all others.
-    pub(super) fn is_cut_off(&self, node: u16) -> bool {
+    pub(crate) fn is_cut_off(&self, node: u16) -> bool {
         let mut others = self.nodes.keys().filter(|other| **other != node);
         let is_cut =
             |from: u16, to: u16| self.cut.contains(&Traffic::between(NodeId(from), NodeId(to)));
@@ -212,12 +212,12 @@ impl Ledger {
     }
 
     /// Whether messages of a shard are lost or held between two nodes, in one direction or the other.
-    pub(super) fn is_apart(&self, one: u16, other: u16, shard: u64) -> bool {
+    pub(crate) fn is_apart(&self, one: u16, other: u16, shard: u64) -> bool {
         self.stopped_between(one, other, shard).next().is_some()
     }
 
     /// Whether two nodes cannot exchange the votes of a shard.
-    pub(super) fn stops_votes(&self, one: u16, other: u16, shard: u64) -> bool {
+    pub(crate) fn stops_votes(&self, one: u16, other: u16, shard: u64) -> bool {
         self.stopped_between(one, other, shard)
             .any(|link| matches!(link.kind, None | Some(MessageKind::PreVote | MessageKind::Vote)))
     }
@@ -233,18 +233,18 @@ impl Ledger {
     }
 
     /// Whether a running node believes that it leads a shard.
-    pub(super) fn leads(&self, node: u16, shard: Option<u64>) -> bool {
+    pub(crate) fn leads(&self, node: u16, shard: Option<u64>) -> bool {
         !self.facts(node).is_down
             && self.roles.iter().any(|((on, of), (role, ..))| {
                 on.0 == node && *role == Role::Leader && shard.is_none_or(|shard| of.0 == shard)
             })
     }
 
-    pub(super) fn last_stuck_apply(&self, shard: u64) -> Option<Time> {
+    pub(crate) fn last_stuck_apply(&self, shard: u64) -> Option<Time> {
         self.stuck_apply.get(&ShardId(shard)).copied()
     }
 
-    pub(super) fn role(&self, node: u16, shard: u64) -> Option<(Role, u64)> {
+    pub(crate) fn role(&self, node: u16, shard: u64) -> Option<(Role, u64)> {
         self.roles.get(&(NodeId(node), ShardId(shard))).map(|&(role, term, _)| (role, term))
     }
 }

@@ -1,0 +1,18 @@
+//! The checker of the page's sentences, and its use on the flight recordings of real nodes.
+
+use openraft_recorder::Recording;
+use shardscope_incident::Incident;
+use shardscope_sentences::FilmChecker;
+pub use shardscope_sentences::{
+    SentenceCheck, StepChecker, ToldStep, check_interruptions, check_sentences,
+};
+
+/// Compares the page's statements with the records, after each major event and every 20 ms.
+#[must_use]
+pub fn check_flights(recordings: Vec<Recording>) -> SentenceCheck {
+    let mut checker = FilmChecker::default();
+    let incident = Incident::with_observer(recordings, |run| checker.observe(run));
+    let mut check = checker.finish();
+    check.failures.extend(incident.err());
+    check
+}
