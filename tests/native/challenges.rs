@@ -68,6 +68,7 @@ fn unavailable_keys(session: &Session) -> Vec<(u64, u64)> {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn more_leaders_with_three_replicas_each_beat_the_story() {
     assert_pass(
         1,
@@ -88,6 +89,7 @@ fn the_story_survives_no_crash_and_a_third_replica_adds_no_throughput() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn two_cuts_through_the_hot_keys_reach_the_latency() {
     assert_pass(
         2,
@@ -135,6 +137,7 @@ fn transfers_or_drains_make_an_upgrade_without_an_outage() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn an_upgrade_fails_at_a_leader_and_at_one_of_two_replicas() {
     let shown = failure(3, &upgrade([""; 5], ""), "Keys 1–100");
     assert_eq!(unavailable_keys(&shown), [(1, 100)]);

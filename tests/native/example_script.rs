@@ -21,6 +21,7 @@ fn run_example(run: &mut Simulation, when: &str) {
 
 /// After any phase, the example can run twice without a refused command.
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn the_example_runs_after_each_phase() {
     for seed in [7, 8, 9] {
         let mut run = Simulation::new(&Options::seeded(seed)).expect("valid");

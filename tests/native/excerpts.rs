@@ -172,6 +172,7 @@ fn the_code_that_the_page_shows_is_up_to_date() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn captions_name_only_calls_that_core_makes() {
     let source = include_str!("../../core/src/raft/handle.rs");
     let mut checked = 0;

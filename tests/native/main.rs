@@ -22,6 +22,7 @@ mod determinism;
 mod event_causes;
 mod example_script;
 mod excerpts;
+mod exports;
 mod faults;
 mod four_phases;
 mod futures;

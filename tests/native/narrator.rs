@@ -216,6 +216,7 @@ fn a_script_waits_for_a_dead_node_that_was_replaced() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_split_entry_is_called_lost_only_if_it_is_proposed_again() {
     let lost = (1..=30).map(|seed| {
         let story = Story::of_scenario("crash-in-split", seed);

@@ -1,7 +1,8 @@
 //! The details that the page's scene draws: keys in replicas and snapshots, and the sides of a partition.
 
-use shardscope_sim::{Command, Options, Simulation};
 use std::collections::BTreeSet;
+
+use shardscope_sim::{Command, Options, Simulation};
 
 use crate::run::{continue_with, run};
 

@@ -74,6 +74,7 @@ fn an_idle_shard_sends_no_messages() {
 /// The view summarizes them as one range. A write wakes only the shard of its key, and succeeds at
 /// the first attempt. After a crash and a restart of a node, all shards have leaders again.
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn unused_shards_sleep_from_the_start() {
     let options = Options { initial_shards: 200, last_key: 1_000, ..options(7) };
     let mut simulation = idle(&options);

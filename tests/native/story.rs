@@ -15,6 +15,7 @@ fn rates(seed: u64, script: &str) -> Vec<u32> {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn the_migration_gains_more_than_a_leader_transfer() {
     for seed in 1..=20 {
         let [hot, transferred, moved] = [
@@ -31,6 +32,7 @@ fn the_migration_gains_more_than_a_leader_transfer() {
 }
 
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn a_healthy_shard_keeps_its_clients_while_the_other_has_no_leader() {
     for seed in 1..=20 {
         let before = rates(seed, "phase 4; wait 1 s");
@@ -58,5 +60,6 @@ fn a_majority_completes_the_phases() {
     for fault in ["crash n1", "pause n3", "isolate n2"] {
         let run = run(&Options::seeded(7), &format!("phase 1; {fault}; phase 4"));
         assert_eq!((run.phase(), run.violations()), (4, Vec::new()), "{fault}");
+        assert!(run.time().as_nanos() < 10_000_000_000, "{fault}: {}", run.time());
     }
 }

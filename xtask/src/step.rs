@@ -49,7 +49,7 @@ impl Summary {
 impl fmt::Display for Summary {
     fn fmt(&self, text: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (name, time, result) in &self.rows {
-            let row = format!("{:>6.0} s  {name:<29} {result}", time.as_secs_f64());
+            let row = format!("{:>6.0} s  {name:<37} {result}", time.as_secs_f64());
             writeln!(text, "{}", row.trim_end())?;
         }
         let total: Duration = self.rows.iter().map(|(_, time, _)| *time).sum();

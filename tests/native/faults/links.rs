@@ -132,6 +132,7 @@ fn a_single_message_can_be_dropped_delayed_or_duplicated() {
 
 /// During the partition, a side with three of five nodes keeps serving under one leader.
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn the_cluster_recovers_from_partitions_of_every_shape() {
     let shapes = [
         ("one node", separate(&[&[5]], false), true),

@@ -56,6 +56,7 @@ fn title(run: &Simulation) -> String {
 
 /// In each of these runs a leader seems to work, at least for a while, and no write succeeds.
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn outages_that_roles_and_links_do_not_show_are_measured() {
     for (name, least_ms) in
         [("lossy-link-and-stuck-disk", 1_000), ("no-commit-for-six-seconds", 2_000)]

@@ -54,6 +54,7 @@ fn placement_asks_ever_more_rarely_for_leaders_that_are_gone() {
 /// Given 40 shards, of which a few have most of the load: the busiest node soon serves at most 1.5 times as many
 /// operations as the least busy one. Balancing needs ten moves for that, and makes one in about 1.3 s.
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn many_shards_are_balanced() {
     let options = Options {
         initial_shards: 40,

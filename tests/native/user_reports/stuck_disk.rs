@@ -10,6 +10,7 @@ use crate::run::{continue_with, run};
 /// Given a sleeping leader that cannot wake, because its disk is stuck with its last commit index: so many messages
 /// wait that it replies "busy". Its clients still find the new leader in time, as property `T1` checks.
 #[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
 fn clients_leave_a_leader_that_cannot_wake() {
     let script = "load on\nwait 1 s\nload off\nwait 500 ms\nwrite 150 1\nwait 6 ms\nhold_disk n2\nwait 5 s\nread 150\nwait 15 s\n\
                   load on\nwait 10 ms";

@@ -123,7 +123,7 @@ pub(crate) fn run(project: &Project, selection: &Selection, stress: Stress) -> R
     }
     println!("\n{summary}");
     if *selection == Selection::Usual {
-        println!("{}", left_out());
+        println!("\n{}", left_out());
     }
     println!("{total}");
     Ok(if total.failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })

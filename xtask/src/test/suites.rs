@@ -77,7 +77,7 @@ pub(super) const SUITES: [Suite; 29] = {
         suite("the four phases in a browser", (Usual, Page), &[ENGINE], browser::four_phases),
         suite("native tests of the server and tools", (Ci, Native), &[NATIVE], native::other_crates),
         suite("long tests and planted bugs", (Ci, Native), &[NATIVE], native::long),
-        suite("other applications", (Ci, Native), &[SIMULATOR], native::simulator),
+        suite("the simulator for other applications", (Ci, Native), &[SIMULATOR], native::simulator),
         suite("TypeScript declarations", (Ci, Native), &[], declarations::test),
         suite("wasm tests in Chrome", (Ci, Wasm), &[WASM], browser::wasm_in_chrome),
         suite("page tests", (Ci, Page), &[NATIVE, SIMULATOR, ENGINE, PAGE], browser::page),

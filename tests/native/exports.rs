@@ -4,9 +4,11 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use serde_json::Value;
+use shardscope_sim::{
+    Budget, Command, Condition, Event, Export, NodeId, Options, Scenario, Simulation,
+};
 
-use super::kept_events;
-use crate::{Budget, Command, Condition, Event, Export, NodeId, Options, Simulation};
+use crate::run::run;
 
 const LIMIT: Duration = Duration::from_secs(10);
 
@@ -44,7 +46,7 @@ fn an_export_is_complete() {
         run.submit(Command::Crash { node: NodeId(1) }).expect("it is up");
         run.advance(Duration::from_secs(1), Budget::UNBOUNDED);
         let end = run.time().as_nanos();
-        assert!(kept_events(&run)[0].seq > 1, "the simulation has dropped some");
+        assert!(run.events_since(0)[0].seq > 1, "the simulation has dropped some");
         let json = Export::Json.render(&run, 0..=end);
         let events: Vec<Event> = serde_json::from_str(&json).expect("the events as JSON");
         assert!((1..).zip(&events).all(|(seq, event)| event.seq == seq));
@@ -65,10 +67,8 @@ fn an_export_is_complete() {
 /// A thousand shards have thousands of major events. Mermaid renders no diagram of more than 50,000 characters.
 #[test]
 fn a_diagram_of_a_thousand_shards_is_small_enough_for_mermaid() {
-    let options = Options { initial_shards: 1_000, last_key: 20_000, ..Options::seeded(7) };
-    let mut run = Simulation::new(&options).expect("the options are valid");
-    run.advance(Duration::from_millis(20), Budget::UNBOUNDED);
-    run.submit(Command::Crash { node: NodeId(1) }).expect("it is up");
+    let scenario = Scenario::named("thousand-asleep").expect("it is built in");
+    let run = run(&scenario.options(7), "wait 20 ms; crash n1");
     let diagram = Export::Mermaid.render(&run, 0..=run.time().as_nanos());
     assert!(diagram.len() <= 50_000, "{} bytes", diagram.len());
     assert!(diagram.contains("n1 crashed") && diagram.contains(" role_changed"), "{diagram}");
