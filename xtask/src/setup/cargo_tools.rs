@@ -16,9 +16,9 @@ struct Tool<'a> {
     is_exact: bool,
 }
 
-/// `wasm-pack`, which runs tests in headless browsers.
-pub(crate) fn wasm_pack(project: &Project) -> Result<PathBuf> {
-    Tool::any_version("wasm-pack", "0.15.1").find_or_install(project)
+/// wasm-bindgen's test runner, and `wasm-pack`, which starts it for a headless browser.
+pub(crate) fn for_wasm_tests(project: &Project) -> Result<[PathBuf; 2]> {
+    Ok([test_runner(project)?, Tool::any_version("wasm-pack", "0.15.1").find_or_install(project)?])
 }
 
 /// `geckodriver`, which lets a program control Firefox.
@@ -37,7 +37,7 @@ pub(crate) fn semver_checks(project: &Project) -> Result<PathBuf> {
 }
 
 /// wasm-bindgen's test runner. Its version must be that of the `wasm-bindgen` in `Cargo.lock`.
-pub(crate) fn test_runner(project: &Project) -> Result<PathBuf> {
+fn test_runner(project: &Project) -> Result<PathBuf> {
     let version = &project.locked_version("wasm-bindgen")?;
     let (package, program) = ("wasm-bindgen-cli", "wasm-bindgen-test-runner");
     Tool { package, program, version, is_exact: true }.find_or_install(project)

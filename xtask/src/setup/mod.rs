@@ -21,8 +21,7 @@ pub(crate) fn everything(project: &Project) -> Result<()> {
     println!("chrome: {}", browsers::chrome(project)?.browser.display());
     println!("chrome for the page's tests: {}", browsers::fastest_chromium(project)?.display());
     println!("firefox: {}", browsers::firefox(project)?.browser.display());
-    cargo_tools::test_runner(project)?;
-    cargo_tools::wasm_pack(project)?;
+    cargo_tools::for_wasm_tests(project)?;
     cargo_tools::cargo_deny(project)?;
     Ok(())
 }

@@ -65,8 +65,7 @@ pub(super) fn wasm_in_firefox(&Context { project, .. }: &Context<'_>) -> Result<
 
 /// Runs `wasm-pack test`, with its tools on `PATH`.
 fn wasm_pack(project: &Project, browser: &str, driver: &Path) -> Result<Tally> {
-    let runner = cargo_tools::test_runner(project)?;
-    let wasm_pack = cargo_tools::wasm_pack(project)?;
+    let [runner, wasm_pack] = cargo_tools::for_wasm_tests(project)?;
     let folders = [&runner, &wasm_pack, driver].map(|program| program.parent().map(Path::to_owned));
     let folders: Vec<_> = folders.into_iter().flatten().collect();
     let command = cmd!("wasm-pack", "test", "--headless", browser, "tests");

@@ -13,7 +13,7 @@ use super::unit_tests::without_optimization;
 use super::{Context, Selection, declarations, history, packages};
 use crate::cluster::SERVER;
 use crate::page::TOOLS_PROFILE;
-use crate::setup::apt;
+use crate::setup::{apt, cargo_tools};
 
 /// The profile of all tests, which `cargo test`, `wasm-pack test` and `cargo xtask serve` use too.
 pub(super) const PROFILE: &str = "dev";
@@ -22,6 +22,12 @@ pub(super) const PROFILE: &str = "dev";
 /// Its runs spend much of their time in tokio. `tests/page/application.spec.js` has the same arguments.
 const SIMULATOR: [&str; 2] =
     ["--package=openraft-simulator", "--config=profile.dev.package.tokio.opt-level=2"];
+
+/// The simulator's tests without its example with tonic, which takes as long to build as all of these.
+const SIMULATOR_TESTS: [&str; 4] = [SIMULATOR[0], SIMULATOR[1], "--lib", "--test=suite"];
+
+/// The names of the simulator's tests of right and wrong stores contain one of these. They run only at night.
+const STORE_TESTS: [&str; 2] = ["stores::", "stores_with_files::"];
 
 /// The manifest of an example application, which is a separate workspace.
 pub(crate) const EXAMPLE_MANIFEST: &str = "examples/bank/Cargo.toml";
@@ -84,7 +90,8 @@ pub(super) fn build(context: &Context<'_>) -> Result<()> {
 }
 
 pub(super) fn build_simulator(context: &Context<'_>) -> Result<()> {
-    build_tests(context.project, &SIMULATOR)
+    let build = cargo(context.project, &["test", "--no-run"], &SIMULATOR_TESTS, &[])?;
+    process::run(&build, "cargo test")
 }
 
 pub(super) fn build_example(context: &Context<'_>) -> Result<()> {
@@ -138,22 +145,23 @@ pub(super) fn named(&Context { project, selection }: &Context<'_>) -> Result<Tal
 
 /// The tests that are marked `#[ignore]`, without those of other suites.
 ///
-/// In CI the simulator is built meanwhile, because most of its build uses only one core. Page tests would be a worse
-/// partner: they wait in real time.
+/// In CI the simulator is built meanwhile, which takes longer and uses only one core. So the tools of the wasm tests are
+/// built next. Page tests would be a worse partner: they wait in real time.
 pub(super) fn long(context: &Context<'_>) -> Result<Tally> {
+    let filter = without_nightly_tests("--ignored", &[]);
+    let test = || cargo_test(context.project, &packages::workspace(), &filter);
+    if *context.selection != Selection::Ci {
+        return test();
+    }
+    // The suites that need these builds repeat them, and report their failures.
     thread::scope(|scope| {
-        if *context.selection == Selection::Ci {
-            scope.spawn(|| {
-                thread::sleep(RUNNER_HEAD_START);
-                // The suite that needs this build repeats it, and reports its failure.
-                drop(build_simulator(context));
-            });
-        }
-        cargo_test(
-            context.project,
-            &packages::workspace(),
-            &without_nightly_tests("--ignored", &[]),
-        )
+        scope.spawn(|| {
+            thread::sleep(RUNNER_HEAD_START);
+            drop(build_simulator(context));
+        });
+        let tally = test();
+        drop(cargo_tools::for_wasm_tests(context.project));
+        tally
     })
 }
 
@@ -184,12 +192,24 @@ pub(super) fn longest(context: &Context<'_>) -> Result<Tally> {
 }
 
 pub(super) fn simulator(context: &Context<'_>) -> Result<Tally> {
-    cargo_test(context.project, &SIMULATOR, &[])
+    cargo_test(
+        context.project,
+        &SIMULATOR_TESTS,
+        STORE_TESTS.map(|name| ["--skip", name]).as_flattened(),
+    )
 }
 
-/// The planted bugs of the simulator's example with tonic, and its other slow tests.
+pub(super) fn stores(context: &Context<'_>) -> Result<Tally> {
+    cargo_test(context.project, &SIMULATOR_TESTS, &STORE_TESTS)
+}
+
+/// The simulator's example with tonic, and its planted bugs.
 pub(super) fn whole_nodes(context: &Context<'_>) -> Result<Tally> {
-    cargo_test(context.project, &[SIMULATOR[0], SIMULATOR[1], "--test=grpc"], &["--ignored"])
+    cargo_test(
+        context.project,
+        &[SIMULATOR[0], SIMULATOR[1], "--test=grpc"],
+        &["--include-ignored"],
+    )
 }
 
 /// Nextest does not run these.

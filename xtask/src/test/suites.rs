@@ -69,7 +69,7 @@ pub(super) const NAMED: Suite =
 
 /// All suites, in the order in which they run.
 #[rustfmt::skip]
-pub(super) const SUITES: [Suite; 29] = {
+pub(super) const SUITES: [Suite; 30] = {
     use Level::{Ci, Nightly, Usual};
     use Part::{Native, Page, Wasm};
     [
@@ -85,6 +85,7 @@ pub(super) const SUITES: [Suite; 29] = {
         suite("shifted seeds", (Nightly, Native), &[NATIVE, SIMULATOR], native::shifted_seeds),
         suite("wasm tests in Firefox", (Nightly, Wasm), &[WASM], browser::wasm_in_firefox),
         suite("faults on real processes", (Nightly, Native), &[NATIVE], native::torture),
+        suite("right and wrong stores", (Nightly, Native), &[SIMULATOR], native::stores),
         suite("an application with tonic", (Nightly, Native), &[SIMULATOR], native::whole_nodes),
         suite("an application with files", (Nightly, Native), &[EXAMPLE], native::example),
         suite("power losses with real databases", (Nightly, Native), &[DATABASES], native::databases),
