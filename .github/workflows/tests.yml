@@ -51,6 +51,7 @@ jobs:
         with:
           rust: stable
       - run: cargo xtask test
+      - run: cargo xtask test --suite 'server and tools'
 
   other-systems:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
@@ -64,3 +65,4 @@ jobs:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/set-up
       - run: cargo xtask test
+      - run: cargo xtask test --suite 'server and tools'
