@@ -61,6 +61,7 @@ fn an_export_is_complete() {
         let diagram = Export::Mermaid.render(&run, 0..=end);
         assert!(diagram.contains("n1 crashed") && diagram.contains("left out: "), "{diagram}");
         assert!(diagram.lines().count() < 400, "{diagram}");
+        assert!(!diagram.contains(": placement") && !diagram.contains(": heartbeat"), "{diagram}");
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::{Period, SentMessage};
 use crate::event::EventKind;
-use crate::traffic::Endpoint;
+use crate::traffic::{Endpoint, MessageKind};
 
 /// Maximum number of arrows in a diagram, and of notes, to keep it readable.
 const LINES_MAX: usize = 200;
@@ -15,6 +15,8 @@ const BYTES_MAX: usize = 50_000;
 /// An arrow or a note.
 struct Line {
     is_note: bool,
+    /// Whether an idle cluster has such lines too.
+    is_routine: bool,
     /// The kind of its message or event.
     kind: String,
     ends: [Endpoint; 2],
@@ -44,6 +46,7 @@ fn lines(period: &Period) -> Vec<Line> {
                 let text = format!("Note over {node}: {event}");
                 return Some(Line {
                     is_note: true,
+                    is_routine: false,
                     kind: event.name().into(),
                     ends: [node; 2],
                     text,
@@ -60,7 +63,8 @@ fn lines(period: &Period) -> Vec<Line> {
         let about = shard.map(|shard| format!(" {shard}")).unwrap_or_default();
         let lost = lost.map(|reason| format!(", lost: {reason}")).unwrap_or_default();
         let text = format!("{from}{arrow}{to}: {kind}{about}{lost}");
-        Some(Line { is_note: false, kind: kind.to_string(), ends: [from, to], text })
+        let is_routine = matches!(kind, MessageKind::Heartbeat | MessageKind::Placement);
+        Some(Line { is_note: false, is_routine, kind: kind.to_string(), ends: [from, to], text })
     };
     period.events.iter().filter_map(|event| line(&event.kind)).collect()
 }
@@ -68,7 +72,7 @@ fn lines(period: &Period) -> Vec<Line> {
 /// Writes at most `lines_max` arrows and as many notes, and says what is missing.
 fn write(mut lines: Vec<&Line>, lines_max: usize, warning: Option<&str>) -> String {
     let left_out = [(false, "messages"), (true, "events")]
-        .map(|(is_note, noun)| (leave_out_frequent(&mut lines, is_note, lines_max), noun));
+        .map(|(is_note, noun)| (leave_out(&mut lines, is_note, lines_max), noun));
     let mut ends: Vec<Endpoint> = lines.iter().flat_map(|line| line.ends).collect();
     ends.sort_unstable();
     ends.dedup();
@@ -87,7 +91,7 @@ fn write(mut lines: Vec<&Line>, lines_max: usize, warning: Option<&str>) -> Stri
         if let (Some(first), false) = (ends.first(), kinds.is_empty()) {
             let kinds = kinds.join(", ");
             write(&format!(
-                "Note over {first}: left out: {kinds} {noun}, choose a shorter period to see them"
+                "Note over {first}: left out: {kinds} {noun}, which the JSON export has"
             ));
         }
     }
@@ -97,17 +101,18 @@ fn write(mut lines: Vec<&Line>, lines_max: usize, warning: Option<&str>) -> Stri
     text
 }
 
-/// Omits the most frequent kinds of arrows, or of notes, until at most `max` are left: rare ones, such as votes, are more
-/// informative. Of the last kind, the latest lines stay. Returns the omitted kinds with their counts.
-fn leave_out_frequent(lines: &mut Vec<&Line>, is_note: bool, max: usize) -> Vec<String> {
+/// Omits whole kinds of arrows, or of notes, until at most `max` are left: first the routine ones, and then the most frequent,
+/// because rare ones such as votes say more. Of the last kind, the latest lines stay. Returns the omitted kinds with their counts.
+fn leave_out(lines: &mut Vec<&Line>, is_note: bool, max: usize) -> Vec<String> {
     let mut left_out = Vec::new();
     loop {
-        let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+        let mut counts: BTreeMap<(bool, String), usize> = BTreeMap::new();
         for line in lines.iter().filter(|line| line.is_note == is_note) {
-            *counts.entry(line.kind.clone()).or_default() += 1;
+            *counts.entry((line.is_routine, line.kind.clone())).or_default() += 1;
         }
-        let most = counts.iter().max_by_key(|(_, count)| **count);
-        let Some((kind, &count)) = most.filter(|_| counts.values().sum::<usize>() > max) else {
+        let most = counts.iter().max_by_key(|((is_routine, _), count)| (*is_routine, **count));
+        let Some(((_, kind), &count)) = most.filter(|_| counts.values().sum::<usize>() > max)
+        else {
             return left_out;
         };
         let (omitted, which) =
