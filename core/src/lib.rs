@@ -120,6 +120,7 @@ pub mod disk;
 pub mod guard;
 pub mod message;
 pub mod node;
+mod operator;
 pub mod placement;
 pub mod raft;
 pub mod replica;

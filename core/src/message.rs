@@ -308,7 +308,7 @@ pub enum OrderReply {
     Done(ShardReport),
     /// The replica is destroyed, or was never on this node.
     Destroyed,
-    /// The shard's epoch has changed; nothing was done. Carries the shard's current state.
+    /// The shard's epoch has changed, or is about to; nothing was done. Carries the shard's current state.
     Stale(ShardReport),
     /// The node does not lead the shard; nothing was done. Carries the leader, if the node knows
     /// it.

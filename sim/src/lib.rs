@@ -109,7 +109,10 @@ pub use version::{OPENRAFT_VERSION, VERSION};
 // Only the page, the tools and older programs need the rest.
 
 #[doc(hidden)]
-pub use shardscope_core::plant::{Plant, PlantError};
+pub use shardscope_core::{
+    placement::RequestResult,
+    plant::{Plant, PlantError},
+};
 
 #[doc(hidden)]
 pub use shardscope_engine::{
@@ -125,6 +128,7 @@ pub use deprecated::*;
 pub use self::{
     challenge_test::{Check, Evidence},
     checker::LinearizabilityChecker,
+    cluster::CommandResult,
     engine::{ReplayPlan, Session},
     narrator::{CaptionTimes, ChallengeView, Commentary, LessonView},
     observer::{

@@ -191,6 +191,8 @@ impl Options {
     const HEARTBEAT_BYTES: u64 = 200;
     /// Maximum number of initial shards.
     pub const INITIAL_SHARDS_MAX: u16 = 1_024;
+    /// Maximum of the clients times the initial shards, because each client begins with a route to every shard.
+    const ROUTES_MAX: u32 = 1 << 21;
     /// Maximum number of log entries between two snapshots, and before one.
     pub const ENTRIES_MAX: u64 = 1 << 20;
     /// Maximum of any option that is a duration: one hour.
@@ -340,6 +342,17 @@ impl Options {
         times.into_iter().fold(0, u64::max)
     }
 
+    fn check_clients(&self) -> Result<(), String> {
+        let with_shards = Self::ROUTES_MAX / u32::from(self.initial_shards.max(1));
+        if self.clients > Self::CLIENTS_MAX {
+            Err(format!("clients must be at most {}", Self::CLIENTS_MAX))
+        } else if u32::from(self.clients) > with_shards {
+            Err(format!("clients must be at most {with_shards} with so many initial_shards"))
+        } else {
+            Ok(())
+        }
+    }
+
     /// Checks all limits.
     ///
     /// # Errors
@@ -353,9 +366,7 @@ impl Options {
         if !(1..=self.nodes).contains(&self.voters) {
             return bad(format!("voters must be 1 to {} (nodes), not {}", self.nodes, self.voters));
         }
-        if self.clients > Self::CLIENTS_MAX {
-            return bad(format!("clients must be at most {}", Self::CLIENTS_MAX));
-        }
+        self.check_clients().map_err(Error::Options)?;
         if self.first_key > self.last_key || self.last_key >= 1 << 32 {
             return bad(
                 "first_key must not be above last_key, and last_key must be below 2^32".into()

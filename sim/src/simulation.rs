@@ -3,8 +3,6 @@
 //! It owns the cluster and the observer, counts steps and records commands.
 
 mod operations;
-#[cfg(test)]
-mod salvage_tests;
 mod simulated_cluster;
 mod usage;
 
@@ -12,7 +10,7 @@ use std::time::Duration;
 
 pub use usage::{NodeUsage, Usage};
 
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, CommandResult};
 use crate::command::Command;
 use crate::error::{CommandError, Error};
 use crate::moment::{Moment, RunOutcome};
@@ -28,6 +26,7 @@ use shardscope_core::client::Client;
 use shardscope_core::event::{Event, EventKind};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::{Descriptor, Key};
+use shardscope_core::raft::salvage::StoppedNode;
 use shardscope_core::runtime::{Owner, Time};
 use shardscope_core::trace::Digest;
 use shardscope_engine::cluster::{EVENTS_MAX, Recording, RunLog, SimulatedCluster};
@@ -326,6 +325,20 @@ impl Simulation {
     #[doc(hidden)]
     pub fn scene_details(&self) -> SceneDetails {
         SceneDetails::read(&self.cluster, &self.observer.history)
+    }
+
+    /// The accepted splits, moves, merges, transfers and drains with their results, oldest first.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn command_results(&self) -> Vec<CommandResult> {
+        self.cluster.command_results(usize::MAX)
+    }
+
+    /// What a power cut would leave on the nodes' disks, unless a disk is an old copy or was erased.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn stopped_nodes(&self) -> Vec<StoppedNode> {
+        self.cluster.stopped_nodes()
     }
 
     /// The key of each request that was served in the last second.

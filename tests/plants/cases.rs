@@ -125,4 +125,5 @@ cases! {
     StraysKept, "forgotten-removal", ["T8"];
     HealthyReplicaFenced, "restarts", ["S28"];
     GrowingMoveDropped, "fourth-voter", ["T4"];
+    ResultForgotten, "refused-transfer", ["T11"];
 }

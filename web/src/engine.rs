@@ -190,6 +190,11 @@ shardscope_engine::declare_calls! {
             self.simulation().scene_details()
         }
 
+        /// Names the first line of the last script that has run later than it says; empty if there is none.
+        fn scriptWarning(&mut self) -> String {
+            self.session().run().script_warning().unwrap_or_default().into()
+        }
+
         /// The listed events after number `seq`. If there are more than a thousand, the newest thousand.
         fn eventsSince(&mut self, seq: u64) -> Vec<MarkedEvent> {
             self.simulation().log().marked_events_since(seq)

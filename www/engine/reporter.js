@@ -16,6 +16,8 @@ export class Reporter {
     /** The last view that was sent. */
     /** @type {import('../types.d.ts').View | null} */
     this.sent = null;
+    /** The last warning that was sent. A seek repeats the script, but should not repeat its warning. */
+    this.warned = '';
   }
 
   /** @returns {Report} */
@@ -48,8 +50,11 @@ export class Reporter {
   #report(view, events, marks) {
     const { run, player } = this;
     this.sent = view ?? this.sent;
-    const { scriptError } = player;
+    const warning = view ? run.scriptWarning() : '';
+    const isNew = warning !== '' && warning !== this.warned;
+    const scriptError = player.scriptError || (isNew ? `The script continues, but ${warning}.` : '');
     player.scriptError = '';
+    this.warned = warning || this.warned;
     return {
       runId: run.id,
       view,

@@ -80,6 +80,10 @@ export class Run {
     return this.source.wasm?.engine.sceneDetails() ?? null;
   }
 
+  scriptWarning() {
+    return this.source.wasm?.engine.scriptWarning() ?? '';
+  }
+
   commentary() {
     if (this.source.wasm) this.view();
     return this.cachedCommentary;

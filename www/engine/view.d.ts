@@ -85,6 +85,8 @@ export declare class Engine {
   view(logs: boolean): View;
   /** What the scene draws besides the view. */
   sceneDetails(): SceneDetails;
+  /** Names the first line of the last script that has run later than it says; empty if there is none. */
+  scriptWarning(): string;
   /** The listed events after number `seq`. If there are more than a thousand, the newest thousand. */
   eventsSince(seq: number): Array<MarkedEvent>;
   /** The listed events of the whole current branch, including those after this moment. */
@@ -1493,6 +1495,8 @@ export type SceneDetails = {
   requests: Array<PendingRequest>,
   /** Where the shards that placement is changing will end up. */
   destinations: Array<Destination>,
+  /** The newest commands to placement, each with its result, oldest first. */
+  commands: Array<string>,
   /** Throughput and latency in the last second. */
   performance: Performance,
   /** The same before the last command that split or moved a shard, or changed its leader. */

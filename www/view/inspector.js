@@ -35,7 +35,7 @@ const VOTE_WORDS = {
 const ofKeys = (fact) => (hasKeys() ? [fact] : []);
 
 /** Describes each kind of selection; `undefined` if it no longer exists. */
-/** @type {Record<Selection['kind'], (view: View, selection: Selection, interruptions: State['interruptions']) => Description | undefined>} */
+/** @type {Record<Selection['kind'], (view: View, selection: Selection, state: Pick<State, 'interruptions' | 'sceneDetails'>) => Description | undefined>} */
 const DESCRIPTIONS = {
   none: () => ({ title: '', facts: [] }),
   node(view, { id }) {
@@ -92,7 +92,7 @@ const DESCRIPTIONS = {
       facts,
     };
   },
-  shard(view, { id }, interruptions) {
+  shard(view, { id }, { interruptions }) {
     const shard = view.shards.find((s) => s.id === id);
     if (!shard) return undefined;
     const isWritable = shard.availability === 'writable';
@@ -112,12 +112,13 @@ const DESCRIPTIONS = {
       ],
     };
   },
-  placement: ({ placementDown, placementNote, proposals }) => ({
+  placement: ({ placementDown, placementNote, proposals }, _, { sceneDetails }) => ({
     title: 'Placement',
     facts: [
       ['state', placementDown ? 'down: no shard is split or moved until it is back' : 'up'],
       ['task', (!placementDown && placementNote) || 'none'],
       ['proposes', proposals.join('\n') || 'nothing'],
+      ...(sceneDetails?.commands ?? []).map((text) => /** @type {Fact} */ (['command', text])),
     ],
   }),
   place: (view, { id, node }) => ({
@@ -208,11 +209,7 @@ export class Inspector {
    * @param {Selection} selection
    */
   #draw(view, selection) {
-    const description = DESCRIPTIONS[selection.kind](
-      view,
-      selection,
-      this.store.state.interruptions,
-    );
+    const description = DESCRIPTIONS[selection.kind](view, selection, this.store.state);
     const { title, facts } = description ?? describeGone(view, selection);
     const choice = (/** @type {Choice} */ { pick, text, label, isSelected }) => {
       const select = () => this.store.set(selectionFor(view, pick));

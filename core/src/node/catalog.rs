@@ -27,6 +27,12 @@ pub(super) enum Admission {
 impl Node {
     /// Creates a replica and starts it from its rows. It replaces the shard's previous replica on this node.
     pub(super) fn start_replica(&self, address: ReplicaAddress, start: Start) -> Replica {
+        assert_eq!(address.node, self.id(), "a node runs only its own replicas");
+        debug_assert!(
+            self.replica(address.shard)
+                .is_none_or(|held| held.address().replica <= address.replica),
+            "a newer replica never gives way to an older one: {address:?}"
+        );
         let replica = Replica::new(address, self.0.context.clone());
         self.0.replicas.insert(replica.clone());
         self.run(&replica, start);

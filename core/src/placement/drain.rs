@@ -6,8 +6,9 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::driver::Author;
-use super::view::{ClusterView, ShardView};
-use super::{Placement, repair};
+use super::state::State;
+use super::view::{ClusterView, NodeView, ShardView};
+use super::{OperatorRequest, RequestResult, repair};
 use crate::event::EventKind;
 use crate::id::NodeId;
 
@@ -48,17 +49,25 @@ impl fmt::Display for DrainProgress {
     }
 }
 
-impl Placement {
-    /// Takes a node out of service, or returns it. Placement moves the leaderships and replicas of such a node to others,
-    /// and gives it no new ones. A replica stays until another node can take it.
-    pub fn set_draining(&self, node: NodeId, is_draining: bool) {
+/// A node that is in service again, or else a drained one that is empty. As with Raft's single-server changes, the previous
+/// change must be recorded first, so that consecutive majorities overlap.
+pub(super) fn next_release(view: &ClusterView) -> Option<NodeId> {
+    // The node may have a replica of a new shard that placement has not heard of.
+    let is_empty = |it: &NodeView| !it.holds_replicas && view.shards_on(it.id).next().is_none();
+    let returned = view.nodes.iter().filter(|it| it.is_released && !it.is_draining);
+    let emptied = view.nodes.iter().filter(|it| it.is_draining && !it.is_released && is_empty(it));
+    returned.chain(emptied).next().filter(|_| view.is_all_recorded).map(|it| it.id)
+}
+
+impl State {
+    pub(super) fn set_draining(&mut self, node: NodeId, is_draining: bool) {
         if self.is_draining(node) == is_draining {
             return;
         }
-        let mut drains = self.0.store.drains();
+        let mut drains = self.store.drains();
         toggle(&mut drains.requested, node);
-        self.0.store.set_drains(drains);
-        self.0.trace.record(match is_draining {
+        self.store.set_drains(drains);
+        self.trace.record(match is_draining {
             true => EventKind::DrainStarted { node },
             false => EventKind::DrainEnded { node },
         });
@@ -69,19 +78,17 @@ impl Placement {
                 }
             }
         }
-        self.0.take_overs.take();
-        self.0.next_check_at.take();
+        self.work.take_overs.clear();
+        self.work.next_check_at = self.now();
         self.sync_all();
     }
 
-    /// Whether an operator has taken the node out of service. It need not be empty yet.
-    pub fn is_draining(&self, node: NodeId) -> bool {
-        self.0.store.drains().requested.contains(&node)
+    pub(super) fn is_draining(&self, node: NodeId) -> bool {
+        self.store.drains().requested.contains(&node)
     }
 
-    /// The progress of all nodes that are out of service.
-    pub fn drains(&self) -> Vec<DrainProgress> {
-        let drains = self.0.store.drains();
+    pub(super) fn drains(&self) -> Vec<DrainProgress> {
+        let drains = self.store.drains();
         let progress = |&node: &NodeId| {
             let view = self.view();
             let shards = || view.shards_on(node);
@@ -101,26 +108,26 @@ impl Placement {
         drains.requested.iter().map(progress).collect()
     }
 
-    /// Releases one node that is empty, or takes back one that is in service again. As with Raft's single-server
-    /// changes, the previous change must be recorded first, so that consecutive majorities overlap.
-    pub(super) fn release_drained(&self, view: &ClusterView) {
-        let mut drains = self.0.store.drains();
-        // The node may have a replica of a new shard that placement has not heard of.
-        let is_empty = |node| !self.holds_replicas(node) && view.shards_on(node).next().is_none();
-        let returned = drains.released.iter().filter(|node| !drains.requested.contains(node));
-        let emptied = drains
-            .requested
-            .iter()
-            .filter(|node| !drains.released.contains(node) && is_empty(**node));
-        let Some(&node) = returned.chain(emptied).next().filter(|_| self.is_all_recorded()) else {
-            return;
-        };
+    /// Ends the requests of the drains that are complete.
+    pub(super) fn finish_drains(&mut self) {
+        for node in self.store.drains().released {
+            let request = OperatorRequest::Drain(node);
+            if self.open_ticket(&request).is_some()
+                && self.drains().iter().any(|it| it.node == node && it.is_complete)
+            {
+                self.finish(&request, &RequestResult::Done);
+            }
+        }
+    }
+
+    pub(super) fn toggle_release(&mut self, node: NodeId) {
+        let mut drains = self.store.drains();
         toggle(&mut drains.released, node);
-        self.0.store.set_drains(drains);
-        self.0.recovery.borrow_mut().released_in.insert(node, self.0.store.ledger().version);
+        self.store.set_drains(drains);
+        self.work.recovery.released_in.insert(node, self.store.ledger().version);
         self.sync_all();
         if self.is_draining(node) {
-            self.0.trace.record(EventKind::NodeDrained { node });
+            self.trace.record(EventKind::NodeDrained { node });
         }
     }
 }

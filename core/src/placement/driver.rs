@@ -5,6 +5,7 @@
 //! new report and carries the epoch in it, so an order may be repeated, delayed or lost. After a
 //! crash, a new driver continues.
 
+use std::cell::RefMut;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -16,8 +17,9 @@ use litemap::LiteMap;
 use super::health::Evidence;
 use super::log_history::LogHistory;
 use super::plan::{self, Layout, NextAction, Obstacles, next_step};
+use super::state::State;
 use super::store::ReplicaLocation;
-use super::{OWNER, Placement, quorum};
+use super::{OperatorRequest, Placement, RequestResult, quorum};
 use crate::event::{EventKind, PlacementStep, Refusal};
 use crate::id::{NodeId, ReplicaId, ShardId};
 use crate::key::{Descriptor, Epoch, Key, KeyRange, Member};
@@ -111,104 +113,66 @@ struct Attempt {
     delay: Duration,
 }
 
-impl Placement {
+impl DriverHandle {
+    fn wake(&mut self) {
+        // Fails if a wake-up is already pending.
+        drop(self.wake.try_send(()));
+    }
+
+    pub(super) fn report_leader(&mut self) {
+        if self.is_leaderless {
+            self.wake();
+        }
+    }
+}
+
+impl State {
     /// Starts a driver for the shard, or wakes the one that is running.
-    pub(super) fn ensure_driver(&self, shard: ShardId) {
-        if self.is_recovering() {
+    pub(super) fn ensure_driver(&mut self, shard: ShardId) {
+        if let Some(driver) = self.work.drivers.get_mut(&shard) {
+            return driver.wake();
+        } else if self.is_recovering() {
             return;
         }
-        let mut active = self.0.active.borrow_mut();
-        if let Some(driver) = active.drivers.get_mut(&shard) {
-            // Fails if a wake-up is already pending.
-            drop(driver.wake.try_send(()));
-            return;
-        }
-        let (wake, woken) = channel(0);
-        let advanced_at = self.0.runtime.now();
+        let ((wake, woken), advanced_at) = (channel(0), self.now());
         let note = format!("{shard}: waits for a report of its leader");
         let handle =
             DriverHandle { author: Author::Other, wake, note, advanced_at, is_leaderless: false };
-        active.drivers.insert(shard, handle);
+        self.work.drivers.insert(shard, handle);
         let (last_attempt, learners, log_history, epoch_began, refused) = Default::default();
-        let placement = self.clone();
+        let placement = self.placement();
         let driver =
             Driver { placement, shard, last_attempt, learners, log_history, epoch_began, refused };
-        self.0.runtime.spawn(OWNER, driver.run(woken));
+        self.spawn(driver.run(woken));
     }
 
-    /// The author of the shard's target; `None` once the shard has reached it.
-    pub(super) fn author(&self, shard: ShardId) -> Option<Author> {
-        self.0.active.borrow().drivers.get(&shard).map(|driver| driver.author)
+    pub(super) fn update_driver(&mut self, shard: ShardId, update: impl FnOnce(&mut DriverHandle)) {
+        self.work.drivers.get_mut(&shard).map(update);
     }
 
-    /// Wakes the shard's driver if it waits for a leader.
-    pub(super) fn report_leader(&self, shard: ShardId) {
-        let mut active = self.0.active.borrow_mut();
-        if let Some(driver) = active.drivers.get_mut(&shard).filter(|d| d.is_leaderless) {
-            // Fails if a wake-up is already pending.
-            drop(driver.wake.try_send(()));
-        }
+    pub(super) fn record_step(&mut self, shard: ShardId, step: PlacementStep) {
+        self.update_driver(shard, |driver| driver.note = format!("{shard}: {step}"));
+        self.trace.record(EventKind::PlacementStep { shard, step });
     }
 
-    fn set_leaderless(&self, shard: ShardId, is_leaderless: bool) {
-        if let Some(driver) = self.0.active.borrow_mut().drivers.get_mut(&shard) {
-            driver.is_leaderless = is_leaderless;
-        }
+    fn finish_split(&mut self, shard: ShardId, key: Key, result: &RequestResult) {
+        self.end_requests(|it| *it == OperatorRequest::Split(shard, key), result);
+        self.store.finish_split(shard);
     }
 
-    fn set_note(&self, shard: ShardId, note: String) {
-        if let Some(driver) = self.0.active.borrow_mut().drivers.get_mut(&shard) {
-            driver.note = note;
-        }
+    fn finish_driver(&mut self, shard: ShardId) {
+        let result = match self.is_absorbed(shard) {
+            true => RequestResult::Cancelled(format!("{shard} was absorbed in a merge")),
+            false => RequestResult::Done,
+        };
+        let is_own = |it: &_| matches!(*it, OperatorRequest::Move(of, _) | OperatorRequest::Split(of, _) if of == shard);
+        self.end_requests(is_own, &result);
+        self.store.commit_requests();
+        self.work.drivers.remove(&shard);
+        self.trace.record(EventKind::PlacementReached { shard });
     }
 
-    fn record_advance(&self, shard: ShardId) {
-        let now = self.0.runtime.now();
-        if let Some(driver) = self.0.active.borrow_mut().drivers.get_mut(&shard) {
-            driver.advanced_at = now;
-        }
-    }
-
-    pub(super) fn record_step(&self, shard: ShardId, step: PlacementStep) {
-        self.set_note(shard, format!("{shard}: {step}"));
-        self.0.trace.record(EventKind::PlacementStep { shard, step });
-    }
-
-    /// Finds the shard's leader and gets its report.
-    ///
-    /// Ignores a report that is older than what placement knows. Such a leader has not applied the
-    /// latest change yet, or has no quorum, and a plan based on it could repeat a step.
-    pub(super) async fn ask_leader(&self, shard: ShardId) -> Option<(NodeId, ShardReport)> {
-        let members = self.0.store.shard(shard);
-        let members = members.iter().flat_map(|d| &d.members).map(|m| m.node);
-        let leader = self.leader(shard);
-        let others = members.filter(|node| Some(*node) != leader);
-        let mut ask: Vec<NodeId> = leader.into_iter().chain(others).collect();
-        // A node that is down costs a full timeout, so ask it last.
-        ask.sort_by_key(|node| !self.is_live(*node));
-        let mut asked = 0;
-        while asked < ask.len().min(LEADER_QUERIES_MAX) {
-            let node = ask[asked];
-            asked += 1;
-            match self.order(shard, node, PlacementOrder::Status).await {
-                Some(OrderReply::Done(report)) => {
-                    let is_current = self.update_shard(&report.descriptor, node, report.term);
-                    if is_current {
-                        self.record_answers(node, &report);
-                        return Some((node, report));
-                    }
-                }
-                Some(OrderReply::NotLeader(Some(hint))) => ask.insert(asked, hint),
-                // The leader may be back long before all dead members have timed out.
-                None if !ask[asked..].iter().any(|node| self.is_live(*node)) => break,
-                _ => {}
-            }
-        }
-        self.set_note(shard, format!("no leader of {shard} answers"));
-        None
-    }
-
-    fn record_answers(&self, leader: NodeId, report: &ShardReport) {
+    fn record_answers(&mut self, leader: NodeId, report: &ShardReport) {
         // A new leader lists nobody as silent, so only confirmed entries can vouch for a node without heartbeats.
         let is_silent = |m: &&Member| {
             report.silent.contains(&m.replica)
@@ -216,7 +180,7 @@ impl Placement {
         };
         let followers = report.descriptor.members.iter().filter(|m| m.node != leader);
         let silent: Vec<NodeId> = followers.filter(is_silent).map(|m| m.node).collect();
-        self.0.health.borrow_mut().record_report(&report.descriptor, &silent, self.0.runtime.now());
+        self.health.record_report(&report.descriptor, &silent, self.now());
     }
 
     /// The nodes of the members that do not count towards a quorum.
@@ -229,88 +193,108 @@ impl Placement {
         };
         report.descriptor.members.iter().filter(is_unavailable).map(|m| m.node).collect()
     }
+}
 
-    /// Orders a leadership transfer, unless `member` already leads.
-    pub(super) async fn transfer_once(self, shard: ShardId, member: Member, author: Author) {
-        let dropped = EventKind::TransferDropped { shard, to: member.node };
-        let Some((leader, _)) = self.ask_leader(shard).await else {
-            return self.0.trace.record(dropped);
-        };
-        if leader == member.node {
-            return;
-        }
-        if author == Author::Operator {
-            self.record(leader, Evidence::Relieved);
-        }
-        let step = PlacementStep::Transfer { to: member.node };
-        self.record_step(shard, step.clone());
-        let order = PlacementOrder::Transfer { to: member.replica };
-        match self.order(shard, leader, order).await {
-            Some(OrderReply::Refused(why)) => {
-                self.record(member.node, Evidence::Failed);
-                self.0.trace.record(EventKind::StepRefused { shard, step, why });
+impl Placement {
+    pub(super) async fn ask_leader(&self, shard: ShardId) -> Option<(NodeId, ShardReport)> {
+        self.find_leader(shard).await.map(|(leader, report, _)| (leader, report))
+    }
+
+    /// Finds the shard's leader and gets its report, and whether its log has a newer membership.
+    ///
+    /// Ignores a report that is older than what placement knows. Such a leader has not applied the
+    /// latest change yet, or has no quorum, and a plan based on it could repeat a step.
+    async fn find_leader(&self, shard: ShardId) -> Option<(NodeId, ShardReport, bool)> {
+        let known = self.state().store.shard(shard);
+        let members = known.iter().flat_map(|d| &d.members).map(|m| m.node);
+        let leader = self.state().leader(shard);
+        let others = members.filter(|node| Some(*node) != leader);
+        let mut ask: Vec<NodeId> = leader.into_iter().chain(others).collect();
+        // A node that is down costs a full timeout, so ask it last.
+        ask.sort_by_key(|node| !self.is_live(*node));
+        let mut asked = 0;
+        while asked < ask.len().min(LEADER_QUERIES_MAX) {
+            let node = ask[asked];
+            asked += 1;
+            let reply = self.order(shard, node, PlacementOrder::Status).await;
+            let is_changing = matches!(reply, Some(OrderReply::Stale(_)));
+            match reply {
+                Some(OrderReply::Done(report) | OrderReply::Stale(report))
+                    if self.state().update_shard(&report.descriptor, node, report.term) =>
+                {
+                    self.state().record_answers(node, &report);
+                    return Some((node, report, is_changing));
+                }
+                Some(OrderReply::NotLeader(Some(hint))) => ask.insert(asked, hint),
+                // The leader may be back long before all dead members have timed out.
+                None if !ask[asked..].iter().any(|node| self.is_live(*node)) => break,
+                _ => {}
             }
-            Some(OrderReply::NotLeader(_)) => self.0.trace.record(dropped),
-            // The transfer may have started even without a reply.
-            _ => {}
         }
+        self.state().update_driver(shard, |it| it.note = format!("no leader of {shard} answers"));
+        None
     }
 }
 
 impl Driver {
+    fn state(&self) -> RefMut<'_, State> {
+        self.placement.state()
+    }
+
+    fn wait(&self, note: String) -> ReconcileResult {
+        self.state().update_driver(self.shard, |driver| driver.note = note);
+        ReconcileResult::Waiting
+    }
+
     async fn run(mut self, mut woken: Receiver<()>) {
-        let mut pause = RETRY_DELAY;
+        let (mut pause, runtime) = (RETRY_DELAY, self.placement.0.runtime.clone());
         loop {
             let result = self.reconcile().await;
             let is_leaderless = matches!(result, ReconcileResult::Leaderless);
-            self.placement.set_leaderless(self.shard, is_leaderless);
+            self.state().update_driver(self.shard, |it| it.is_leaderless = is_leaderless);
             match result {
                 ReconcileResult::Advanced => {
-                    self.placement.record_advance(self.shard);
+                    self.state().update_driver(self.shard, |it| it.advanced_at = runtime.now());
                     pause = RETRY_DELAY;
                 }
                 ReconcileResult::Waiting | ReconcileResult::Leaderless => {
                     let longest =
                         if is_leaderless { LEADERLESS_DELAY_MAX } else { RETRY_DELAY_MAX };
-                    let rest = std::pin::pin!(self.placement.0.runtime.sleep(pause));
+                    let rest = std::pin::pin!(runtime.sleep(pause));
                     let by_wake = matches!(select(woken.next(), rest).await, Either::Left(_));
                     pause = if by_wake { RETRY_DELAY } else { (pause * 2).min(longest) };
                 }
-                ReconcileResult::Done => break,
+                ReconcileResult::Done => return self.state().finish_driver(self.shard),
             }
         }
-        let placement = self.placement.0;
-        placement.active.borrow_mut().drivers.remove(&self.shard);
-        placement.trace.record(EventKind::PlacementReached { shard: self.shard });
     }
 
     /// Makes one pass: gets a report and takes the next step, if possible.
     async fn reconcile(&mut self) -> ReconcileResult {
-        let placement = self.placement.clone();
-        let store = &placement.0.store;
-        store.wait_until_durable().await;
-        if store.is_absorbed(self.shard) {
+        let (shard, placement) = (self.shard, self.placement.clone());
+        placement.wait_until_durable().await;
+        if placement.is_absorbed(shard) {
             return ReconcileResult::Done;
         }
-        let Some((leader, report)) = self.placement.ask_leader(self.shard).await else {
+        let Some((leader, report, is_changing)) = placement.find_leader(shard).await else {
             return ReconcileResult::Leaderless;
         };
-        if let Some((key, child)) = store.requested_split(self.shard) {
+        let requested_split = || placement.state().store.requested_split(shard);
+        if let Some((key, child)) = requested_split() {
             match self.split(leader, &report, key, child).await {
                 // The target layout may give the shard the quorum that the split needs.
-                ReconcileResult::Waiting if store.layout(self.shard).is_some() => {}
+                ReconcileResult::Waiting if placement.target(shard).is_some() => {}
                 result => return result,
             }
         }
-        let lost_with_disk = self.placement.lost_with_disk(&report.descriptor);
-        if !lost_with_disk.is_empty() && store.layout(self.shard).is_none() {
+        let lost_with_disk = self.state().lost_with_disk(&report.descriptor);
+        if !lost_with_disk.is_empty() && placement.target(shard).is_none() {
             // Remove these replicas, then add new ones on the same nodes.
-            store.set_layout(self.shard, Layout::of(&report.descriptor));
-            placement.sync_all();
+            self.state().store.set_layout(shard, Layout::of(&report.descriptor));
+            self.state().sync_all();
         }
-        let is_split_pending = store.requested_split(self.shard).is_some();
-        let layout = store.layout(self.shard);
-        let obstacles = self.obstacles(&report, &layout.as_deref().cloned().unwrap_or_default());
+        let (is_split_pending, layout) = (requested_split().is_some(), placement.target(shard));
+        let obstacles = self.obstacles(&report, &layout.clone().unwrap_or_default());
         let plan = match layout {
             Some(layout) => next_step(&report, leader, &layout, &obstacles),
             None if report.descriptor.joint => NextAction::Do(PlacementStep::LeaveJoint {}),
@@ -320,31 +304,29 @@ impl Driver {
             NextAction::Do(step) => {
                 let unavailable = obstacles.unavailable;
                 let needs_id = matches!(step, PlacementStep::AddLearner { .. });
-                match quorum::check(&step, &report.descriptor, &unavailable) {
+                let refusal = quorum::check(&step, &report.descriptor, &unavailable);
+                let state = (report.descriptor.epoch, leader, unavailable);
+                match refusal {
                     Some(why) => self.refuse(step, why),
                     None if needs_id && !self.secure_ids(None, 1).await => ReconcileResult::Waiting,
-                    None if self
-                        .must_wait(&step, (report.descriptor.epoch, leader, unavailable)) =>
-                    {
-                        ReconcileResult::Waiting
-                    }
+                    None if self.must_wait(&step, state) => ReconcileResult::Waiting,
                     None => self.order_step(leader, &report, step).await,
                 }
             }
-            NextAction::Wait(why) => {
-                self.placement.set_note(self.shard, why);
-                ReconcileResult::Waiting
-            }
+            NextAction::Wait(why) => self.wait(why),
             NextAction::Done if is_split_pending => ReconcileResult::Waiting,
+            NextAction::Done if is_changing => {
+                self.retry_after_stale(&report, report.descriptor.epoch)
+            }
             NextAction::Done => ReconcileResult::Done,
         }
     }
 
     /// Collects what the plan must take into account, and updates the learners' progress.
     fn obstacles(&mut self, report: &ShardReport, layout: &Layout) -> Obstacles {
-        let now = self.placement.0.runtime.now();
-        let learner_timeout = self.placement.0.policy.get().learner_timeout;
-        let old_log = self.placement.old_log(&mut self.log_history, report);
+        let mut state = self.placement.state();
+        let (now, learner_timeout) = (state.now(), state.policy.learner_timeout);
+        let old_log = state.old_log(&mut self.log_history, report);
         let behind: Vec<(Member, u64)> = plan::behind(report, layout, old_log).collect();
         self.learners.retain(|replica, _| behind.iter().any(|(m, _)| m.replica == *replica));
         let mut overdue = BTreeSet::new();
@@ -363,29 +345,25 @@ impl Driver {
             }
             // A learner that stores entries more slowly than they arrive stays, unless another node can take its place.
             if now.since(progress.least_lag.1) >= learner_timeout {
-                self.placement.record(m.node, Evidence::Failed);
+                state.record(m.node, Evidence::Failed);
             }
         }
-        let ordered = self.placement.0.store.ordered_learners(self.shard);
-        let unneeded_learner = ordered
-            .iter()
-            .map(|(_, order)| order.location.node)
-            .find(|node| !layout.contains(*node));
-        let unavailable = self.placement.unavailable_nodes(report);
-        let lost_with_disk = self.placement.lost_with_disk(&report.descriptor);
-        let states = layout.nodes().map(|node| (node, self.placement.node_state(node))).collect();
         if self.epoch_began.0 != report.descriptor.epoch || self.epoch_began.1 > report.last_log {
             self.epoch_began = (report.descriptor.epoch, report.last_log);
         }
-        let is_ordered = self.placement.author(self.shard) == Some(Author::Operator);
-        let proof_of_life = (!is_ordered).then_some(self.epoch_began.1);
+        let ordered = state.store.ordered_learners(self.shard);
+        let is_ordered =
+            state.work.drivers.get(&self.shard).is_some_and(|it| it.author == Author::Operator);
         Obstacles {
-            unavailable,
+            unavailable: state.unavailable_nodes(report),
             overdue,
-            lost_with_disk,
-            unneeded_learner,
-            states,
-            proof_of_life,
+            lost_with_disk: state.lost_with_disk(&report.descriptor),
+            unneeded_learner: ordered
+                .iter()
+                .map(|it| it.1.location.node)
+                .find(|node| !layout.contains(*node)),
+            states: layout.nodes().map(|node| (node, state.node_state(node))).collect(),
+            proof_of_life: (!is_ordered).then_some(self.epoch_began.1),
             old_log,
         }
     }
@@ -402,7 +380,13 @@ impl Driver {
         let is_transfer = matches!(step, PlacementStep::Transfer { .. });
         let shortest = if is_transfer { TRANSFER_RETRY_DELAY } else { STEP_RETRY_DELAY };
         let delay = match &self.last_attempt {
-            Some(last) if (&last.step, &last.state) != (step, &state) => shortest,
+            Some(last) if (&last.step, last.state.0, last.state.1) != (step, state.0, state.1) => {
+                shortest
+            }
+            // A slow node can come and go many times a second.
+            Some(last) if last.state != state => {
+                (last.delay * 2).min(RETRY_DELAY_MAX).max(shortest)
+            }
             Some(last) if now < last.next_at => return true,
             Some(last) => (last.delay * 2).min(STEP_RETRY_DELAY_MAX),
             None => shortest,
@@ -415,21 +399,18 @@ impl Driver {
     async fn secure_ids(&self, child: Option<ShardId>, replicas: usize) -> bool {
         let is_secured = self.placement.secure_ids(child, replicas).await;
         if !is_secured {
-            let note = format!("{} waits until most nodes have stored its new ids", self.shard);
-            self.placement.set_note(self.shard, note);
+            self.wait(format!("{} waits until most nodes have stored its new ids", self.shard));
         }
         is_secured
     }
 
     fn refuse(&mut self, step: PlacementStep, why: Refusal) -> ReconcileResult {
-        let shard = self.shard;
-        self.placement.set_note(shard, format!("{shard}: cannot {step}, because {why}"));
-        let refusal = (step.clone(), why);
-        if self.refused.as_ref() != Some(&refusal) {
-            self.refused = Some(refusal);
-            self.placement.0.trace.record(EventKind::StepRefused { shard, step, why });
+        let (shard, refusal) = (self.shard, (step.clone(), why));
+        let note = format!("{shard}: cannot {step}, because {why}");
+        if self.refused.replace(refusal.clone()) != Some(refusal) {
+            self.state().trace.record(EventKind::StepRefused { shard, step, why });
         }
-        ReconcileResult::Waiting
+        self.wait(note)
     }
 
     async fn split(
@@ -440,43 +421,44 @@ impl Driver {
         child: ShardId,
     ) -> ReconcileResult {
         let Descriptor { shard, epoch, range, ref members, joint } = report.descriptor;
-        let placement = self.placement.clone();
-        let store = &placement.0.store;
-        // The split is already done. The reply to an earlier order may have been lost.
         if range.end <= key {
-            store.finish_split(shard);
+            // The reply to an earlier order may have been lost.
+            let result = match range.end == key {
+                true => RequestResult::Done,
+                false => RequestResult::Refused(format!("key {key} is no longer in {shard}")),
+            };
+            self.state().finish_split(shard, key, &result);
             return ReconcileResult::Advanced;
         }
         let step = PlacementStep::Split { key, child };
-        let unavailable = placement.unavailable_nodes(report);
+        let unavailable = self.state().unavailable_nodes(report);
         if !self.secure_ids(Some(child), members.len()).await
             || self.must_wait(&step, (epoch, leader, unavailable))
         {
             return ReconcileResult::Waiting;
         }
-        let child_members =
-            members.iter().map(|m| Member { replica: store.allocate_replica(), ..*m });
-        let child_members: Vec<Member> = child_members.collect();
+        let renumber = |m: &Member| Member { replica: self.state().store.allocate_replica(), ..*m };
+        let child_members: Vec<Member> = members.iter().map(renumber).collect();
         let replicas = child_members.iter().map(|m| (m.node, m.replica)).collect();
-        placement.record_step(shard, step.clone());
+        self.state().record_step(shard, step.clone());
         let order = PlacementOrder::Split(Split { epoch, key, child, replicas });
-        match placement.order(shard, leader, order).await {
+        match self.placement.order(shard, leader, order).await {
             Some(OrderReply::Done(now)) => {
-                placement.update_shard(&now.descriptor, leader, now.term);
+                self.state().update_shard(&now.descriptor, leader, now.term);
                 // The child as the split created it. The parent's membership may have changed
                 // since.
                 let epoch = Epoch { version: epoch.version + 1, ..epoch };
                 let range = KeyRange { start: key, end: range.end };
                 let child_now =
                     Descriptor { shard: child, range, epoch, members: child_members, joint };
-                placement.update_shard(&child_now, leader, 0);
-                store.finish_split(shard);
+                self.state().update_shard(&child_now, leader, 0);
+                self.state().finish_split(shard, key, &RequestResult::Done);
                 ReconcileResult::Advanced
             }
             Some(OrderReply::Stale(now)) => self.retry_after_stale(&now, epoch),
             Some(OrderReply::Refused(why)) => {
                 if why == Refusal::IdInUse {
-                    store.finish_split(shard);
+                    self.state().finish_split(shard, key, &RequestResult::Refused(why.to_string()));
                 }
                 self.refuse(step, why)
             }
@@ -490,9 +472,7 @@ impl Driver {
         if now.descriptor.epoch != epoch {
             return ReconcileResult::Advanced;
         }
-        let note = format!("{}: waits for the last membership change to be committed", self.shard);
-        self.placement.set_note(self.shard, note);
-        ReconcileResult::Waiting
+        self.wait(format!("{}: waits for the last membership change to be committed", self.shard))
     }
 
     async fn order_step(
@@ -501,37 +481,29 @@ impl Driver {
         report: &ShardReport,
         step: PlacementStep,
     ) -> ReconcileResult {
-        let (shard, placement) = (self.shard, self.placement.clone());
+        let shard = self.shard;
         let Some((step, order)) = self.order_for(report, step) else {
             return ReconcileResult::Waiting;
         };
-        placement.0.store.wait_until_durable().await;
-        placement.record_step(shard, step.clone());
-        match placement.order(shard, leader, order).await {
+        self.placement.wait_until_durable().await;
+        self.state().record_step(shard, step.clone());
+        match self.placement.order(shard, leader, order).await {
             Some(OrderReply::Done(report)) => {
-                placement.update_shard(&report.descriptor, leader, report.term);
+                self.state().update_shard(&report.descriptor, leader, report.term);
+                // A transfer has only started. Wait before ordering it again.
+                let is_transfer = matches!(step, PlacementStep::Transfer { .. });
+                if is_transfer { ReconcileResult::Waiting } else { ReconcileResult::Advanced }
             }
-            Some(OrderReply::Stale(now)) => {
-                return self.retry_after_stale(&now, report.descriptor.epoch);
-            }
+            Some(OrderReply::Stale(now)) => self.retry_after_stale(&now, report.descriptor.epoch),
             Some(OrderReply::Refused(why)) => {
                 for node in failed_nodes(&step, why, &report.descriptor) {
-                    placement.record(*node, Evidence::Failed);
+                    self.state().record(*node, Evidence::Failed);
                 }
-                return self.refuse(step, why);
+                self.refuse(step, why)
             }
-            Some(OrderReply::Unknown(why)) => {
-                placement.set_note(shard, format!("{shard}: {step}: {why}"));
-                return ReconcileResult::Waiting;
-            }
+            Some(OrderReply::Unknown(why)) => self.wait(format!("{shard}: {step}: {why}")),
             // The node no longer leads, or did not answer.
-            _ => return ReconcileResult::Waiting,
-        }
-        // A transfer has only started. Wait before ordering it again.
-        if matches!(step, PlacementStep::Transfer { .. }) {
-            ReconcileResult::Waiting
-        } else {
-            ReconcileResult::Advanced
+            _ => ReconcileResult::Waiting,
         }
     }
 
@@ -549,7 +521,7 @@ impl Driver {
         let order = match step {
             PlacementStep::AddLearner { node, .. } => {
                 let location = ReplicaLocation { shard: self.shard, node };
-                let replica = self.placement.0.store.order_learner(location, epoch.conf_ver);
+                let replica = self.state().store.order_learner(location, epoch.conf_ver);
                 let order = PlacementOrder::AddLearner { epoch, replica, node };
                 return Some((PlacementStep::AddLearner { node, replica }, order));
             }

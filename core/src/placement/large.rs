@@ -1,9 +1,10 @@
-//! Splits shards that have too many keys (TiKV: `region-max-keys`). A split or a move writes a whole shard at once.
+//! Finds shards that have too many keys (TiKV: `region-max-keys`). A split or a move writes a whole shard at once.
 
 use std::time::Duration;
 
-use super::{OWNER, Placement};
-use crate::event::EventKind;
+use super::Placement;
+use super::schedule::{SplitCause, SplitWish};
+use super::state::State;
 use crate::id::{NodeId, ShardId};
 use crate::message::{LedShard, OrderReply, PlacementOrder};
 use crate::runtime::Time;
@@ -18,39 +19,34 @@ pub(super) struct SizeCheck {
     due_at: Time,
 }
 
-impl Placement {
-    /// Lets placement split each shard that has more than `keys` keys in the middle. `None` means never.
-    pub fn set_shard_keys_max(&self, keys: Option<u64>) {
-        self.0.shard_keys_max.set(keys);
-    }
-
+impl State {
     /// Measures a shard that its leader has just reported, if it may have grown too large.
-    pub(super) fn check_size(&self, leader: NodeId, LedShard { descriptor, load, .. }: &LedShard) {
-        let Some(keys_max) = self.0.shard_keys_max.get() else { return };
-        let (shard, now, mut tracker) =
-            (descriptor.shard, self.0.runtime.now(), self.0.load.borrow_mut());
-        let Some(check) = tracker.size_check(shard) else { return };
+    pub(super) fn check_size(&mut self, leader: NodeId, led: &LedShard) {
+        let (Some(keys_max), now) = (self.shard_keys_max, self.now()) else { return };
+        let Some(check) = self.work.load.size_check(led.descriptor.shard) else { return };
         check.operations_left =
-            check.operations_left.saturating_sub(load.operations_per_second.into());
+            check.operations_left.saturating_sub(led.load.operations_per_second.into());
         if check.operations_left == 0 || now >= check.due_at {
             // This holds if the leader does not answer.
             *check = SizeCheck { operations_left: keys_max / 8, due_at: now + INTERVAL_MAX };
-            self.0.runtime.spawn(OWNER, self.clone().split_if_large(shard, leader, keys_max));
+            self.spawn(self.placement().measure(led.descriptor.shard, leader, keys_max));
         }
     }
+}
 
-    async fn split_if_large(self, shard: ShardId, leader: NodeId, keys_max: u64) {
+impl Placement {
+    async fn measure(self, shard: ShardId, leader: NodeId, keys_max: u64) {
         let reply = self.order(shard, leader, PlacementOrder::Measure).await;
-        let Some(OrderReply::Measured { version, keys, middle }) = reply else { return };
-        if self.0.store.shard(shard).is_none_or(|known| known.epoch.version != version) {
+        let Some(OrderReply::Measured { version, keys, middle: key }) = reply else { return };
+        let mut state = self.state();
+        if state.store.shard(shard).is_none_or(|known| known.epoch.version != version) {
             return;
         }
-        if let Some(check) = self.0.load.borrow_mut().size_check(shard) {
+        if let Some(check) = state.work.load.size_check(shard) {
             check.operations_left = keys_max.saturating_add(1).saturating_sub(keys);
         }
-        if keys > keys_max.max(1) && self.may_split(shard) {
-            self.0.trace.record(EventKind::ShardLarge { shard, keys, key: middle });
-            self.request_split(shard, middle);
+        if keys > keys_max.max(1) {
+            state.schedule(vec![SplitWish { shard, key, cause: SplitCause::Large { keys } }]);
         }
     }
 }

@@ -6,14 +6,15 @@
 //! Leaders that are stuck, slow or about to stop hand over by themselves (`replica/hand_over.rs`), because that must
 //! work without placement.
 
-use std::sync::Arc;
 use std::time::Duration;
 
+use super::Placement;
 use super::health::Allowed;
-use super::{OWNER, Placement};
+use super::state::State;
+use super::view::{ClusterView, ShardView};
 use crate::event::PlacementStep;
 use crate::id::{NodeId, ShardId};
-use crate::key::{Descriptor, Member};
+use crate::key::Member;
 use crate::message::{OrderReply, PlacementOrder};
 use crate::runtime::Time;
 
@@ -29,68 +30,77 @@ const REQUESTS_MAX: usize = 128;
 
 /// Placement's requests to the followers of a shard. A new leader does not reset them: a slow follower may hand the
 /// leadership back.
-#[derive(Default)]
+#[derive(Clone, Copy, Default)]
 pub(super) struct TakeOvers {
     count: usize,
     last_at: Option<Time>,
 }
 
-impl Placement {
-    /// For each shard whose leader may have to go, asks the next suitable voter to take over.
-    pub(super) fn replace_leaders(&self, shards: &[Arc<Descriptor>]) {
-        plant!(UnreachableLeaderStays => return);
-        let due =
-            shards.iter().filter_map(|shard| Some((shard.shard, self.next_successor(shard)?)));
-        for (shard, follower) in due.take(REQUESTS_MAX) {
-            self.0.runtime.spawn(OWNER, self.clone().take_over(shard, follower));
-        }
-    }
+/// For each shard whose leader may have to go, the next suitable voter.
+pub(super) fn successors(view: &ClusterView) -> impl Iterator<Item = (ShardId, Member)> {
+    let due = view.shards.iter().filter_map(|it| Some((it.descriptor.shard, successor(view, it)?)));
+    due.take(REQUESTS_MAX)
+}
 
+fn successor(view: &ClusterView, shard: &ShardView) -> Option<Member> {
+    plant!(UnreachableLeaderStays => return None);
+    let (members, asked) = (&shard.descriptor.members, shard.take_overs?);
+    let voters = || members.iter().filter(|member| member.voter);
+    let is_draining = |node| view.node(node).is_some_and(|it| it.is_draining);
+    let is_futile = if shard.is_unreported {
+        let reached = voters().filter(|m| view.node(m.node).is_some_and(|it| it.is_live)).count();
+        asked.count > 0 && reached * 2 <= voters().count()
+    } else if is_draining(shard.leader?) && !shard.is_busy() {
+        asked.count >= ROUNDS * voters().count()
+    } else {
+        return None;
+    };
+    let interval = if is_futile { FUTILE_INTERVAL } else { UNREPORTED_MAX };
+    if asked.last_at.is_some_and(|at| view.now.since(at) < interval) {
+        return None;
+    }
+    let may_lead = |allowed| {
+        voters().filter(move |m| {
+            view.state(m.node).rights().leads == allowed
+                && (!is_draining(m.node) || shard.is_unreported)
+        })
+    };
+    let successors = may_lead(Allowed::Yes).chain(may_lead(Allowed::IfNeeded));
+    successors.cycle().nth(asked.count % members.len()).copied()
+}
+
+impl State {
     fn must_not_lead(&self, node: NodeId) -> bool {
         !self.is_live(node) || self.is_draining(node)
     }
 
-    fn next_successor(&self, known: &Descriptor) -> Option<Member> {
-        let (shard, now) = (known.shard, self.0.runtime.now());
-        let mut all = self.0.take_overs.borrow_mut();
-        if !known.members.iter().any(|member| self.must_not_lead(member.node)) {
-            all.remove(&shard);
-            return None;
+    /// Keeps a count for exactly those shards that have a member which must not lead.
+    pub(super) fn update_take_overs(&mut self) {
+        let before = std::mem::take(&mut self.work.take_overs);
+        for known in self.store.shards() {
+            if known.members.iter().any(|member| self.must_not_lead(member.node)) {
+                let asked = before.get(&known.shard).copied().unwrap_or_default();
+                self.work.take_overs.insert(known.shard, asked);
+            }
         }
-        let asked = all.entry(shard).or_default();
-        let voters = || known.members.iter().filter(|member| member.voter);
-        let is_futile = if self.unreported_for(shard) >= UNREPORTED_MAX {
-            let reached = voters().filter(|member| self.is_live(member.node)).count();
-            asked.count > 0 && reached * 2 <= voters().count()
-        } else if self.is_draining(self.leader(shard)?) && !self.is_busy(shard) {
-            asked.count >= ROUNDS * voters().count()
-        } else {
-            return None;
-        };
-        let interval = if is_futile { FUTILE_INTERVAL } else { UNREPORTED_MAX };
-        if asked.last_at.is_some_and(|at| now.since(at) < interval) {
-            return None;
-        }
-        let may_lead = |allowed| {
-            voters().filter(move |m| {
-                self.node_state(m.node).rights().leads == allowed
-                    && (!self.is_draining(m.node) || self.unreported_for(shard) >= UNREPORTED_MAX)
-            })
-        };
-        let successors = may_lead(Allowed::Yes).chain(may_lead(Allowed::IfNeeded));
-        let successor = *successors.cycle().nth(asked.count % known.members.len())?;
-        *asked = TakeOvers { count: asked.count + 1, last_at: Some(now) };
-        Some(successor)
     }
 
+    pub(super) fn start_take_over(&mut self, shard: ShardId, follower: Member) {
+        let (last_at, asked) = (Some(self.now()), self.work.take_overs.entry(shard).or_default());
+        *asked = TakeOvers { count: asked.count + 1, last_at };
+        self.spawn(self.placement().take_over(shard, follower));
+    }
+}
+
+impl Placement {
     /// Orders `follower` to take over, if its leader has to go.
     async fn take_over(self, shard: ShardId, follower: Member) {
         let status = self.order(shard, follower.node, PlacementOrder::Status).await;
-        if matches!(status, Some(OrderReply::NotLeader(Some(leader))) if self.must_not_lead(leader))
+        if matches!(status, Some(OrderReply::NotLeader(Some(it))) if self.state().must_not_lead(it))
         {
-            self.record_step(shard, PlacementStep::Transfer { to: follower.node });
-            let transfer = PlacementOrder::Transfer { to: follower.replica };
-            self.order(shard, follower.node, transfer).await;
+            self.state().record_step(shard, PlacementStep::Transfer { to: follower.node });
+            self.order(shard, follower.node, PlacementOrder::Transfer { to: follower.replica })
+                .await;
         }
     }
 }

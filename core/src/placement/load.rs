@@ -1,10 +1,10 @@
-//! Collects the load that nodes report, and splits or reports hot shards. A crash of placement loses the collected load.
+//! Collects the load that nodes report, and finds hot and cold shards. A crash of placement loses the collected load.
 
 use std::time::Duration;
 
 use litemap::LiteMap;
 
-use super::Placement;
+use super::OperatorRequest;
 use super::balance::{Activity, Move};
 use super::demand::Demand;
 use super::health::Evidence;
@@ -12,7 +12,8 @@ use super::hot::{AutoSplit, HotStreak, best_split_key};
 use super::large::SizeCheck;
 use super::leaders::UNREPORTED_MAX;
 use super::policy::Policy;
-use crate::event::EventKind;
+use super::schedule::{SplitCause, SplitWish};
+use super::state::State;
 use crate::id::{NodeId, ShardId};
 use crate::key::{Descriptor, Key, KeyRange};
 use crate::message::{SAMPLES_MAX, ShardLoad};
@@ -76,8 +77,8 @@ impl LoadTracker {
         self.shards.get(&shard).map_or(0, |entry| entry.average.get())
     }
 
-    pub(super) fn record_move(&mut self, chosen: Move, now: Time) {
-        (self.last_move, self.next_move_at) = (Some(chosen), Some(now + MOVE_COOLDOWN));
+    pub(super) fn record_proposal(&mut self, shard: ShardId, key: Key) {
+        self.shards.entry(shard).or_default().proposed = Some(key);
     }
 
     pub(super) fn size_check(&mut self, shard: ShardId) -> Option<&mut SizeCheck> {
@@ -137,38 +138,40 @@ impl AverageLoad {
     }
 }
 
-impl Placement {
+impl LoadTracker {
     /// Records the load of shards that `node` only follows. It counts with the leader's next report.
-    pub(super) fn record_follower_loads(&self, node: NodeId, loads: &[(ShardId, ShardLoad)]) {
+    pub(super) fn record_followers(
+        &mut self,
+        node: NodeId,
+        of: &[(ShardId, ShardLoad)],
+        now: Time,
+    ) {
         plant!(FollowerLoadIgnored => return);
-        let now = self.0.runtime.now();
-        let mut tracker = self.0.load.borrow_mut();
-        for (shard, load) in loads {
+        for (shard, load) in of {
             // Only the leader's report adds a shard. Without one, the shard may no longer exist.
-            if let Some(entry) = tracker.shards.get_mut(shard) {
+            if let Some(entry) = self.shards.get_mut(shard) {
                 entry.followers.insert(node, (now, load.clone()));
             }
         }
     }
 
-    /// Records a shard's load, and splits or reports the shard if it is hot.
-    pub(super) fn record_load(&self, descriptor: &Descriptor, load: &ShardLoad) {
-        let shard = descriptor.shard;
-        let Policy { auto_split, hot_operations_per_second, .. } = self.0.policy.get();
-        let now = self.0.runtime.now();
-        let mut tracker = self.0.load.borrow_mut();
-        let entry = tracker.shards.entry(shard).or_default();
-        let version = descriptor.epoch.version;
+    /// Records a shard's load. Returns a split if the shard is hot.
+    pub(super) fn record(
+        &mut self,
+        descriptor: &Descriptor,
+        load: &ShardLoad,
+        &Policy { auto_split, hot_operations_per_second, .. }: &Policy,
+        now: Time,
+    ) -> Option<SplitWish> {
+        let (shard, version) = (descriptor.shard, descriptor.epoch.version);
+        let entry = self.shards.entry(shard).or_default();
         if version < entry.version {
             // This leader has not applied the last split yet.
-            return;
+            return None;
         }
         if version > entry.version {
-            *entry = ShardLoadTracker {
-                version,
-                futile_freezes: entry.futile_freezes,
-                ..ShardLoadTracker::default()
-            };
+            let futile_freezes = entry.futile_freezes;
+            *entry = ShardLoadTracker { version, futile_freezes, ..Default::default() };
         }
         entry.followers.retain(|_, (at, _)| now.since(*at) <= FOLLOWER_LOAD_TTL);
         let load = &sum_loads(load, entry.followers.values().map(|(_, load)| load));
@@ -181,55 +184,52 @@ impl Placement {
         if !entry.streak.is_hot() {
             entry.proposed = None;
         }
-        let key = samples.and_then(|samples| best_split_key(&descriptor.range, &samples));
-        if auto_split == AutoSplit::Off || entry.proposed.is_some() || !self.may_split(shard) {
-            return;
-        }
-        let Some(key) = key else { return };
-        entry.proposed = Some(key);
-        drop(tracker);
-        self.0.trace.record(EventKind::ShardHot {
-            shard,
-            operations_per_second: load.operations_per_second,
-            key,
-        });
-        if auto_split == AutoSplit::Split {
-            self.request_split(shard, key);
-        }
+        let samples =
+            samples.filter(|_| auto_split != AutoSplit::Off && entry.proposed.is_none())?;
+        let cause = SplitCause::Hot { operations_per_second: load.operations_per_second };
+        Some(SplitWish { shard, key: best_split_key(&descriptor.range, &samples)?, cause })
     }
+}
 
+impl State {
     /// Restarts the cold time of all shards if they may only look cold.
-    pub(super) fn update_cold_times(&self) {
-        let LoadTracker { demand, shards, .. } = &mut *self.0.load.borrow_mut();
+    pub(super) fn update_cold_times(&mut self) {
+        let (now, known) = (self.now(), self.store.shards());
+        let lacks_report = known.iter().any(|it| self.unreported_for(it.shard) >= UNREPORTED_MAX);
+        let LoadTracker { demand, shards, .. } = &mut self.work.load;
         let total = shards.values().map(|entry| u64::from(entry.latest)).sum();
-        if demand.check(total, self.0.runtime.now())
-            || self
-                .0
-                .store
-                .shards()
-                .iter()
-                .any(|it| self.unreported_for(it.shard) >= UNREPORTED_MAX)
-        {
+        if demand.check(total, now) || lacks_report {
             shards.iter_mut().for_each(|(_, entry)| entry.cold = None);
         }
     }
 
+    pub(super) fn record_move(&mut self, chosen: Move) {
+        self.work.load.last_move = Some(chosen);
+        self.work.load.next_move_at = Some(self.now() + MOVE_COOLDOWN);
+    }
+
     /// Records the outcome of the last balancing move. Returns `None` unless it is time for another one.
-    pub(super) fn update_balancing(&self) -> Option<Activity> {
-        if !self.0.policy.get().balance {
+    pub(super) fn update_balancing(&mut self) -> Option<Activity> {
+        if !self.policy.balance {
             return None;
         }
-        let (mut tracker, now) = (self.0.load.borrow_mut(), self.0.runtime.now());
-        let next_move_at = tracker.next_move_at.get_or_insert(now + FIRST_MOVE_DELAY);
         // A shard may be stuck for ever, so it must not block the others.
-        if self.0.store.shards().iter().any(|it| self.is_busy(it.shard)) {
+        let is_busy = |shard| !self.is_reconciled(shard) && !self.is_stuck(shard);
+        let must_wait = self.store.shards().iter().any(|it| is_busy(it.shard))
+            || self
+                .open_requests()
+                .iter()
+                .any(|it| matches!(it.request, OperatorRequest::Transfer(..)));
+        let now = self.now();
+        let next_move_at = self.work.load.next_move_at.get_or_insert(now + FIRST_MOVE_DELAY);
+        if must_wait {
             *next_move_at = (*next_move_at).max(now + MOVE_COOLDOWN);
         }
         if now < *next_move_at {
             return None;
         }
         let is_at_rest = now.since(*next_move_at) >= AT_REST_AFTER;
-        if let Some(Move::Leader { shard, from, to }) = tracker.last_move.take() {
+        if let Some(Move::Leader { shard, from, to }) = self.work.load.last_move.take() {
             let has_failed = self.leader(shard) == Some(from);
             self.record(to, if has_failed { Evidence::Failed } else { Evidence::Succeeded });
         }
@@ -237,16 +237,14 @@ impl Placement {
     }
 
     /// The suggested splits of hot shards, one sentence each, if placement may not split by itself.
-    #[doc(hidden)]
-    pub fn proposals(&self) -> Vec<String> {
-        if self.0.policy.get().auto_split != AutoSplit::Propose {
+    pub(super) fn proposals(&self) -> Vec<String> {
+        if self.policy.auto_split != AutoSplit::Propose {
             return Vec::new();
         }
-        let tracker = self.0.load.borrow();
         let proposal = |(shard, entry): (&ShardId, &ShardLoadTracker)| {
             entry.proposed.map(|key| format!("{shard} is hot: a split at {key} would balance it"))
         };
-        tracker.shards.iter().filter_map(proposal).collect()
+        self.work.load.shards.iter().filter_map(proposal).collect()
     }
 }
 

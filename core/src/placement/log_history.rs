@@ -3,7 +3,8 @@
 
 use std::collections::VecDeque;
 
-use super::Placement;
+use super::state::State;
+
 use crate::message::ShardReport;
 use crate::runtime::Time;
 
@@ -11,11 +12,11 @@ use crate::runtime::Time;
 #[derive(Default)]
 pub(super) struct LogHistory(VecDeque<(Time, u64)>);
 
-impl Placement {
+impl State {
     /// Adds `report` to the history, and returns the last index that the leader's log had
     /// [`learner_lag_max`](super::Policy::learner_lag_max) ago; `None` if the history is not that old yet.
     pub(super) fn old_log(&self, history: &mut LogHistory, report: &ShardReport) -> Option<u64> {
-        let (now, age) = (self.0.runtime.now(), self.0.policy.get().learner_lag_max);
+        let (now, age) = (self.now(), self.policy.learner_lag_max);
         let LogHistory(reports) = history;
         reports.push_back((now, report.last_log));
         // Keeps one report that is old enough.

@@ -49,8 +49,9 @@ use super::driver::Author;
 use super::health::Evidence;
 use super::log_history::LogHistory;
 use super::plan::has_caught_up;
+use super::state::{STUCK_AFTER, State};
 use super::store::MergeIntent;
-use super::{Layout, MERGED_KEYS_MAX, MergeError, OWNER, Placement, STUCK_AFTER};
+use super::{Layout, MergeError, OWNER, OperatorRequest, Placement, RequestResult};
 use crate::event::{EventKind, MergeFailure, MergeStep, PlacementStep};
 use crate::id::{NodeId, ShardId};
 use crate::key::{Descriptor, Member};
@@ -76,62 +77,83 @@ pub(super) struct MergeHandle {
     pub(super) note: String,
 }
 
-impl Placement {
-    /// Requests a merge of two adjacent shards that have `keys` keys together. The one with the smaller keys remains,
-    /// on its nodes.
-    ///
-    /// Placement makes one attempt, once the request is durable. The outcome is the event `MergeCompleted` or
-    /// `MergeCancelled`. If placement crashes before the request is durable, neither follows.
-    ///
-    /// # Errors
-    /// [`MergeError`] says why the shards cannot be merged now.
-    pub fn request_merge(&self, one: ShardId, other: ShardId, keys: u64) -> Result<(), MergeError> {
-        let [left, right] = self.check_merge(one, other)?;
-        if keys > MERGED_KEYS_MAX {
-            return Err(MergeError::TooLarge(keys));
-        }
-        if let Some(keys_max) = self.0.shard_keys_max.get().filter(|keys_max| keys > *keys_max) {
-            return Err(MergeError::WouldSplit(keys, keys_max));
-        }
+impl State {
+    pub(super) fn request_merge(
+        &mut self,
+        one: ShardId,
+        other: ShardId,
+        keys: u64,
+    ) -> Result<(), MergeError> {
+        let [left, right] = self.check_merge(one, other, keys)?;
         let intent = MergeIntent { left: left.shard, right: right.shard, attempt: None };
-        self.0.trace.record(EventKind::MergeStarted { left: left.shard, right: right.shard });
+        self.trace.record(EventKind::MergeStarted { left: left.shard, right: right.shard });
         let layout = Layout::of(&left);
+        self.store.set_merge(intent);
         if !layout.is_reached(&right.members) {
             self.set_target(right.shard, layout, Author::Other);
         }
-        self.0.store.set_merge(intent);
         self.spawn_merge(intent);
         Ok(())
     }
 
-    /// Whether the shard takes part in a merge now.
-    pub fn is_merging(&self, shard: ShardId) -> bool {
-        self.0.active.borrow().merges.iter().any(|merge| merge.shards.contains(&shard))
+    pub(super) fn is_merging(&self, shard: ShardId) -> bool {
+        self.work.merges.iter().any(|merge| merge.shards.contains(&shard))
     }
 
     /// Whether placement knows that the shard was absorbed in a merge.
-    #[doc(hidden)]
-    pub fn is_absorbed(&self, shard: ShardId) -> bool {
-        self.0.store.is_absorbed(shard)
+    pub(super) fn is_absorbed(&self, shard: ShardId) -> bool {
+        self.store.is_absorbed(shard)
     }
 
-    pub(super) fn spawn_merge(&self, intent: MergeIntent) {
+    pub(super) fn spawn_merge(&mut self, intent: MergeIntent) {
         let MergeIntent { left, right, .. } = intent;
         let note = format!("merging {right} into {left}, once all their replicas are ready");
-        let handle = MergeHandle { shards: [left, right], started_at: self.0.runtime.now(), note };
-        self.0.active.borrow_mut().merges.push(handle);
-        self.0.runtime.spawn(OWNER, self.clone().run_merge(intent));
+        self.work.merges.push(MergeHandle { shards: [left, right], started_at: self.now(), note });
+        self.spawn(self.placement().run_merge(intent));
     }
 
-    fn set_merge_note(&self, &Merge { left, right, .. }: &Merge, activity: &str) {
-        let merges = &mut self.0.active.borrow_mut().merges;
-        if let Some(handle) = merges.iter_mut().find(|merge| merge.shards == [left, right]) {
+    fn set_merge_note(&mut self, &Merge { left, right, .. }: &Merge, activity: &str) {
+        if let Some(handle) = self.work.merges.iter_mut().find(|it| it.shards == [left, right]) {
             handle.note = format!("{activity} {right} into {left}");
         }
     }
 
+    /// Leaves the right shard with its voters, unless it has all its new replicas. A move that is stuck would block its
+    /// splits and repairs.
+    fn cancel_move(&mut self, shards: [ShardId; 2]) {
+        let [Some(left), Some(right)] = shards.map(|shard| self.store.shard(shard)) else {
+            return;
+        };
+        let has_arrived =
+            |m: &Member| right.member_on(m.node).is_some_and(|own| own.voter || !m.voter);
+        if !left.members.iter().all(has_arrived) {
+            let mut layout = Layout::of(&right);
+            layout.learners.retain(|node| left.member_on(*node).is_none());
+            self.set_target(right.shard, layout, Author::Other);
+        }
+    }
+
+    fn forget_merge(&mut self, intent: MergeIntent, failure: Option<MergeFailure>) {
+        let MergeIntent { left, right, attempt } = intent;
+        self.work.merges.retain(|merge| merge.shards != [left, right]);
+        for shard in [left, right].into_iter().filter(|_| attempt.is_some()) {
+            self.work.load.record_freeze(shard, failure.is_none());
+        }
+        if let Some(why) = failure {
+            self.work.load.restart_cold_time(left);
+            if let MergeFailure::NotReady(nodes) = &why {
+                nodes.iter().for_each(|node| self.record(*node, Evidence::Failed));
+            }
+            return self.trace.record(EventKind::MergeCancelled { left, right, why });
+        }
+        self.reports.leaders.remove(&right);
+        self.work.load.forget(right);
+        self.trace.record(EventKind::MergeCompleted { left, right });
+    }
+}
+
+impl Placement {
     async fn run_merge(self, mut intent: MergeIntent) {
-        let MergeIntent { left, right, .. } = intent;
         let result = match intent.attempt {
             None => self.attempt_merge(&mut intent).await,
             // The nodes may have begun to cancel it.
@@ -140,24 +162,17 @@ impl Placement {
         if let (Err(_), Some(merge)) = (&result, intent.attempt) {
             self.cancel_merge(merge).await;
         }
-        self.0.store.finish_merge(left);
-        self.0.store.wait_until_durable().await;
-        self.0.active.borrow_mut().merges.retain(|merge| merge.shards != [left, right]);
-        for shard in [left, right].into_iter().filter(|_| intent.attempt.is_some()) {
-            self.0.load.borrow_mut().record_freeze(shard, self.is_absorbed(right));
-        }
         // An absorb without a reply may have come before the fence.
-        if let Some(why) = result.err().filter(|_| !self.is_absorbed(right)) {
-            self.0.load.borrow_mut().restart_cold_time(left);
-            if let MergeFailure::NotReady(nodes) = &why {
-                nodes.iter().for_each(|node| self.record(*node, Evidence::Failed));
-            }
-            return self.0.trace.record(EventKind::MergeCancelled { left, right, why });
-        }
-        self.0.heartbeats.borrow_mut().forget(right);
-        self.0.load.borrow_mut().forget(right);
-        self.0.take_overs.borrow_mut().remove(&right);
-        self.0.trace.record(EventKind::MergeCompleted { left, right });
+        let failure = result.err().filter(|_| !self.is_absorbed(intent.right));
+        self.state().end_requests(
+            |it| matches!(it, OperatorRequest::Merge(shards, _) if shards.contains(&intent.left)),
+            &failure
+                .as_ref()
+                .map_or(RequestResult::Done, |why| RequestResult::Cancelled(why.to_string())),
+        );
+        self.state().store.finish_merge(intent.left);
+        self.wait_until_durable().await;
+        self.state().forget_merge(intent, failure);
     }
 
     /// Freezes the right shard, waits for all its replicas, and lets the left shard absorb it.
@@ -170,8 +185,8 @@ impl Placement {
             right_epoch: right.epoch,
         };
         intent.attempt = Some(merge);
-        self.set_merge_note(&merge, "merging");
-        self.0.store.set_merge(*intent);
+        self.state().set_merge_note(&merge, "merging");
+        self.state().store.set_merge(*intent);
         self.record_plans().await.map_err(MergeFailure::NotReady)?;
 
         self.order_merge_step(MergeStep::Freeze, merge).await?;
@@ -189,16 +204,15 @@ impl Placement {
     ) -> Result<[Descriptor; 2], MergeFailure> {
         let runtime = &self.0.runtime;
         // A learner's snapshot is the longest part of a move.
-        let deadline = runtime.now() + self.0.policy.get().learner_timeout;
-        while shards.iter().any(|shard| self.0.active.borrow().drivers.contains_key(shard)) {
+        let deadline = runtime.now() + self.state().policy.learner_timeout;
+        while shards.iter().any(|shard| self.state().work.drivers.contains_key(shard)) {
             // Until the merge ends, the left shard cannot be moved off a dead node.
-            let left = self.0.store.shard(shards[0]);
+            let left = self.state().store.shard(shards[0]);
             let mut nodes = left.iter().flat_map(|left| &left.members).map(|member| member.node);
-            let dead = nodes.find(|node| {
-                self.0.health.borrow().failing_for(*node, runtime.now()) > STUCK_AFTER
-            });
+            let dead = nodes
+                .find(|node| self.state().health.failing_for(*node, runtime.now()) > STUCK_AFTER);
             if dead.is_some() || runtime.now() >= deadline {
-                self.cancel_move(shards);
+                self.state().cancel_move(shards);
                 return Err(dead.map_or(MergeFailure::NotColocated, |node| {
                     MergeFailure::NotReady(vec![node])
                 }));
@@ -216,21 +230,6 @@ impl Placement {
         }
     }
 
-    /// Leaves the right shard with its voters, unless it has all its new replicas. A move that is stuck would block its
-    /// splits and repairs.
-    fn cancel_move(&self, shards: [ShardId; 2]) {
-        let [Some(left), Some(right)] = shards.map(|shard| self.0.store.shard(shard)) else {
-            return;
-        };
-        let has_arrived =
-            |m: &Member| right.member_on(m.node).is_some_and(|own| own.voter || !m.voter);
-        if !left.members.iter().all(has_arrived) {
-            let mut layout = Layout::of(&right);
-            layout.learners.retain(|node| left.member_on(*node).is_none());
-            self.set_target(right.shard, layout, Author::Other);
-        }
-    }
-
     async fn check_ready(
         &self,
         shards: [ShardId; 2],
@@ -241,7 +240,7 @@ impl Placement {
             let (leader, report) =
                 self.ask_leader(shard).await.ok_or(MergeFailure::NoLeader(shard))?;
             // A replica knows whether it works, but only its leader knows whether it lacks entries.
-            let old_log = self.old_log(history, &report);
+            let old_log = self.state().old_log(history, &report);
             let lags = |m: &&Member| {
                 report.silent.contains(&m.replica) || !has_caught_up(&report, m.replica, old_log)
             };
@@ -267,7 +266,7 @@ impl Placement {
     /// hold up others.
     async fn confirm_all(&self, known: &Descriptor, is_frozen: bool) -> Result<(), Vec<NodeId>> {
         let Descriptor { shard, epoch, ref members, .. } = *known;
-        let (failed, mut failures) = channel(0);
+        let (failed, failures) = channel(0);
         for node in members.iter().map(|member| member.node) {
             let (placement, mut failed) = (self.clone(), failed.clone());
             self.0.runtime.spawn(OWNER, async move {
@@ -281,22 +280,20 @@ impl Placement {
             });
         }
         drop(failed);
-        let mut nodes = Vec::new();
-        while let Some(node) = failures.next().await {
-            nodes.insert(nodes.partition_point(|other| *other < node), node);
-        }
+        let mut nodes: Vec<_> = failures.collect().await;
+        nodes.sort_unstable();
         if nodes.is_empty() { Ok(()) } else { Err(nodes) }
     }
 
     /// Orders a step at the shard's leader, and records the state that the leader reports.
     async fn order_merge_step(&self, step: MergeStep, merge: Merge) -> Result<(), MergeFailure> {
         let (shard, other) = merge.shards(step);
-        let mut leader = self.leader(shard).ok_or(MergeFailure::NoLeader(shard))?;
-        self.record_step(shard, PlacementStep::Merge { step, other });
+        let mut leader = self.state().leader(shard).ok_or(MergeFailure::NoLeader(shard))?;
+        self.state().record_step(shard, PlacementStep::Merge { step, other });
         for repetition in 0..ORDERS_MAX {
             match self.order(shard, leader, PlacementOrder::Merge(step, merge)).await {
                 Some(OrderReply::Done(now))
-                    if self.update_shard(&now.descriptor, leader, now.term) =>
+                    if self.state().update_shard(&now.descriptor, leader, now.term) =>
                 {
                     return Ok(());
                 }
@@ -312,13 +309,17 @@ impl Placement {
     /// Fences the left shard, and then thaws the right one, unless it turns out to be absorbed.
     async fn cancel_merge(&self, merge: Merge) {
         let Merge { left, left_epoch, right, right_epoch } = merge;
-        self.set_merge_note(&merge, "trying to cancel the merge of");
+        self.state().set_merge_note(&merge, "trying to cancel the merge of");
         for (step, shard, before) in
             [(MergeStep::Fence, left, left_epoch), (MergeStep::Thaw, right, right_epoch)]
         {
             // An absorbed shard is no longer in the store.
-            let is_due =
-                || self.0.store.shard(shard).is_some_and(|now| now.epoch.version == before.version);
+            let is_due = || {
+                self.state()
+                    .store
+                    .shard(shard)
+                    .is_some_and(|now| now.epoch.version == before.version)
+            };
             let mut delay = RETRY_DELAY;
             while is_due() {
                 if self.ask_leader(shard).await.is_some() && is_due() {

@@ -4,20 +4,17 @@
 //! [`Ledger`]. After each start, it reads the ledger back from a majority, and changes nothing until then. If their ledger
 //! is newer than its own, it adopts their plans. Descriptors need no ledger, because the nodes have them anyway.
 
-use std::collections::BTreeSet;
 use std::ops::Range;
 use std::time::Duration;
 
 use litemap::LiteMap;
 
+use super::state::{State, Task};
 use super::store::{PlacementDisk, Store};
-use super::{ORDER_TTL, OWNER, Placement};
+use super::{ORDER_TTL, Placement, RequestResult};
 use crate::event::EventKind;
 use crate::guard::{Greeting, GuardMessage, History, HistoryOwner, Inventory, Ledger};
 use crate::id::{NodeId, ShardId};
-use crate::message::Message;
-use crate::network::Envelope;
-use crate::traffic::Endpoint;
 
 /// The pause between two looks at whether a majority has the ledger. It doubles each time, up to the maximum.
 const POLL_DELAY: Duration = Duration::from_millis(2);
@@ -32,8 +29,6 @@ pub(super) struct Recovery {
     /// The ledgers of the nodes that have answered, combined. `None` once they are a majority.
     pub(super) collected: Option<Ledger>,
     keepers: LiteMap<NodeId, Keeper>,
-    /// The nodes that a task is talking to.
-    busy: BTreeSet<NodeId>,
     /// The version of the ledger in which each drained node was released.
     pub(super) released_in: LiteMap<NodeId, (u64, u64)>,
 }
@@ -48,46 +43,44 @@ struct Keeper {
 #[doc(hidden)]
 impl HistoryOwner for Placement {
     fn greeting(&self) -> Greeting {
-        Greeting { history: self.0.store.history(), is_halted: false }
+        Greeting { history: self.state().store.history(), is_halted: false }
     }
 
     /// Only an empty disk learns. A restored one would otherwise be named as the witness, instead of the folder that was
     /// forgotten.
     fn learn(&self, history: &History) {
-        if self.0.store.is_empty() {
-            self.0.store.learn_history(history);
+        let store = &self.state().store;
+        if store.is_empty() {
+            store.learn_history(history);
         }
     }
 }
 
-impl Placement {
+impl State {
     /// Says that the cluster has the first `nodes` nodes. Call it right after the start. By default, placement knows only
     /// the nodes that have a shard or have reported to it.
-    #[doc(hidden)]
-    pub fn set_node_count(&self, nodes: u16) {
-        self.0.node_count.set(Some(nodes));
+    pub(super) fn set_node_count(&mut self, nodes: u16) {
+        self.node_count = Some(nodes);
         // Only the placement of a new cluster does not recover.
         if !self.is_recovering() {
-            self.0.store.format_ledger((1..=nodes).map(NodeId).collect());
+            self.store.format_ledger((1..=nodes).map(NodeId).collect());
         }
         self.sync_all();
     }
 
     pub(super) fn last_node(&self) -> NodeId {
-        NodeId(self.0.node_count.get().unwrap_or(u16::MAX))
+        NodeId(self.node_count.unwrap_or(u16::MAX))
     }
 
     /// Whether placement has yet to learn which ids are in use.
-    #[doc(hidden)]
-    pub fn is_recovering(&self) -> bool {
-        self.0.recovery.borrow().collected.is_some()
+    pub(super) fn is_recovering(&self) -> bool {
+        self.work.recovery.collected.is_some()
     }
 
     /// If placement cannot give out ids now, what it waits for.
-    #[doc(hidden)]
-    pub fn awaited_nodes(&self) -> Option<String> {
-        let recovery = self.0.recovery.borrow();
-        let ledger = recovery.collected.clone().unwrap_or_else(|| self.0.store.ledger());
+    pub(super) fn awaited_nodes(&self) -> Option<String> {
+        let recovery = &self.work.recovery;
+        let ledger = recovery.collected.clone().unwrap_or_else(|| self.store.ledger());
         let answers = |node| match recovery.collected {
             Some(_) => recovery.keepers.contains_key(&node),
             None => self.is_live(node),
@@ -107,113 +100,184 @@ impl Placement {
         })
     }
 
-    pub(super) fn begin_recovery(&self) {
-        self.0.recovery.borrow_mut().collected = Some(self.0.store.ledger());
+    pub(super) fn begin_recovery(&mut self) {
+        self.work.recovery.collected = Some(self.store.ledger());
         self.finish_recovery();
         self.sync_all();
     }
 
+    /// The first client id that is not reserved, as far as placement has heard.
+    pub(super) fn first_free_client_id(&self) -> u64 {
+        let collected = &self.work.recovery.collected;
+        collected.as_ref().map_or_else(|| self.store.ledger().client_ids, |it| it.client_ids)
+    }
+
+    /// Tells the nodes that the client ids below `end` are reserved, without waiting for them.
+    pub(super) fn announce_client_ids(&mut self, end: u64) {
+        let raised = Ledger { client_ids: end, ..Ledger::default() };
+        if let Some(collected) = &mut self.work.recovery.collected {
+            return collected.absorb(raised);
+        }
+        self.store.raise_ledger(raised);
+        self.sync_all();
+    }
+
+    /// Whether the ids and plans so far would survive the loss of placement's disk.
+    pub(super) fn is_all_recorded(&self) -> bool {
+        self.is_recorded(&self.store.ledger())
+    }
+
+    /// Whether a majority knows that a drained node is released, even if it lacks later changes of the ledger.
+    pub(super) fn is_release_recorded(&self, node: NodeId) -> bool {
+        let at_start = (self.store.ledger().version.0, 0);
+        let version = self.work.recovery.released_in.get(&node).copied().unwrap_or(at_start);
+        self.is_recorded(&Ledger { version, ..Ledger::default() })
+    }
+
+    /// Whether a majority has stored the `wanted` part of the ledger. If not, this sends it to them.
+    fn record_on_nodes(&mut self, wanted: &Ledger) -> bool {
+        let is_recorded = self.is_recorded(wanted);
+        if !is_recorded {
+            self.sync_all();
+        }
+        is_recorded
+    }
+
+    fn is_recorded(&self, wanted: &Ledger) -> bool {
+        self.store.ledger().has_majority(self.last_node(), &|node| self.has_stored(node, wanted))
+    }
+
+    fn has_stored(&self, node: NodeId, wanted: &Ledger) -> bool {
+        self.work.recovery.keepers.get(&node).is_some_and(|keeper| keeper.stored.covers(wanted))
+    }
+
+    pub(super) fn sync_all(&mut self) {
+        match self.node_count {
+            Some(nodes) => (1..=nodes).for_each(|node| self.sync(NodeId(node))),
+            None => self.store.ledger().next_keepers.iter().for_each(|node| self.sync(*node)),
+        }
+    }
+
+    /// Gets the inventory of a node again, because it may have another disk now.
+    pub(super) fn resync(&mut self, node: NodeId) {
+        self.work.recovery.keepers.remove(&node);
+        self.sync(node);
+    }
+
+    /// Gets a node's inventory, and gives it the ledger. If that fails, the node's next heartbeat repeats it.
+    pub(super) fn sync(&mut self, node: NodeId) {
+        if node <= self.last_node() {
+            self.spawn_once(
+                Task::Sync(node),
+                async move |it| while it.sync_step(node).await.is_some() {},
+            );
+        }
+    }
+
+    pub(super) fn ledger_with_plans(&self) -> Ledger {
+        self.store.ledger_with_plans(&|shard| self.work.drivers.contains_key(&shard))
+    }
+
+    fn take_inventory(&mut self, node: NodeId, inventory: Inventory) {
+        let Inventory { has_forgotten, mut ledger, shards } = inventory;
+        shards.iter().for_each(|shard| self.learn_shard(shard));
+        let recovery = &mut self.work.recovery;
+        recovery.keepers.insert(node, Keeper { has_forgotten, stored: Ledger::default() });
+        let Some(collected) = &mut recovery.collected else {
+            plant!(LedgerIgnored => return);
+            ledger.next_keepers.insert(node);
+            return self.store.raise_ledger(ledger);
+        };
+        collected.absorb(ledger);
+        self.finish_recovery();
+    }
+
+    /// Resumes placement's work, if enough nodes have answered.
+    fn finish_recovery(&mut self) {
+        let (store, last_node) = (&self.store, self.last_node());
+        let Recovery { collected: Some(ledger), keepers, .. } = &mut self.work.recovery else {
+            return;
+        };
+        let is_first = ledger.version.0 == 0;
+        if is_first {
+            for shard in store.shards() {
+                ledger.keepers.extend(shard.members.iter().map(|member| member.node));
+            }
+            ledger.next_keepers.clone_from(&ledger.keepers);
+        }
+        let remembers = |node| keepers.get(&node).is_some_and(|keeper| !keeper.has_forgotten);
+        let have_all_answered = ledger.expected(last_node).all(|node| keepers.contains_key(node));
+        let is_sure = if is_first && store.is_empty() {
+            // Without a ledger, each disk may be the only one with some id.
+            have_all_answered && ledger.shard_ids > 1 && !ledger.keepers.is_empty()
+        } else {
+            have_all_answered || ledger.has_majority(last_node, &remembers)
+        };
+        if !is_sure {
+            return;
+        }
+        ledger.next_keepers.extend(keepers.keys());
+        let ledger = self.work.recovery.collected.take().unwrap_or_default();
+        plant!(LedgerIgnored => let ledger = Ledger { shard_ids: 0, replica_ids: 0, ..ledger.clone() });
+        if store.is_empty() || ledger.version > store.ledger().version {
+            self.trace.record(EventKind::PlacementRebuilt {});
+            let merging = ledger.merges.iter().flat_map(|merge| &merge.shards);
+            merging.for_each(|shard| self.learn_shard(shard));
+            self.end_requests(|_| true, &RequestResult::Unknown);
+            self.store.replace_plans(&ledger);
+        }
+        self.store.begin_ledger(ledger);
+        self.store.commit_requests();
+        self.resume_work();
+        self.sync_all();
+    }
+}
+
+impl Placement {
     /// What the disk of a stopped placement says about the past of the nodes' disks.
     #[doc(hidden)]
     pub fn history_on(disk: PlacementDisk) -> History {
         Store::open(disk).history()
     }
 
-    /// The first client id that is not reserved, as far as placement has heard.
-    #[doc(hidden)]
-    pub fn first_free_client_id(&self) -> u64 {
-        let collected = &self.0.recovery.borrow().collected;
-        collected.as_ref().map_or_else(|| self.0.store.ledger().client_ids, |it| it.client_ids)
-    }
-
-    /// Tells the nodes that the client ids below `end` are reserved, without waiting for them.
-    #[doc(hidden)]
-    pub fn announce_client_ids(&self, end: u64) {
-        let raised = Ledger { client_ids: end, ..Ledger::default() };
-        if let Some(collected) = &mut self.0.recovery.borrow_mut().collected {
-            return collected.absorb(raised);
-        }
-        self.0.store.raise_ledger(raised);
-        self.sync_all();
-    }
-
     /// Reserves ids for clients on a majority of the nodes, none of them below `first`.
     #[doc(hidden)]
     pub async fn reserve_client_ids(&self, first: u64, count: u64) -> Range<u64> {
-        while !self.wait_briefly(&|| !self.is_recovering()).await {}
-        let first = first.max(self.0.store.ledger().client_ids);
+        while !self.wait_briefly(&|state| !state.is_recovering()).await {}
+        let first = first.max(self.first_free_client_id());
         let wanted = Ledger { client_ids: first + count, ..Ledger::default() };
-        self.0.store.raise_ledger(wanted.clone());
-        while !self.record_on_nodes(&|| wanted.clone()).await {}
+        self.state().store.raise_ledger(wanted.clone());
+        while !self.wait_briefly(&|state| state.record_on_nodes(&wanted)).await {}
         first..first + count
     }
 
     /// Makes sure that no later placement gives out the id of `shard`, or the next `replicas` replica ids. Returns false
     /// if too few nodes confirm that.
     pub(super) async fn secure_ids(&self, shard: Option<ShardId>, replicas: usize) -> bool {
-        let wanted = || Ledger {
-            shard_ids: shard.map_or(0, |shard| shard.0 + 1),
-            replica_ids: self.0.store.reserve_replicas(replicas as u64),
-            ..Ledger::default()
+        let is_secured = |state: &mut State| {
+            let shard_ids = shard.map_or(0, |shard| shard.0 + 1);
+            let replica_ids = state.store.reserve_replicas(replicas as u64);
+            state.record_on_nodes(&Ledger { shard_ids, replica_ids, ..Ledger::default() })
         };
-        self.wait_briefly(&|| !self.is_recovering()).await && self.record_on_nodes(&wanted).await
-    }
-
-    /// Waits until a majority has stored the `wanted` part of the ledger, which can grow meanwhile.
-    async fn record_on_nodes(&self, wanted: &dyn Fn() -> Ledger) -> bool {
-        let is_recorded = || {
-            let is_recorded = self.is_recorded(&wanted());
-            if !is_recorded {
-                self.sync_all();
-            }
-            is_recorded
-        };
-        self.wait_briefly(&is_recorded).await
+        self.wait_briefly(&|state| !state.is_recovering()).await
+            && self.wait_briefly(&is_secured).await
     }
 
     /// Waits until a majority has stored the whole ledger. The error names the nodes that have not.
     pub(super) async fn record_plans(&self) -> Result<(), Vec<NodeId>> {
-        let ledger = self.0.store.ledger();
-        if self.record_on_nodes(&|| ledger.clone()).await {
+        let ledger = self.state().store.ledger();
+        if self.wait_briefly(&|state| state.record_on_nodes(&ledger)).await {
             return Ok(());
         }
-        Err(ledger
-            .expected(self.last_node())
-            .copied()
-            .filter(|it| !self.has_stored(*it, &ledger))
-            .collect())
-    }
-
-    /// Whether the ids and plans so far would survive the loss of placement's disk.
-    #[doc(hidden)]
-    pub fn is_all_recorded(&self) -> bool {
-        self.is_recorded(&self.0.store.ledger())
-    }
-
-    /// Whether a majority knows that a drained node is released, even if it lacks later changes of the ledger.
-    pub(super) fn is_release_recorded(&self, node: NodeId) -> bool {
-        let at_start = (self.0.store.ledger().version.0, 0);
-        let version = self.0.recovery.borrow().released_in.get(&node).copied().unwrap_or(at_start);
-        self.is_recorded(&Ledger { version, ..Ledger::default() })
-    }
-
-    fn is_recorded(&self, wanted: &Ledger) -> bool {
-        self.0.store.ledger().has_majority(self.last_node(), &|node| self.has_stored(node, wanted))
-    }
-
-    fn has_stored(&self, node: NodeId, wanted: &Ledger) -> bool {
-        self.0
-            .recovery
-            .borrow()
-            .keepers
-            .get(&node)
-            .is_some_and(|keeper| keeper.stored.covers(wanted))
+        let state = self.state();
+        let expected = ledger.expected(state.last_node()).copied();
+        Err(expected.filter(|it| !state.has_stored(*it, &ledger)).collect())
     }
 
     /// Returns false after a timeout, so that the caller can do what needs no majority.
-    async fn wait_briefly(&self, is_met: &dyn Fn() -> bool) -> bool {
+    async fn wait_briefly(&self, is_met: &dyn Fn(&mut State) -> bool) -> bool {
         let (mut delay, deadline) = (POLL_DELAY, self.0.runtime.now() + ORDER_TTL);
-        while !is_met() {
+        while !is_met(&mut self.state()) {
             if self.0.runtime.now() >= deadline {
                 return false;
             }
@@ -223,150 +287,30 @@ impl Placement {
         true
     }
 
-    pub(super) fn sync_all(&self) {
-        match self.0.node_count.get() {
-            Some(nodes) => (1..=nodes).for_each(|node| self.sync(NodeId(node))),
-            None => self.0.store.ledger().next_keepers.iter().for_each(|node| self.sync(*node)),
-        }
-    }
-
-    /// Gets the inventory of a node again, because it may have another disk now.
-    pub(super) fn resync(&self, node: NodeId) {
-        self.0.recovery.borrow_mut().keepers.remove(&node);
-        self.sync(node);
-    }
-
-    /// Gets a node's inventory, and gives it the ledger. If that fails, the node's next heartbeat repeats it.
-    pub(super) fn sync(&self, node: NodeId) {
-        if self.0.recovery.borrow_mut().busy.insert(node) {
-            let placement = self.clone();
-            self.0.runtime.spawn(OWNER, async move {
-                while placement.sync_step(node).await.is_some() {}
-                placement.0.recovery.borrow_mut().busy.remove(&node);
-            });
-        }
-    }
-
     async fn sync_step(&self, node: NodeId) -> Option<()> {
-        if node > self.last_node() {
-            return None;
-        }
-        let stored =
-            self.0.recovery.borrow().keepers.get(&node).map(|keeper| keeper.stored.clone());
+        let stored = self.state().work.recovery.keepers.get(&node).map(|it| it.stored.clone());
         let Some(stored) = stored else {
-            let GuardMessage::Inventory(inventory) =
-                self.ask(node, None, GuardMessage::AskInventory).await?
-            else {
-                return None;
-            };
-            self.take_inventory(node, *inventory);
+            let answer = self.ask(node, None, GuardMessage::AskInventory).await?;
+            let GuardMessage::Inventory(inventory) = answer else { return None };
+            self.state().take_inventory(node, *inventory);
             return Some(());
         };
         if self.is_recovering() {
             return None;
         }
-        self.0.store.reserve_replicas(SPARE_IDS);
-        if stored.covers(&self.0.store.ledger()) {
-            return None;
-        }
-        let (stored, ledger) = (self.0.store.ledger(), self.ledger_with_plans());
+        self.state().store.reserve_replicas(SPARE_IDS);
+        let stored = Some(self.state().store.ledger()).filter(|own| !stored.covers(own))?;
+        let ledger = self.ledger_with_plans();
         // Otherwise a crash would make placement's own disk look old.
-        self.0.store.wait_until_durable().await;
+        self.wait_until_durable().await;
         self.ask(node, None, GuardMessage::StoreLedger(ledger.into())).await?;
-        if let Some(keeper) = self.0.recovery.borrow_mut().keepers.get_mut(&node) {
+        let mut state = self.state();
+        if let Some(keeper) = state.work.recovery.keepers.get_mut(&node) {
             keeper.stored = stored.clone();
         }
-        if stored.keepers != stored.next_keepers && self.is_recorded(&stored) {
-            self.0.store.raise_ledger(Ledger { keepers: stored.next_keepers, ..Ledger::default() });
+        if stored.keepers != stored.next_keepers && state.is_recorded(&stored) {
+            state.store.raise_ledger(Ledger { keepers: stored.next_keepers, ..Ledger::default() });
         }
         Some(())
-    }
-
-    pub(crate) fn ledger_with_plans(&self) -> Ledger {
-        let active = self.0.active.borrow();
-        self.0.store.ledger_with_plans(&|shard| active.drivers.contains_key(&shard))
-    }
-
-    fn take_inventory(
-        &self,
-        node: NodeId,
-        Inventory { has_forgotten, mut ledger, shards }: Inventory,
-    ) {
-        shards.iter().for_each(|shard| self.learn_shard(shard));
-        let mut recovery = self.0.recovery.borrow_mut();
-        recovery.keepers.insert(node, Keeper { has_forgotten, stored: Ledger::default() });
-        let Some(collected) = &mut recovery.collected else {
-            plant!(LedgerIgnored => return);
-            ledger.next_keepers.insert(node);
-            return self.0.store.raise_ledger(ledger);
-        };
-        collected.absorb(ledger);
-        drop(recovery);
-        self.finish_recovery();
-    }
-
-    /// Resumes placement's work, if enough nodes have answered.
-    fn finish_recovery(&self) {
-        let (store, mut recovery) = (&self.0.store, self.0.recovery.borrow_mut());
-        let Recovery { collected: Some(ledger), keepers, .. } = &mut *recovery else { return };
-        let is_first = ledger.version.0 == 0;
-        if is_first {
-            for shard in store.shards() {
-                ledger.keepers.extend(shard.members.iter().map(|member| member.node));
-            }
-            ledger.next_keepers.clone_from(&ledger.keepers);
-        }
-        let remembers = |node| keepers.get(&node).is_some_and(|keeper| !keeper.has_forgotten);
-        let have_all_answered =
-            ledger.expected(self.last_node()).all(|node| keepers.contains_key(node));
-        let is_sure = if is_first && store.is_empty() {
-            // Without a ledger, each disk may be the only one with some id.
-            have_all_answered && ledger.shard_ids > 1 && !ledger.keepers.is_empty()
-        } else {
-            have_all_answered || ledger.has_majority(self.last_node(), &remembers)
-        };
-        if !is_sure {
-            return;
-        }
-        ledger.next_keepers.extend(keepers.keys());
-        let ledger = recovery.collected.take().unwrap_or_default();
-        drop(recovery);
-        plant!(LedgerIgnored => let ledger = Ledger { shard_ids: 0, replica_ids: 0, ..ledger.clone() });
-        if store.is_empty() || ledger.version > store.ledger().version {
-            self.0.trace.record(EventKind::PlacementRebuilt {});
-            ledger
-                .merges
-                .iter()
-                .flat_map(|merge| &merge.shards)
-                .for_each(|shard| self.learn_shard(shard));
-            store.replace_plans(&ledger);
-        }
-        store.begin_ledger(ledger);
-        self.resume_work();
-        self.sync_all();
-    }
-
-    pub(super) async fn ask(
-        &self,
-        node: NodeId,
-        shard: Option<ShardId>,
-        question: GuardMessage,
-    ) -> Option<GuardMessage> {
-        let (from, to) = (Endpoint::Placement, Endpoint::Node(node));
-        match self.0.network.call(from, to, shard, Message::Guard(question), ORDER_TTL).await {
-            Ok(Message::Guard(answer)) => Some(answer),
-            _ => None,
-        }
-    }
-
-    /// Acts as a witness of a node's disk.
-    pub(super) fn testify(&self, node: NodeId, message: &GuardMessage) {
-        let stamps = match message {
-            GuardMessage::AskStamps => self.0.store.stamps(node, None),
-            GuardMessage::Announce(lineage) => self.0.store.stamps(node, Some(lineage)),
-            _ => return,
-        };
-        let answer = Message::Guard(GuardMessage::Stamps(stamps));
-        self.0.network.send(Envelope::new(Endpoint::Placement, Endpoint::Node(node), None, answer));
     }
 }

@@ -23,7 +23,7 @@ pub(super) struct Repair {
 }
 
 /// Puts a better node into each target that needs one. Each repair builds on those before it.
-pub(super) fn repairs(mut view: ClusterView) -> Vec<Repair> {
+pub(super) fn repairs(view: &mut ClusterView) -> Vec<Repair> {
     let mut repairs = Vec::new();
     plant!(LostVotersStay => return repairs);
     // There may be too few spare nodes, so dead replicas come first.
@@ -32,9 +32,10 @@ pub(super) fn repairs(mut view: ClusterView) -> Vec<Repair> {
             for node in Arc::clone(&view.shards[at].target).nodes() {
                 let state = view.state(node);
                 let is_due = !state.is_sound() && (state >= NodeState::Stuck) == is_urgent;
-                if is_due && let Some(repair) = replace(&view, &view.shards[at], node) {
-                    view.shards[at].target = Arc::new(repair.target.clone());
-                    view.shards[at].author = Some(repair.author);
+                if is_due && let Some(repair) = replace(view, &view.shards[at], node) {
+                    let shard = &mut view.shards[at];
+                    shard.target = Arc::new(repair.target.clone());
+                    (shard.author, shard.is_reconciled) = (Some(repair.author), false);
                     repairs.push(repair);
                 }
             }

@@ -2,103 +2,47 @@
 
 use std::sync::Arc;
 
-use super::{Layout, MergeError, Placement};
+use super::state::State;
+use super::{Layout, OperatorRequest, RequestRefusal, RequestResult};
 use crate::id::{NodeId, ShardId};
-use crate::key::{Descriptor, Key, KeyRange};
-
-/// A change that an operator asks for.
-#[derive(Clone, Debug)]
-pub enum OperatorRequest {
-    /// Split the shard at this key.
-    Split(ShardId, Key),
-    /// Move the shard to these nodes.
-    Move(ShardId, Layout),
-    /// Merge two neighbours that have this many keys together.
-    Merge([ShardId; 2], u64),
-    /// Let this node lead the shard.
-    Transfer(ShardId, NodeId),
-    /// Take the node out of service.
-    Drain(NodeId),
-    /// Return the node to service.
-    Undrain(NodeId),
-}
-
-impl OperatorRequest {
-    /// The shards that it names.
-    #[must_use]
-    pub fn shards(&self) -> &[ShardId] {
-        match self {
-            Self::Split(shard, _) | Self::Move(shard, _) | Self::Transfer(shard, _) => {
-                std::slice::from_ref(shard)
-            }
-            Self::Merge(shards, _) => shards,
-            Self::Drain(_) | Self::Undrain(_) => &[],
-        }
-    }
-}
-
-/// Why placement refuses a request. Nothing has changed.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum RequestRefusal {
-    /// Placement has not heard from enough nodes since it started.
-    Starting,
-    /// Placement does not know the shard.
-    NoSuchShard(ShardId),
-    /// The cluster has no such node.
-    NoSuchNode(NodeId),
-    /// The key would leave one half of the shard's range empty.
-    SplitKey(ShardId, Key, KeyRange),
-    /// An earlier change of the shard is not complete.
-    Busy(ShardId),
-    /// The shard has no quorum, so it cannot agree on a change.
-    Unavailable(ShardId),
-    /// The layout names this node twice.
-    DuplicateNode(NodeId),
-    /// The layout has this many voters, and no quorum without these silent ones.
-    NoQuorum(ShardId, usize, Vec<NodeId>),
-    /// The requested leader is no voter.
-    NotAVoter(ShardId, NodeId),
-    /// The requested leader sends no heartbeats.
-    NotLive(ShardId, NodeId),
-    /// The node is out of service.
-    Draining(NodeId),
-    /// The node is already drained or in service, as requested.
-    Unchanged(NodeId),
-    /// The shards cannot be merged.
-    Merge(MergeError),
-}
+use crate::key::Descriptor;
 
 type Checked<T = ()> = Result<T, RequestRefusal>;
 
-impl Placement {
-    /// Starts a change, or refuses it. Returns the new shard of a split.
-    #[doc(hidden)]
-    pub fn submit(&self, request: OperatorRequest) -> Checked<Option<ShardId>> {
+impl State {
+    /// Starts a change, or refuses it. Returns its ticket, and the new shard of a split.
+    pub(super) fn submit(&mut self, request: OperatorRequest) -> Checked<(u64, Option<ShardId>)> {
         self.check(&request)?;
+        let ticket = self.accept(&request);
         match request {
-            OperatorRequest::Split(shard, key) => return Ok(Some(self.request_split(shard, key))),
+            OperatorRequest::Split(shard, key) => {
+                return Ok((ticket, Some(self.request_split(shard, key))));
+            }
             OperatorRequest::Move(shard, layout) => {
-                plant!(GrowingMoveDropped if layout.voters.len() > self.known(shard)?.members.len() => return Ok(None));
+                plant!(GrowingMoveDropped if layout.voters.len() > self.known(shard)?.members.len() => return Ok((ticket, None)));
                 self.set_layout(shard, layout);
             }
             OperatorRequest::Merge([one, other], keys) => {
-                self.request_merge(one, other, keys).map_err(RequestRefusal::Merge)?;
+                self.request_merge(one, other, keys).expect("the request is checked");
             }
             OperatorRequest::Transfer(shard, node) => {
-                self.known(shard)?
-                    .member_on(node)
-                    .into_iter()
-                    .for_each(|it| self.transfer(shard, it));
+                self.spawn_transfer(
+                    shard,
+                    self.known(shard)?.member_on(node).expect("it is a voter"),
+                );
             }
             OperatorRequest::Drain(node) => self.set_draining(node, true),
-            OperatorRequest::Undrain(node) => self.set_draining(node, false),
+            OperatorRequest::Undrain(node) => {
+                self.end_requests(|it| *it == request, &RequestResult::Done);
+                self.set_draining(node, false);
+            }
         }
-        Ok(None)
+        self.store.commit_requests();
+        Ok((ticket, None))
     }
 
     /// Checks a request without starting it. Mistakes in the request come before obstacles that may pass.
-    #[doc(hidden)]
-    pub fn check(&self, request: &OperatorRequest) -> Checked {
+    pub(super) fn check(&self, request: &OperatorRequest) -> Checked {
         match *request {
             OperatorRequest::Split(shard, key) => {
                 let range = self.known(shard)?.range;
@@ -107,10 +51,10 @@ impl Placement {
                 refuse_if(!self.is_reconciled(shard), RequestRefusal::Busy(shard))
             }
             OperatorRequest::Move(shard, ref layout) => self.check_move(shard, layout),
-            OperatorRequest::Merge([one, other], _) => {
+            OperatorRequest::Merge([one, other], keys) => {
                 self.check_available(one)?;
                 self.check_available(other)?;
-                self.check_merge(one, other).map(drop).map_err(RequestRefusal::Merge)
+                self.check_merge(one, other, keys).map(drop).map_err(RequestRefusal::Merge)
             }
             OperatorRequest::Transfer(shard, node) => {
                 self.check_in_service(node)?;
@@ -121,9 +65,7 @@ impl Placement {
             }
             OperatorRequest::Drain(node) | OperatorRequest::Undrain(node) => {
                 self.check_node(node)?;
-                refuse_if(self.is_recovering(), RequestRefusal::Starting)?;
-                let is_drain = matches!(request, OperatorRequest::Drain(_));
-                refuse_if(self.is_draining(node) == is_drain, RequestRefusal::Unchanged(node))
+                refuse_if(self.is_recovering(), RequestRefusal::Starting)
             }
         }
     }
@@ -131,10 +73,8 @@ impl Placement {
     fn check_move(&self, shard: ShardId, layout: &Layout) -> Checked {
         for (at, node) in layout.nodes().enumerate() {
             self.check_in_service(node)?;
-            refuse_if(
-                layout.nodes().take(at).any(|it| it == node),
-                RequestRefusal::DuplicateNode(node),
-            )?;
+            let is_repeated = layout.nodes().take(at).any(|it| it == node);
+            refuse_if(is_repeated, RequestRefusal::DuplicateNode(node))?;
         }
         let voters = layout.voters.len();
         let silent: Vec<_> =
@@ -146,7 +86,7 @@ impl Placement {
     }
 
     fn known(&self, shard: ShardId) -> Checked<Arc<Descriptor>> {
-        self.0.store.shard(shard).ok_or(RequestRefusal::NoSuchShard(shard))
+        self.store.shard(shard).ok_or(RequestRefusal::NoSuchShard(shard))
     }
 
     fn check_available(&self, shard: ShardId) -> Checked {

@@ -2,22 +2,25 @@
 
 use std::sync::Arc;
 
+use super::Layout;
 use super::driver::Author;
 use super::health::NodeState;
-use super::{Layout, Placement};
+use super::leaders::{TakeOvers, UNREPORTED_MAX};
+use super::state::State;
 use crate::id::{NodeId, ShardId};
 use crate::key::Descriptor;
+use crate::runtime::Time;
 
-#[derive(Clone)]
 pub(super) struct ClusterView {
-    /// The nodes that have reported, and those that a shard or a target names, in order.
+    /// The nodes that have reported, and those that a shard, a target or a drain names, in order.
     pub(super) nodes: Vec<NodeView>,
     pub(super) shards: Vec<ShardView>,
     /// The number of merges in progress.
     pub(super) merges: usize,
+    pub(super) is_all_recorded: bool,
+    pub(super) now: Time,
 }
 
-#[derive(Clone, Copy)]
 pub(super) struct NodeView {
     pub(super) id: NodeId,
     pub(super) state: NodeState,
@@ -25,9 +28,10 @@ pub(super) struct NodeView {
     pub(super) has_reported: bool,
     pub(super) is_live: bool,
     pub(super) is_draining: bool,
+    pub(super) is_released: bool,
+    pub(super) holds_replicas: bool,
 }
 
-#[derive(Clone)]
 pub(super) struct ShardView {
     pub(super) descriptor: Arc<Descriptor>,
     pub(super) leader: Option<NodeId>,
@@ -36,6 +40,11 @@ pub(super) struct ShardView {
     pub(super) author: Option<Author>,
     pub(super) is_reconciled: bool,
     pub(super) is_stuck: bool,
+    /// Whether a split or a merge has been requested.
+    is_range_changing: bool,
+    pub(super) is_unreported: bool,
+    /// `None` if all members may lead.
+    pub(super) take_overs: Option<TakeOvers>,
     /// The nodes whose replicas are due to be replaced.
     pub(super) leaving: Vec<NodeId>,
     /// The nodes that are down or stuck, or do not answer the shard's leader.
@@ -46,8 +55,19 @@ pub(super) struct ShardView {
 }
 
 impl ClusterView {
+    pub(super) fn node(&self, node: NodeId) -> Option<&NodeView> {
+        self.nodes.iter().find(|it| it.id == node)
+    }
+
     pub(super) fn state(&self, node: NodeId) -> NodeState {
-        self.nodes.iter().find(|it| it.id == node).map_or(NodeState::Down, |it| it.state)
+        self.node(node).map_or(NodeState::Down, |it| it.state)
+    }
+
+    /// Notes that the shard is to be split. Returns false if another change must end first.
+    pub(super) fn begin_split(&mut self, shard: ShardId) -> bool {
+        let shard = self.shards.iter_mut().find(|it| it.descriptor.shard == shard);
+        let shard = shard.filter(|it| !it.is_range_changing && !it.is_busy());
+        shard.map(|it| (it.is_reconciled, it.is_range_changing) = (false, true)).is_some()
     }
 
     /// The shards that have a replica on `node`, or are to get one.
@@ -61,6 +81,11 @@ impl ShardView {
         self.descriptor.members.iter().map(|member| member.node).chain(self.target.nodes())
     }
 
+    /// Whether a change of the shard is making progress.
+    pub(super) fn is_busy(&self) -> bool {
+        !self.is_reconciled && !self.is_stuck
+    }
+
     /// Whether the node has yet to get the role that the target gives it.
     pub(super) fn is_newcomer(&self, node: NodeId) -> bool {
         self.descriptor
@@ -69,14 +94,15 @@ impl ShardView {
     }
 }
 
-impl Placement {
+impl State {
     pub(super) fn view(&self) -> ClusterView {
         let mut shards: Vec<_> =
-            self.0.store.shards().into_iter().map(|it| self.view_shard(it)).collect();
-        let (health, now) = (self.0.health.borrow(), self.0.runtime.now());
-        let reported = health.nodes();
-        let mut ids: Vec<_> =
-            shards.iter().flat_map(ShardView::nodes).chain(health.nodes()).collect();
+            self.store.shards().into_iter().map(|it| self.view_shard(it)).collect();
+        let (health, now, drains) = (&self.health, self.now(), self.store.drains());
+        let (reported, named) = (health.nodes(), shards.iter().flat_map(ShardView::nodes));
+        let mut ids = [&named.collect::<Vec<_>>(), &reported, &drains.requested, &drains.released]
+            .map(Vec::as_slice)
+            .concat();
         ids.sort_unstable();
         ids.dedup();
         let view_node = |id| NodeView {
@@ -84,7 +110,9 @@ impl Placement {
             state: self.node_state(id),
             has_reported: reported.contains(&id),
             is_live: self.is_live(id),
-            is_draining: self.is_draining(id),
+            is_draining: drains.requested.contains(&id),
+            is_released: drains.released.contains(&id),
+            holds_replicas: self.holds_replicas(id),
         };
         let nodes: Vec<_> = ids.into_iter().map(view_node).collect();
         for node in nodes.iter().filter(|node| !node.state.is_sound()) {
@@ -96,34 +124,36 @@ impl Placement {
                 shard.leaving.extend(self.must_leave(id, node.id).then_some(node.id));
             }
         }
-        ClusterView { nodes, shards, merges: self.0.active.borrow().merges.len() }
+        let (merges, is_all_recorded) = (self.work.merges.len(), self.is_all_recorded());
+        ClusterView { nodes, shards, merges, is_all_recorded, now }
     }
 
     fn view_shard(&self, descriptor: Arc<Descriptor>) -> ShardView {
-        let (id, load) = (descriptor.shard, self.0.load.borrow());
+        let (id, load) = (descriptor.shard, &self.work.load);
         ShardView {
             leader: self.leader(id),
             target: self.target(id).unwrap_or_else(|| Arc::new(Layout::of(&descriptor))),
-            author: self.author(id),
+            author: self.work.drivers.get(&id).map(|driver| driver.author),
             is_reconciled: self.is_reconciled(id),
             is_stuck: self.is_stuck(id),
+            is_range_changing: self.is_merging(id) || self.store.requested_split(id).is_some(),
+            is_unreported: self.unreported_for(id) >= UNREPORTED_MAX,
+            take_overs: self.work.take_overs.get(&id).copied(),
             leaving: Vec::new(),
             broken: Vec::new(),
             operations_per_second: load.average(id),
-            is_cold: self.0.merge_after.get().is_some_and(|after| load.is_cold(&descriptor, after)),
+            is_cold: self.merge_after.is_some_and(|after| load.is_cold(&descriptor, after)),
             descriptor,
         }
     }
 
     /// Whether the node's replica of `shard` is due to be replaced.
-    #[doc(hidden)]
-    pub fn must_leave(&self, shard: ShardId, node: NodeId) -> bool {
-        let (health, now) = (self.0.health.borrow(), self.0.runtime.now());
+    pub(super) fn must_leave(&self, shard: ShardId, node: NodeId) -> bool {
+        let (health, now) = (&self.health, self.now());
         let is_kept = self.node_state(node).rights().keeps_replicas;
         let failing_for = (!is_kept).then(|| health.failing_for(node, now));
         let failing_for = failing_for.max(health.silence(node, shard, now));
-        let is_overdue =
-            self.0.policy.get().replace_after.is_some_and(|it| failing_for >= Some(it));
+        let is_overdue = self.policy.replace_after.is_some_and(|it| failing_for >= Some(it));
         // If placement was cut off itself, all members seem to have failed, and they return one after the other.
         self.is_draining(node) || is_overdue && self.is_in_contact(shard)
     }

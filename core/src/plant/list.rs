@@ -273,4 +273,6 @@ plants! {
         "A restarted node reports an intact replica as damaged.", ["S28"];
     GrowingMoveDropped, "growing-move-dropped",
         "Placement accepts a move to more voters, and does not store it.", ["T4"];
+    ResultForgotten, "result-forgotten",
+        "Placement keeps no result for a command that a leader has refused.", ["T11"];
 }

@@ -201,6 +201,12 @@ impl RaftHandle {
         (index(metrics.local_committed) > applied).then_some(applied)
     }
 
+    /// Whether the log has a newer membership than the applied one.
+    pub(crate) fn has_unapplied_membership(&self) -> bool {
+        self.raft.metrics().borrow_watched().membership_config.log_id()
+            > self.machine.membership().log_id()
+    }
+
     /// Whether the replica leads and may change its shard. A leader that has applied its own removal may only
     /// transfer its leadership.
     pub fn can_execute_orders(&self) -> bool {

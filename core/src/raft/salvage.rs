@@ -1,7 +1,11 @@
 //! Finds the newest data of each key on the disks of stopped nodes, without a quorum.
 //!
-//! Of each shard, the replica that would win an election applies its whole log, because the others may have committed
-//! any of its entries. Where ranges overlap, the higher version is the later one.
+//! Each replica applies its whole log, because the others may have committed any of its entries. The result is *complete*
+//! if no leader can have committed anything without it. That is so if it would win an election against enough intact
+//! replicas to block every quorum. More disks can only add to this proof.
+//!
+//! A complete state beats all others. Otherwise, the one with the higher committed version is the later one. An entry
+//! that may never have been committed raises no version, because the shard may have taken another course.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -11,14 +15,18 @@ use super::compaction::Compaction;
 use super::entry::Proposal;
 use super::log_store::LogStore;
 use super::rows;
-use super::state::{Pairs, ShardState, has_quorum};
+use super::state::Pairs;
 use super::state_machine::StateMachine;
-use super::types::{Entry, EntryPayload, LogId, NodeDisk, Part, ReplicaRows, Row};
+use super::types::{
+    Entry, EntryPayload, LogId, Membership, NodeDisk, Part, ReplicaRows, Row, RowKey,
+};
+use crate::disk::{FlushCallback, Medium, RowChange};
+use crate::event::MergeStep;
 use crate::guard::{History, OldCopy};
 use crate::id::{NodeId, ReplicaAddress, ReplicaId, ShardId};
-use crate::key::KeyRange;
+use crate::key::{Key, KeyRange};
 
-/// A copy of a stopped node's disk, which [`salvage`] may change.
+/// A copy of a stopped node's disk, for [`salvage`].
 pub struct StoppedNode {
     /// The owner of the disk.
     pub node: NodeId,
@@ -46,21 +54,37 @@ pub struct Salvaged {
     pub is_complete: bool,
 }
 
-struct StoredReplica<'a> {
+struct StoredReplica {
     address: ReplicaAddress,
-    disk: &'a NodeDisk,
+    /// Its node's rows, on [`Scratch`].
+    disk: NodeDisk,
     /// The entries after its snapshot, up to the first one that is missing.
     entries: Vec<Entry>,
     last: Option<LogId>,
+    /// The last entry that it knows to be committed.
+    committed: Option<LogId>,
     /// Whether it has all that it has ever acknowledged.
     is_intact: bool,
 }
 
-/// A state that a replica has passed through.
+/// Makes nothing durable, so that a crash undoes what a replica has applied.
+struct Scratch;
+
+impl Medium<RowKey, Row> for Scratch {
+    fn write(&self, _: &[RowChange<RowKey, Row>]) {}
+
+    fn flush(&self, _: bool, _: FlushCallback) -> bool {
+        false
+    }
+
+    fn crashed(&self) {}
+}
+
+/// Data that a replica has passed through.
 struct Candidate {
-    state: ShardState,
-    index: u64,
-    is_complete: bool,
+    data: Salvaged,
+    /// The committed version of these keys, and the last applied index.
+    age: (u64, u64),
 }
 
 /// The data on these disks, in key order. They must share one `history`. Keys that no disk has are left out.
@@ -72,23 +96,24 @@ pub fn salvage(nodes: &[StoppedNode], history: &History) -> Vec<Salvaged> {
     }
     let mut candidates = Vec::new();
     for replicas in shards.values() {
-        let newest = replicas.iter().filter_map(|replica| replica.last).max();
-        let intact =
-            replicas.iter().filter(|it| it.is_intact).map(|it| it.address.replica).collect();
         for replica in replicas {
-            replica.replay(replica.last == newest, &intact, &mut candidates);
+            replica.replay(replicas, &mut candidates);
+            replica.disk.crash();
         }
     }
     choose(&candidates)
 }
 
-fn replicas_of<'a>(
-    stopped @ StoppedNode { node, disk, damaged }: &'a StoppedNode,
-    history: &History,
-) -> Vec<StoredReplica<'a>> {
-    let current = rows::lineage(disk).filter(|_| stopped.find_old_copy(history).is_none());
+fn replicas_of(stopped: &StoppedNode, history: &History) -> Vec<StoredReplica> {
+    let disk = NodeDisk::with_medium(Rc::new(Scratch));
+    disk.format(stopped.disk.durable_rows());
+    let current = rows::lineage(&disk).filter(|_| stopped.find_old_copy(history).is_none());
     let read = |address: ReplicaAddress| {
-        let mut last = rows::snapshot(disk, address.replica)?.meta.last_log_id;
+        let mut last = rows::snapshot(&disk, address.replica)?.meta.last_log_id;
+        let committed = match disk.get(&address.replica.row(Part::Committed)) {
+            Some(Row::LogId(id)) => id.max(last),
+            _ => last,
+        };
         let mut entries =
             LogStore::new(disk.clone(), address.replica).tail(usize::MAX, Entry::clone);
         entries.retain(|Entry { log_id, .. }| {
@@ -97,69 +122,126 @@ fn replicas_of<'a>(
             follows
         });
         let is_intact = current.as_ref().is_some_and(|lineage| address.replica >= lineage.disk)
-            && !damaged.contains(&address.replica);
-        Some(StoredReplica { address, disk, entries, last, is_intact })
+            && !stopped.damaged.contains(&address.replica);
+        Some(StoredReplica { address, disk: disk.clone(), entries, last, committed, is_intact })
     };
-    rows::live(*node, disk).into_iter().filter_map(read).collect()
+    rows::live(stopped.node, &disk).into_iter().filter_map(read).collect()
 }
 
-impl StoredReplica<'_> {
-    /// Adds the replica's last state, and that before each split, whose new shard may be on none of the disks.
-    fn replay(&self, is_newest: bool, intact: &BTreeSet<ReplicaId>, found: &mut Vec<Candidate>) {
+impl StoredReplica {
+    /// Applies the log. `all` are the replicas of the shard.
+    fn replay(&self, all: &[Self], found: &mut Vec<Candidate>) {
         let (disk, no_node) = (self.disk.clone(), Rc::new(|_| {}));
-        let committed = match disk.get(&self.address.replica.row(Part::Committed)) {
-            Some(Row::LogId(id)) => id,
-            _ => None,
-        };
         let machine =
             StateMachine::new(self.address, disk, Default::default(), no_node, Compaction::new(0));
-        let mut add = |is_complete| {
-            let index = machine.applied_index();
-            found.extend(machine.state(|state| Candidate {
-                state: state.clone(),
-                index,
-                is_complete,
-            }));
-        };
-        let could_be_bypassed =
-            || has_quorum(machine.membership().membership(), |voter| !intact.contains(&voter));
-        let mut is_complete = is_newest;
+        // The newest log has all committed entries. The end of another log may have been replaced.
+        let is_newest = all.iter().all(|other| other.last <= self.last);
+        let committed =
+            all.iter().filter(|_| is_newest).map(|it| it.committed).max().unwrap_or(self.committed);
+        let (mut versions, mut is_sure, mut was_blocked) = (Versions::of(&machine), true, true);
         for entry in &self.entries {
             let is_committed = Some(entry.log_id) <= committed;
-            if !is_committed && !is_newest || machine.lacks_copy_for(entry) {
-                return add(false);
+            let (is_stuck, is_usable) = (machine.lacks_copy_for(entry), is_sure || is_newest);
+            // The new shard of a split may be on none of the disks.
+            let is_split = matches!(entry.payload, EntryPayload::Normal(Proposal::Split(_)));
+            if is_usable && (is_stuck || is_split || is_sure && !is_committed) {
+                versions.add_candidates(&machine, found);
             }
             match entry.payload {
-                EntryPayload::Normal(Proposal::Split(_)) => add(false),
-                // The earlier voters may have continued without this entry.
-                EntryPayload::Membership(_) if !is_committed => is_complete &= !could_be_bypassed(),
+                _ if is_stuck => return,
+                // Until this entry is committed, the voters before it may continue without it.
+                EntryPayload::Membership(_) => {
+                    was_blocked = Some(entry.log_id) <= self.committed
+                        || self.blocks(machine.membership().membership(), all);
+                }
+                EntryPayload::Normal(Proposal::Merge(MergeStep::Absorb, ref merge))
+                    if machine.can_apply(MergeStep::Absorb, merge) =>
+                {
+                    versions.absorbed = merge.right_epoch.version;
+                }
                 _ => {}
             }
             machine.apply_entry(entry.clone());
+            is_sure = is_committed;
+            if is_sure {
+                versions = Versions::of(&machine);
+            }
         }
-        add(is_complete && !could_be_bypassed() && machine.frozen().is_none());
+        if was_blocked
+            && self.blocks(machine.membership().membership(), all)
+            && machine.frozen().is_none()
+        {
+            found.extend(machine.state(|state| Candidate {
+                data: Salvaged { range: state.range, pairs: state.data.clone(), is_complete: true },
+                age: (state.epoch.version, machine.applied_index()),
+            }));
+        } else if is_sure || is_newest {
+            versions.add_candidates(&machine, found);
+        }
+    }
+
+    /// Whether these voters lack a quorum without the intact replicas that have no newer log than this one. Of a joint
+    /// configuration, only the new half counts: a leader commits with that half alone as soon as it appends the next entry.
+    fn blocks(&self, membership: &Membership, all: &[Self]) -> bool {
+        let is_behind = |voter: &&ReplicaId| {
+            all.iter()
+                .any(|it| it.address.replica == **voter && it.is_intact && it.last <= self.last)
+        };
+        let voters = membership.get_joint_config().last();
+        voters.is_some_and(|voters| voters.iter().filter(is_behind).count() * 2 >= voters.len())
     }
 }
 
-/// Gives each key to the latest state that holds it.
+/// The committed versions of a replica's keys.
+struct Versions {
+    own: u64,
+    /// The keys from here on come from a merge that may not be committed.
+    own_end: Key,
+    /// The version at which those were frozen.
+    absorbed: u64,
+}
+
+impl Versions {
+    fn of(machine: &StateMachine) -> Self {
+        let own = machine.state(|state| (state.epoch.version, state.range.end));
+        let (own, own_end) = own.unwrap_or((0, Key(0)));
+        Self { own, own_end, absorbed: 0 }
+    }
+
+    /// Adds the applied state, which may lack writes.
+    fn add_candidates(&self, machine: &StateMachine, found: &mut Vec<Candidate>) {
+        let Some((range, pairs)) = machine.state(|it| (it.range, it.data.clone())) else { return };
+        let border = self.own_end.min(range.end);
+        for (range, age) in [
+            (KeyRange { end: border, ..range }, (self.own, machine.applied_index())),
+            // Later than the frozen shard, and earlier than a thawed one.
+            (KeyRange { start: border, ..range }, (self.absorbed, u64::MAX)),
+        ] {
+            let data = Salvaged { range, pairs: pairs.clone(), is_complete: false };
+            found.extend((range.start < range.end).then_some(Candidate { data, age }));
+        }
+    }
+}
+
+/// Gives each key to the best candidate that holds it.
 fn choose(candidates: &[Candidate]) -> Vec<Salvaged> {
-    let ends = candidates.iter().flat_map(|it| [it.state.range.start, it.state.range.end]);
+    let ends = candidates.iter().flat_map(|it| [it.data.range.start, it.data.range.end]);
     let borders: Vec<_> = ends.collect::<BTreeSet<_>>().into_iter().collect();
     let mut chosen: Vec<(KeyRange, &Candidate)> = Vec::new();
     for range in borders.windows(2).map(|pair| KeyRange { start: pair[0], end: pair[1] }) {
-        let holders = candidates.iter().filter(|it| it.state.range.contains(range.start));
-        let latest = holders.max_by_key(|it| (it.state.epoch.version, it.index, it.is_complete));
-        match (latest, chosen.last_mut()) {
-            (Some(latest), Some((keys, before))) if std::ptr::eq(latest, *before) => {
-                keys.end = range.end;
+        let holders = candidates.iter().filter(|it| it.data.range.contains(range.start));
+        let best = holders.max_by_key(|it| (it.data.is_complete, it.age));
+        match (best, chosen.last_mut()) {
+            (Some(best), Some((keys, before))) if std::ptr::eq(best, *before) => {
+                keys.end = range.end
             }
-            (latest, _) => chosen.extend(latest.map(|latest| (range, latest))),
+            (best, _) => chosen.extend(best.map(|best| (range, best))),
         }
     }
     let salvaged = |(range, it): (KeyRange, &Candidate)| Salvaged {
         range,
-        pairs: Arc::clone(&it.state.data),
-        is_complete: it.is_complete && range == it.state.range,
+        pairs: Arc::clone(&it.data.pairs),
+        is_complete: it.data.is_complete,
     };
     chosen.into_iter().map(salvaged).collect()
 }

@@ -187,6 +187,7 @@ impl Replica {
     /// Starts the raft from the rows on the disk. Returns the messages that have waited for it.
     pub(crate) async fn start(&self, start: Start) -> Vec<Envelope<Message>> {
         let address = self.0.address;
+        debug_assert!(self.raft().is_none(), "two rafts never share the rows of {address:?}");
         let context = &self.0.context;
         let parts = RaftParts {
             config: context.raft.clone(),

@@ -53,6 +53,7 @@ impl Replica {
         }
         let set = |replicas: Vec<_>| replicas.into_iter().collect::<BTreeSet<_>>();
         let done = match order {
+            PlacementOrder::Status if raft.has_unapplied_membership() => Err(WriteError::Stale),
             PlacementOrder::Status
             | PlacementOrder::Destroy { .. }
             | PlacementOrder::Confirm { .. }

@@ -121,6 +121,10 @@ impl Replica {
     pub(crate) fn fall_asleep(&self, state: SleepState) {
         let context = &self.0.context;
         let ReplicaAddress { node, shard, replica } = self.0.address;
+        debug_assert!(
+            state.descriptor.member_on(node).is_some_and(|member| member.replica == replica),
+            "only members sleep, because no leader would wake {replica}"
+        );
         context.runtime.kill_scope(context.owner(replica));
         let stopped = self.0.stage.replace(Stage::Asleep(Rc::new(state)));
         drop(stopped);

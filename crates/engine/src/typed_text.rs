@@ -25,6 +25,21 @@ pub fn plain(c: char) -> Option<char> {
     }
 }
 
+/// Shortens an error message that may quote a file. Its end often says what to do, so it loses its middle.
+pub fn shorten(message: &str) -> String {
+    const WORD_MAX: usize = 80;
+    const MESSAGE_MAX: usize = 800;
+    let cut = |text: &str, limit: usize| match text.chars().count() {
+        count if count > limit => {
+            let (start, end) = (text.chars().take(limit / 2), text.chars().skip(count - limit / 2));
+            start.chain(['…']).chain(end).collect()
+        }
+        _ => text.to_owned(),
+    };
+    let words: String = message.split_inclusive(' ').map(|word| cut(word, WORD_MAX)).collect();
+    cut(&words, MESSAGE_MAX)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -6,4 +6,4 @@ mod output;
 mod text_file;
 
 pub use output::{OUTPUT_CLOSED, print_error, print_if_read, print_or_exit};
-pub use text_file::read_text;
+pub use text_file::{read_at_most, read_text};

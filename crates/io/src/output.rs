@@ -1,5 +1,7 @@
 //! Printing without panics. The standard library's macros panic if the output is closed, as after `… | head`. The
 //! macros here have the same names, so `use shardscope_io::println;` is enough.
+//!
+//! The text may quote a file from somebody else, so control characters are printed as escapes.
 
 use std::fmt::Arguments;
 use std::io::{self, ErrorKind, Write};
@@ -8,9 +10,21 @@ use std::process::exit;
 /// The exit code of a program whose output was closed. Shells report the same code for a program killed by SIGPIPE.
 pub const OUTPUT_CLOSED: i32 = 141;
 
+/// Escapes what a terminal would take for a command. JSON stays valid, because it has the same escapes.
+fn harmless(text: Arguments<'_>) -> String {
+    let mut plain = String::new();
+    for c in text.to_string().chars() {
+        match c.is_control() && !matches!(c, '\n' | '\t') {
+            true => plain += &format!("\\u{:04x}", u32::from(c)),
+            false => plain.push(c),
+        }
+    }
+    plain
+}
+
 /// Prints to stdout. Exits the process if stdout is closed or cannot be written.
 pub fn print_or_exit(text: Arguments<'_>) {
-    let Err(error) = io::stdout().write_fmt(text) else { return };
+    let Err(error) = io::stdout().write_all(harmless(text).as_bytes()) else { return };
     if error.kind() == ErrorKind::BrokenPipe {
         exit(OUTPUT_CLOSED);
     }
@@ -20,12 +34,12 @@ pub fn print_or_exit(text: Arguments<'_>) {
 
 /// Prints to stdout, and ignores errors.
 pub fn print_if_read(text: Arguments<'_>) {
-    drop(io::stdout().write_fmt(text));
+    drop(io::stdout().write_all(harmless(text).as_bytes()));
 }
 
 /// Prints to stderr, and ignores errors.
 pub fn print_error(text: Arguments<'_>) {
-    drop(io::stderr().write_fmt(text));
+    drop(io::stderr().write_all(harmless(text).as_bytes()));
 }
 
 /// Prints to stdout. Exits the process if stdout is closed.

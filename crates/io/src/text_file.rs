@@ -1,15 +1,33 @@
 //! Reads text files in the encodings that editors and shells use.
 
-use std::fs;
-use std::io::{self, ErrorKind};
+use std::fs::File;
+use std::io::{self, ErrorKind, Read};
 use std::path::Path;
+
+/// The longest recording, in UTF-16.
+const TEXT_BYTES_MAX: u64 = 32 << 20;
+
+/// Reads a file of at most `limit` bytes. It may be a device or a pipe that never ends.
+///
+/// # Errors
+/// If the file cannot be read, or is longer.
+pub fn read_at_most(path: &Path, limit: u64) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    File::open(path)?.take(limit + 1).read_to_end(&mut bytes)?;
+    if bytes.len() as u64 > limit {
+        let reason = format!("it has more than {limit} bytes, which is the limit");
+        return Err(io::Error::new(ErrorKind::FileTooLarge, reason));
+    }
+    Ok(bytes)
+}
 
 /// Reads a text file in UTF-8, or in UTF-16 with a byte-order mark, as Notepad and PowerShell save it.
 ///
 /// # Errors
-/// If the file cannot be read, or has another encoding.
+/// If the file cannot be read, is larger than 32 MiB, or has another encoding.
 pub fn read_text(path: &Path) -> io::Result<String> {
-    decode(&fs::read(path)?).map_err(|reason| io::Error::new(ErrorKind::InvalidData, reason))
+    decode(&read_at_most(path, TEXT_BYTES_MAX)?)
+        .map_err(|reason| io::Error::new(ErrorKind::InvalidData, reason))
 }
 
 fn decode(bytes: &[u8]) -> Result<String, String> {

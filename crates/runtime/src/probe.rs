@@ -157,6 +157,20 @@ pub enum Fact {
     },
     /// The state of the whole cluster, at intervals.
     ClusterState(Rc<ClusterState>),
+    /// An operator's command was accepted.
+    CommandGiven {
+        /// Counts these commands.
+        number: usize,
+        /// What it asks for.
+        goal: Rc<Goal>,
+    },
+    /// The operator has learned the result of a command.
+    CommandEnded {
+        /// As in [`CommandGiven`](Self::CommandGiven).
+        number: usize,
+        /// What the result says.
+        claim: Claim,
+    },
     /// What is left of a replica after the step in which it was destroyed.
     ReplicaRemains {
         /// The replica.
@@ -168,6 +182,38 @@ pub enum Fact {
         /// Whether its node still holds it.
         held: bool,
     },
+}
+
+/// What an operator's command asks for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[doc(hidden)]
+pub enum Goal {
+    /// The shard is split at this key.
+    Split(ShardId, Key),
+    /// The shard has replicas on exactly these nodes, and those with `true` vote.
+    Layout(ShardId, BTreeSet<(NodeId, bool)>),
+    /// One of the shards absorbs the other.
+    Merge([ShardId; 2]),
+    /// The node leads the shard.
+    Leader(ShardId, NodeId),
+    /// The node has no replicas.
+    Drained(NodeId),
+    /// A node is in service, which needs no step.
+    InService,
+}
+
+/// What the result of a command says.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[doc(hidden)]
+pub enum Claim {
+    /// The goal was reached.
+    Done,
+    /// The attempt has failed.
+    Cancelled,
+    /// The command was refused or replaced. Another one may have reached its goal.
+    Abandoned,
+    /// Nobody knows.
+    Unknown,
 }
 
 /// The state of the whole cluster at a moment.

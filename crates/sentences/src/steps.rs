@@ -236,6 +236,10 @@ impl Claim<'_> {
             "transfer-requested" => {
                 self.was_commanded(|it| matches!(it, Command::TransferLeader { node, .. } if node.0 == nodes[0]))
             }
+            "not-carried-out" => {
+                let mut results = self.run.command_results().into_iter().filter_map(|it| it.result);
+                results.any(|it| it.words().1.is_some() && self.text.contains(it.words().0))
+            }
             "stuck" => !view.placement_note.is_empty(),
             "script-waits" => u64::from(view.phase.running) == numbers[0],
             "ending" => self.of_ending()?,

@@ -27,12 +27,21 @@ impl FromStr for HostPort {
 
     fn from_str(text: &str) -> Result<Self, InvalidHostPort> {
         match text.rsplit_once(':') {
-            Some((host, port)) if !host.is_empty() && port.parse::<u16>().is_ok() => {
+            Some((host, port)) if is_host(host) && port.parse::<u16>().is_ok() => {
                 Ok(Self(text.to_owned()))
             }
             _ => Err(InvalidHostPort),
         }
     }
+}
+
+/// Whether the text can be a name or an IP address. A URL or a list cannot.
+fn is_host(text: &str) -> bool {
+    let is_in_name = |c: char| c.is_alphanumeric() || "-._".contains(c);
+    let address = text.strip_prefix('[').and_then(|it| it.strip_suffix(']')).unwrap_or(text);
+    let (address, zone) = address.split_once('%').unwrap_or((address, ""));
+    !text.is_empty() && text.chars().all(is_in_name)
+        || address.parse::<IpAddr>().is_ok() && zone.chars().all(is_in_name)
 }
 
 impl fmt::Display for HostPort {
@@ -94,10 +103,22 @@ mod tests {
 
     #[test]
     fn an_address_has_a_host_and_a_port() {
-        for valid in ["127.0.0.1:7101", "node-1.example:80", "[::1]:7101"] {
+        for valid in
+            ["127.0.0.1:7101", "node-1.example:80", "[::1]:7101", "[fe80::1%2]:1", "db_1:1"]
+        {
             assert!(valid.parse::<HostPort>().is_ok(), "{valid}");
         }
-        for invalid in ["", "127.0.0.1", ":7101", "host:port", "host:70000"] {
+        for invalid in [
+            "",
+            "127.0.0.1",
+            ":7101",
+            "host:port",
+            "host:70000",
+            "http://host:1",
+            "a b:1",
+            "a:1;b:2",
+            "me@host:1",
+        ] {
             assert!(invalid.parse::<HostPort>().is_err(), "{invalid}");
         }
     }

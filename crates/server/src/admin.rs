@@ -8,6 +8,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::addresses::{Addresses, HostPort};
 pub use crate::frame::admin::{AdminError, AdminRequest, AdminResponse, ClusterStatus};
+use crate::frame::supplement::Records;
 use crate::frame::{Frame, FrameError};
 use crate::wire::{CloseReason, Connection};
 
@@ -67,6 +68,13 @@ pub async fn request(
     addresses: &Addresses,
     request: AdminRequest,
 ) -> Result<AdminResponse, RequestError> {
+    Ok(request_with_records(addresses, request).await?.0)
+}
+
+pub(crate) async fn request_with_records(
+    addresses: &Addresses,
+    request: AdminRequest,
+) -> Result<(AdminResponse, Records), RequestError> {
     let placement = &addresses.placement;
     let connection = Connection::connect(placement, &addresses.secret).await;
     let mut connection = connection.map_err(|reason| {
@@ -79,7 +87,11 @@ pub async fn request(
         Err(reason) => Err(reason),
     };
     match answer {
-        Ok(Frame::AdminResponse(answer)) => Ok(answer?),
+        Ok(Frame::AdminResponse(answer)) => {
+            let answer = answer?;
+            let records = connection.receive_records().await;
+            Ok((answer, records.map_err(|_| RequestError::NoAnswer(placement.clone()))?))
+        }
         Err(reason @ CloseReason::InvalidFrame(FrameError::Unsupported(_))) => {
             Err(RequestError::Refused(placement.clone(), reason))
         }

@@ -7,6 +7,7 @@ mod drain;
 mod operator;
 mod parse;
 mod status;
+mod ticket;
 
 use std::io::IsTerminal;
 use std::path::PathBuf;

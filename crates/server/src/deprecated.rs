@@ -232,8 +232,14 @@ pub(crate) mod wire {
     use shardscope_core::traffic::Endpoint;
 
     use crate::addresses::HostPort;
+    use crate::admin::{AdminError, AdminRequest, AdminResponse};
     use crate::secret::Secret;
 
+    #[deprecated(note = "no public function takes or returns it")]
+    pub struct PendingRequest {
+        pub request: AdminRequest,
+        pub reply: tokio::sync::oneshot::Sender<Result<AdminResponse, AdminError>>,
+    }
     #[deprecated(note = "renamed to `CloseReason`")]
     pub type Ended = crate::wire::CloseReason;
     #[deprecated(note = "renamed to `SentTotals`")]

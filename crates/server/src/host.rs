@@ -159,6 +159,25 @@ pub async fn stop_signal() -> std::io::Result<()> {
     tokio::signal::ctrl_c().await
 }
 
+/// Like [`stop_signal`], but also completes when the terminal closes. That does not stop a program under `nohup`, which only
+/// Linux reveals. So on other systems the program continues.
+pub(crate) async fn interruption() -> std::io::Result<()> {
+    #[cfg(unix)]
+    {
+        use tokio::signal::unix::{SignalKind, signal};
+        let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+        let ignored = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
+        let ignored = ignored.and_then(|mask| u128::from_str_radix(mask.trim(), 16).ok());
+        let mut hangups = signal(SignalKind::hangup())?;
+        tokio::select! {
+            stopped = stop_signal() => stopped,
+            _ = hangups.recv(), if ignored.is_some_and(|mask| mask & 1 == 0) => Ok(()),
+        }
+    }
+    #[cfg(not(unix))]
+    stop_signal().await
+}
+
 impl Drop for Host {
     fn drop(&mut self) {
         // Breaks reference cycles: tasks hold runtime, network and wire, and these hold the tasks.

@@ -147,7 +147,7 @@ pub async fn run(
     let services = Services { watch, inspect, serves_clients, admin: None, breakable };
     spawn_local(host.wire.clone().listen(listener, addresses.secret.clone(), services));
     info!("{id} listens on {}; its data is in {}", process.listen, process.folder.display());
-    run_until_stopped(&host, &failure, &store, hand_over(&host, stopping), |_| ()).await
+    run_until_stopped(&host, &failure, &store, hand_over(&host, stopping)).await
 }
 
 /// While its replicas replay their logs, a node answers nothing. A client that is not connected asks another node at once,
@@ -247,13 +247,8 @@ pub(crate) async fn run_until_stopped(
     failure: &DiskFailure,
     store: &Store,
     prepare_stop: impl Future<Output = ()>,
-    mut on_event: impl FnMut(&Event),
 ) -> Result<(), ServeError> {
     let admission = host.wire.admission();
-    let observe = |event: &Event| {
-        on_event(event);
-        log_event(event)
-    };
     let stop = async {
         stop_signal().await?;
         tokio::select! {
@@ -262,7 +257,7 @@ pub(crate) async fn run_until_stopped(
         }
     };
     tokio::select! {
-        never = host.run(observe) => match never {},
+        never = host.run(log_event) => match never {},
         other = admission.outvoted() => {
             store.close().await?;
             return Err(ServeError::OtherCluster(admission.identity(), other));

@@ -4,7 +4,6 @@ mod merge_gate;
 mod requests;
 mod sessions;
 
-use std::cell::RefCell;
 use std::path::Path;
 use std::rc::Rc;
 use std::time::Duration;
@@ -191,7 +190,6 @@ pub async fn run(
         node_count: addresses.node_count(),
         sessions: Sessions::new(host.runtime.rng("sessions", &[])),
         merge_gate,
-        failures: RefCell::default(),
     });
     spawn_local(Rc::clone(&handler).run(requests));
     host.wire.connect(addresses);
@@ -202,7 +200,7 @@ pub async fn run(
     info!("placement listens on {}; its data is in {}", process.listen, process.folder.display());
     spawn_local(log_waiting(placement.clone()));
     tokio::select! {
-        result = run_until_stopped(&host, &failure, &store, async {}, |event| handler.note_failure(&event.kind)) => result,
+        result = run_until_stopped(&host, &failure, &store, async {}) => result,
         Err(error) = handler.sessions.refill(&store, &placement, (&host.handle, &host.wire), !has_rows) => Err(error.into()),
     }
 }

@@ -11,10 +11,13 @@ use std::rc::Rc;
 
 use hmac::{Hmac, Mac};
 use sha2::Sha256;
+use shardscope_io::read_at_most;
 use thiserror::Error;
 
 /// Minimum length of a secret: shorter ones can be guessed.
 const BYTES_MIN: usize = 16;
+/// Maximum size of its file.
+const BYTES_MAX: u64 = 1 << 20;
 
 /// Random bytes that each side chooses for each connection.
 pub(crate) type Challenge = [u8; 32];
@@ -49,9 +52,10 @@ impl Secret {
     /// Reads a secret from a file, without leading and trailing whitespace.
     ///
     /// # Errors
-    /// If the file cannot be read or the secret is too short.
+    /// If the file cannot be read or is larger than 1 MiB, or if the secret is too short.
     pub fn read(file: &Path) -> Result<Self, SecretError> {
-        let bytes = std::fs::read(file).map_err(|e| SecretError::File(file.to_owned(), e))?;
+        let bytes =
+            read_at_most(file, BYTES_MAX).map_err(|e| SecretError::File(file.to_owned(), e))?;
         let bytes = bytes.trim_ascii().to_vec();
         if bytes.len() < BYTES_MIN {
             return Err(SecretError::Short(file.to_owned()));

@@ -20,6 +20,7 @@ use crate::admin::{self, AdminRequest, AdminResponse, ClusterStatus, RequestErro
 use crate::create::ALL_KEYS;
 use crate::frame::identity::Identity;
 use crate::frame::inspection::Inspection;
+use crate::frame::supplement::Records;
 use crate::frame::watch::{ProcessStatus, WatchCursor, WatchUpdate};
 use crate::frame::{Frame, FrameError};
 use crate::secret::Secret;
@@ -40,6 +41,8 @@ pub(crate) struct Health {
     /// Placement's view of the nodes; empty if it does not answer or is older.
     pub(crate) states: Vec<(NodeId, NodeState)>,
     pub(crate) drains: Vec<DrainProgress>,
+    /// The open commands and the recent results.
+    pub(crate) commands: Records,
     /// What placement is doing or waiting for; empty if it is idle.
     pub(crate) note: String,
     /// Everything that is wrong, as sentences. A spare node that does not respond is no problem.
@@ -88,16 +91,20 @@ impl Health {
                 timeout(ANSWER_WITHIN, inspect(address, &addresses.secret)).await.ok()?.ok()?,
             ))
         };
-        let listing =
-            match timeout(ANSWER_WITHIN, admin::request(addresses, AdminRequest::Status)).await {
-                Ok(Ok(AdminResponse::Status(status))) => Ok(status),
-                Ok(Err(error @ RequestError::Refused(..))) => return Err(error.into()),
-                Ok(Err(error)) => Err(error),
-                _ => Err(RequestError::Unreachable(
-                    addresses.placement.clone(),
-                    std::io::Error::from(std::io::ErrorKind::TimedOut).into(),
-                )),
-            };
+        let (status, mut commands) =
+            (admin::request_with_records(addresses, AdminRequest::Status), Records::new());
+        let listing = match timeout(ANSWER_WITHIN, status).await {
+            Ok(Ok((AdminResponse::Status(status), records))) => {
+                commands = records;
+                Ok(status)
+            }
+            Ok(Err(error @ RequestError::Refused(..))) => return Err(error.into()),
+            Ok(Err(error)) => Err(error),
+            _ => Err(RequestError::Unreachable(
+                addresses.placement.clone(),
+                std::io::Error::from(std::io::ErrorKind::TimedOut).into(),
+            )),
+        };
         let all: BTreeMap<_, _> =
             join_all(addresses.all().map(ask)).await.into_iter().flatten().collect();
         for (expected, inspection) in &all {
@@ -115,6 +122,7 @@ impl Health {
             Err(error) if all.is_empty() => return Err(error.into()),
             listing => Self::of(listing.ok(), all, addresses.node_count()),
         };
+        health.commands = commands;
         if has_placement {
             health.add_nodes(addresses).await;
         }
@@ -209,12 +217,13 @@ impl Health {
                 || is_placement_ready && !is_halted && silent_nodes.contains(node)
         };
         let not_responding = (1..=nodes).map(NodeId).filter(is_silent).collect();
-        let (states, drains) = Default::default();
+        let (states, drains, commands) = Default::default();
         Self {
             identity,
             shards,
             states,
             drains,
+            commands,
             keys_without_shard,
             not_responding,
             note,

@@ -57,10 +57,10 @@ const METADATA: TableDefinition<'_, &str, &str> = TableDefinition::new("about");
 /// For each sequence, the first number that is not reserved.
 const SEQUENCES: TableDefinition<'_, &str, u64> = TableDefinition::new("numbers");
 /// The file format that this version writes.
-pub(crate) const FORMAT: &str = "9";
+pub(crate) const FORMAT: &str = "10";
 /// In the first format, no client id exceeds 16 bits. The others differ in checksums and in where large rows are. Only
 /// format 8 has a journal, and its sectors have no checksums.
-const OLDER_FORMATS: [&str; 8] = ["1", "2", "3", "4", "5", "6", "7", "8"];
+const OLDER_FORMATS: [&str; 9] = ["1", "2", "3", "4", "5", "6", "7", "8", "9"];
 /// The older formats whose rows have checksums and need no migration.
 const CHECKED_FORMATS: &[&str] = OLDER_FORMATS.split_at(5).1;
 const FILE_NAME: &str = "shardscope.redb";

@@ -12,6 +12,7 @@ mod maintenance;
 mod merges;
 mod mistakes;
 mod restores;
+mod results;
 mod status;
 mod upgrade;
 mod waiting;

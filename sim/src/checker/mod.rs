@@ -4,6 +4,7 @@
 mod answered_in_time;
 mod client_histories;
 mod client_operations;
+mod commands_have_results;
 mod destroyed_is_silent;
 mod destroyed_leaves_tombstone;
 mod destroyed_stays_destroyed;
@@ -112,6 +113,7 @@ pub(crate) fn checkers(options: &Options) -> Checkers {
         Box::new(replicas_in_place::ReplicasInPlace::default()),
         Box::new(stuck_replica_answers::StuckReplicaAnswers::new(options)),
         Box::new(nearest_replica_read::NearestReplicaRead::new(options)),
+        Box::new(commands_have_results::CommandsHaveResults::new(options)),
     ];
     properties.extend(own);
     Checkers::new(properties)

@@ -139,6 +139,7 @@ impl Cluster {
         }
         self.connections.restart(Endpoint::Placement);
         self.placement.restart();
+        self.end_forgotten_requests();
         Ok(())
     }
 

@@ -4,11 +4,14 @@
 //! `faults`. `simulation` owns the cluster and records the commands. This module must not know
 //! phases or views.
 
+mod command_results;
 mod connections;
 mod faults;
 mod misplaced;
 mod operator;
 mod wrong_disks;
+
+pub use command_results::CommandResult;
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -125,7 +128,7 @@ impl Cluster {
 
     /// Executes a command, or refuses it and changes nothing. The scenario handles phase commands.
     pub(crate) fn apply(&self, command: &Command) -> Result<(), CommandError> {
-        let request = |request| self.request(request).map(drop);
+        let request = |request| self.request(request, Some(command)).map(drop);
         match *command {
             Command::NextPhase | Command::Phase { .. } => {
                 Err(CommandError::NotNow("phases are run by the scenario".into()))

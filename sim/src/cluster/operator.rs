@@ -7,13 +7,16 @@ use std::cell::RefCell;
 use std::time::Duration;
 
 use super::Cluster;
+use super::command_results::Results;
+use crate::command::Command;
 use crate::error::CommandError;
 use shardscope_core::checker::names;
-use shardscope_core::event::{EventKind, MergeFailure};
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::key::Descriptor;
 use shardscope_core::node::Node;
-use shardscope_core::placement::{Layout, OperatorRequest, RequestRefusal as Refusal};
+use shardscope_core::placement::{
+    Layout, OperatorRequest, RequestRefusal as Refusal, RequestResult,
+};
 use shardscope_core::runtime::Time;
 
 /// Maximum number of commands that wait for placement, and of those that wait for nodes.
@@ -23,39 +26,42 @@ const PATIENCE: Duration = Duration::from_secs(3);
 
 #[derive(Default)]
 pub(crate) struct Operator {
-    /// Each with its time and its last refusal.
-    postponed: RefCell<Vec<(OperatorRequest, Time, Refusal)>>,
+    postponed: RefCell<Vec<Postponed>>,
     /// The requests that placement has accepted since the observer last took them.
     pub(crate) accepted: RefCell<Vec<OperatorRequest>>,
+    pub(super) results: RefCell<Results>,
+}
+
+struct Postponed {
+    number: usize,
+    request: OperatorRequest,
+    since: Time,
+    last_refusal: Refusal,
 }
 
 impl Operator {
     pub(crate) fn postponed_for(&self, shard: ShardId) -> Vec<OperatorRequest> {
         let all = self.postponed.borrow();
-        all.iter().map(|it| &it.0).filter(|it| it.shards().contains(&shard)).cloned().collect()
-    }
-
-    /// A move replaces an earlier one.
-    fn forget_overtaken(&self, request: &OperatorRequest) {
-        if let OperatorRequest::Move(shard, _) = request {
-            self.postponed
-                .borrow_mut()
-                .retain(|it| !matches!(it.0, OperatorRequest::Move(of, _) if of == *shard));
-        }
+        all.iter()
+            .map(|it| &it.request)
+            .filter(|it| it.shards().contains(&shard))
+            .cloned()
+            .collect()
     }
 }
 
 impl Cluster {
-    /// Returns the new shard, if placement starts a split at once.
+    /// Carries out a command, or the request of a phase. Returns the new shard, if placement starts a split at once.
     pub(crate) fn request(
         &self,
         request: OperatorRequest,
+        command: Option<&Command>,
     ) -> Result<Option<ShardId>, CommandError> {
         let is_merge = matches!(request, OperatorRequest::Merge(..));
         let waits = |refusal: &Refusal| {
             (!is_merge || self.placement.is_recovering()) && self.may_pass(refusal)
         };
-        self.request_or_postpone(request, &waits)
+        self.request_or_postpone(request, command, &waits)
     }
 
     /// Moves a shard for a phase, which waits for nodes that are down.
@@ -68,12 +74,13 @@ impl Cluster {
         let layout = Layout { voters: voters.to_vec(), learners: learners.to_vec() };
         let waits =
             |refusal: &Refusal| matches!(refusal, Refusal::NoQuorum(..)) || self.may_pass(refusal);
-        self.request_or_postpone(OperatorRequest::Move(shard, layout), &waits).map(drop)
+        self.request_or_postpone(OperatorRequest::Move(shard, layout), None, &waits).map(drop)
     }
 
     fn request_or_postpone(
         &self,
         request: OperatorRequest,
+        command: Option<&Command>,
         waits: &dyn Fn(&Refusal) -> bool,
     ) -> Result<Option<ShardId>, CommandError> {
         self.check_placement_up()?;
@@ -84,23 +91,37 @@ impl Cluster {
             return Err(self.explain(&Refusal::Busy(*shard)));
         }
         let has_room = self.operator.postponed.borrow().len() < POSTPONED_MAX;
-        let result = self.send(&request);
+        let result = self.placement.submit(request.clone());
         if let Err(refusal) = &result
             && !(has_room && waits(refusal))
         {
             return Err(self.explain(refusal));
         }
-        self.operator.forget_overtaken(&request);
-        Ok(result.unwrap_or_else(|refusal| {
-            self.operator.postponed.borrow_mut().push((request, self.runtime.now(), refusal));
-            None
-        }))
+        let (number, mut postponed) =
+            (self.open_request(&request, command), self.operator.postponed.borrow_mut());
+        for overtaken in postponed.extract_if(.., |it| request.replaces(&it.request)) {
+            self.end_request(overtaken.number, RequestResult::overtaken());
+        }
+        match result {
+            Ok((ticket, child)) => {
+                self.note_accepted(number, request, ticket);
+                Ok(child)
+            }
+            Err(last_refusal) => {
+                postponed.push(Postponed {
+                    number,
+                    request,
+                    since: self.runtime.now(),
+                    last_refusal,
+                });
+                Ok(None)
+            }
+        }
     }
 
-    fn send(&self, request: &OperatorRequest) -> Result<Option<ShardId>, Refusal> {
-        let child = self.placement.submit(request.clone())?;
-        self.operator.accepted.borrow_mut().push(request.clone());
-        Ok(child)
+    fn note_accepted(&self, number: usize, request: OperatorRequest, ticket: u64) {
+        self.follow_ticket(number, ticket);
+        self.operator.accepted.borrow_mut().push(request);
     }
 
     /// Whether a refusal is no mistake of the operator.
@@ -122,30 +143,36 @@ impl Cluster {
         }
     }
 
-    /// Sends the postponed requests again.
+    /// Reads new results, and sends the postponed requests again.
     pub(crate) fn repeat_requests(&self) {
+        self.collect_results();
         if !self.placement.is_up() {
             return;
         }
-        self.operator.postponed.borrow_mut().retain_mut(|(request, since, refusal)| {
-            let Err(again) = self.send(request) else { return false };
-            *refusal = again;
+        let mut postponed = self.operator.postponed.take();
+        postponed.retain_mut(|Postponed { number, request, since, last_refusal: refusal }| {
+            match self.placement.submit(request.clone()) {
+                Ok((ticket, _)) => {
+                    self.note_accepted(*number, request.clone(), ticket);
+                    return false;
+                }
+                Err(again) => *refusal = again,
+            }
+            let is_single =
+                matches!(request, OperatorRequest::Transfer(..) | OperatorRequest::Merge(..));
             let may_pass =
                 matches!(refusal, Refusal::Starting | Refusal::Busy(_) | Refusal::NoQuorum(..))
                     || self.may_pass(refusal);
-            let given_up = match *request {
-                _ if may_pass && self.runtime.now().since(*since) <= PATIENCE => return true,
-                OperatorRequest::Transfer(shard, to) => EventKind::TransferDropped { shard, to },
-                OperatorRequest::Merge(mut shards, _) => {
-                    shards.sort_by_key(|shard| self.shard(*shard).ok().map(|it| it.range));
-                    let [left, right] = shards;
-                    EventKind::MergeCancelled { left, right, why: MergeFailure::PlacementRestarted }
-                }
-                _ => return may_pass,
-            };
-            self.trace.record(given_up);
-            false
+            let waits = may_pass && !(is_single && self.runtime.now().since(*since) > PATIENCE);
+            if !waits {
+                self.end_request(
+                    *number,
+                    RequestResult::Refused(self.explain(refusal).to_string()),
+                );
+            }
+            waits
         });
+        self.operator.postponed.replace(postponed);
     }
 
     /// Whether the shard has reached its target, and no further request waits for it.
@@ -177,11 +204,12 @@ impl Cluster {
         if !halted.is_empty() {
             return format!("two histories of the cluster have met, and {halted} stopped serving");
         }
-        match self.operator.postponed.borrow().first().filter(|_| self.placement.is_idle()) {
-            Some((.., Refusal::NotAVoter(shard, _))) => {
+        let postponed = self.operator.postponed.borrow();
+        match postponed.first().filter(|_| self.placement.is_idle()).map(|it| &it.last_refusal) {
+            Some(Refusal::NotAVoter(shard, _)) => {
                 format!("{shard}: waits for a report of its leader")
             }
-            Some((.., refusal)) => format!("a command waits, because {}", self.explain(refusal)),
+            Some(refusal) => format!("a command waits, because {}", self.explain(refusal)),
             None => self.placement.note(),
         }
     }
@@ -232,12 +260,6 @@ impl Cluster {
                 format!("{node} is named twice: a node holds one replica of a shard")
             }
             Refusal::Draining(node) => format!("{node} is out of service: undrain it first"),
-            Refusal::Unchanged(node) if self.placement.is_draining(node) => {
-                format!("{node} is already out of service")
-            }
-            Refusal::Unchanged(node) => {
-                format!("{node} is in service: only a drained node can be undrained")
-            }
             Refusal::Merge(error) => error.to_string(),
         })
     }

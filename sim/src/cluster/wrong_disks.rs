@@ -11,6 +11,7 @@ use shardscope_core::id::{NodeId, ReplicaId, ShardId};
 use shardscope_core::key::{Descriptor, Member};
 use shardscope_core::node::Node;
 use shardscope_core::placement::PlacementDisk;
+use shardscope_core::raft::salvage::StoppedNode;
 use shardscope_core::raft::types::{NodeBatch, NodeDisk, Part, ReplicaRows, Row};
 use shardscope_core::raft::{row_facts, rows};
 
@@ -97,6 +98,17 @@ impl Cluster {
         voters.clone().any(|it| is_lost(&it)) && working.count() * 2 <= voters.count()
     }
 
+    /// What a power cut would leave on the nodes. Leaves out the empty and old disks that their nodes have not replaced.
+    pub(crate) fn stopped_nodes(&self) -> Vec<StoppedNode> {
+        let stop = |node: &Node| {
+            let disk = copy_of(node);
+            let replicas = rows::live(node.id(), &disk).into_iter().map(|it| it.replica);
+            let damaged = replicas.filter(|replica| rows::is_damaged(&disk, *replica)).collect();
+            StoppedNode { node: node.id(), disk, damaged }
+        };
+        self.nodes.iter().filter(|node| !self.has_wrong_disk(node)).map(stop).collect()
+    }
+
     /// Erases the disk of a node that is down.
     pub(super) fn erase(&self, node: &Node) {
         if let Some((_, is_old)) = self.backup_of(node) {
@@ -136,6 +148,7 @@ impl Cluster {
         if self.placement.is_up() {
             self.placement.crash();
         }
+        self.note_replaced_placement_disk();
         self.disks.placement.erase();
         self.disks.placement.format(copy.map(PlacementDisk::durable_rows).unwrap_or_default());
         self.trace.record(EventKind::PlacementDiskReplaced { is_empty: copy.is_none() });

@@ -14,6 +14,7 @@ use crate::command::Command;
 use crate::observer::ClusterHistory;
 use shardscope_core::event::{EventKind, PlacementStep};
 use shardscope_core::id::{NodeId, ShardId};
+use shardscope_core::placement::RequestResult;
 use shardscope_core::runtime::Time;
 
 /// A change counts as stuck if nothing was told for this long. An election takes less time between its steps.
@@ -34,6 +35,8 @@ pub(super) struct Changes {
 struct Followed {
     shard: ShardId,
     change: Change,
+    /// The number of the command that has asked for it, until its result is told.
+    request: Option<usize>,
     is_stuck: bool,
 }
 
@@ -74,7 +77,8 @@ impl Changes {
             _ => return None,
         };
         self.last_setback = None;
-        self.follow(shard, change);
+        self.followed =
+            Some(Followed { shard, change, request: cluster.last_request(), is_stuck: false });
         self.is_commanded = true;
         step
     }
@@ -104,6 +108,13 @@ impl Changes {
         if now == last_told {
             return None;
         }
+        let result = followed.request.and_then(|number| cluster.result_of(number));
+        if let Some(failure) = result.filter(|it| *it != RequestResult::Done) {
+            followed.request = None;
+            // A move that placement has redirected goes on.
+            self.followed.take_if(|_| !matches!(failure, RequestResult::Replaced(_)));
+            return Some(Step::Setback(shard, Setback::NotCarriedOut(failure)));
+        }
         if let Some(ending) = followed.ending(cluster, history) {
             self.followed = None;
             return Some(ending);
@@ -127,7 +138,7 @@ impl Changes {
 
     fn follow(&mut self, shard: ShardId, change: Change) {
         self.is_commanded = false;
-        self.followed = Some(Followed { shard, change, is_stuck: false });
+        self.followed = Some(Followed { shard, change, request: None, is_stuck: false });
     }
 
     /// Begins to follow a change that placement has started by itself. A phase follows its own change.

@@ -5,7 +5,7 @@ use crate::close_up::Exchange;
 use shardscope_core::event::{MergeFailure, PlacementStep, Refusal};
 use shardscope_core::id::{ClientId, NodeId, ShardId};
 use shardscope_core::key::{Key, KeyRange};
-use shardscope_core::placement::NodeState;
+use shardscope_core::placement::{NodeState, RequestResult};
 use shardscope_core::raft::types::Entry;
 
 pub(crate) enum Step {
@@ -197,6 +197,8 @@ pub(crate) enum Setback {
     },
     Refused(PlacementStep, Refusal),
     TransferFailed(NodeId),
+    /// The result of a command, if no event has told it.
+    NotCarriedOut(RequestResult),
     /// A change makes no progress. The text is placement's own note.
     Stuck(String),
 }

@@ -290,7 +290,7 @@ impl Phases {
                     )));
                 }
                 let child =
-                    cluster.request(OperatorRequest::Split(PhasePlan::PARENT, split_key))?;
+                    cluster.request(OperatorRequest::Split(PhasePlan::PARENT, split_key), None)?;
                 if child.is_none_or(|child| child == PhasePlan::CHILD) {
                     return Ok(());
                 }

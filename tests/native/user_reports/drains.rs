@@ -21,7 +21,7 @@ fn a_drained_node_stays_empty_until_it_is_undrained() {
     );
     assert!(!is_used(&run, 1));
     assert_complete(&run);
-    for line in ["move shard_a n1 n2 n3", "transfer_leader shard_a n1", "drain n1"] {
+    for line in ["move shard_a n1 n2 n3", "transfer_leader shard_a n1"] {
         assert!(refusal(&mut run, line).contains("out of service"), "{line}");
     }
     continue_with(&mut run, "crash n1 for 3 s\nundrain n1\nwait 3 s");

@@ -17,6 +17,7 @@ use shardscope_sim::{Plant, Recording, ReplayFindings, Report, Run};
 use super::coverage::Coverage;
 use super::guard::silence_panics_of_runs;
 use super::minimise::minimise;
+use super::rescue::{self, Rescues};
 use super::run::{SwarmRun, run};
 use super::script::RunScript;
 use super::settings::{RunMode, RunSettings};
@@ -51,6 +52,9 @@ struct Cli {
     /// How often to look at each run, and compare what the page would say with the events; 0 skips this
     #[arg(long, default_value_t = 50)]
     looks: u64,
+    /// Do not check backups from subsets of the disks
+    #[arg(long)]
+    no_rescues: bool,
     /// The folder for the recordings of failing runs
     #[arg(long, default_value = "target/swarm", value_name = "FOLDER")]
     out: PathBuf,
@@ -73,7 +77,8 @@ impl Cli {
         let settings =
             RunSettings { plant: self.plant, mode: self.mode, ..RunSettings::of(length) };
         let limit = self.minutes.map(|minutes| Duration::from_secs(60 * minutes));
-        BatchConfig { settings, jobs: self.jobs, limit, minimise: self.minimise, looks: self.looks }
+        let Self { jobs, minimise, looks, no_rescues, .. } = *self;
+        BatchConfig { settings, jobs, limit, minimise, looks, rescues: !no_rescues }
     }
 }
 
@@ -134,6 +139,8 @@ pub struct BatchConfig {
     pub minimise: u32,
     /// The number of moments in each run at which the page's statements are checked.
     pub looks: u64,
+    /// Whether backups from subsets of the disks are checked.
+    pub rescues: bool,
 }
 
 /// Fails a run that has passed if its events contradict one of the page's statements.
@@ -145,6 +152,17 @@ fn look_at(mut run: SwarmRun, looks: u64) -> SwarmRun {
     run.coverage.record_claims(compared);
     let verdict = failures.into_iter().next().map(|text| Verdict::Sentence { text });
     SwarmRun { verdict: verdict.unwrap_or(Verdict::Passed), ..run }
+}
+
+/// Fails a run that has passed if a backup from some of its disks would be wrong.
+fn try_rescues(mut run: SwarmRun) -> SwarmRun {
+    if run.verdict == Verdict::Passed {
+        match rescue::check(&run.recording) {
+            Ok(rescues) => run.coverage.rescues = rescues,
+            Err(text) => run.verdict = Verdict::Rescue { text },
+        }
+    }
+    run
 }
 
 /// A run that a worker has finished.
@@ -160,7 +178,8 @@ impl SwarmBatch {
         config: &BatchConfig,
         mut on_failure: impl FnMut(&SwarmRun, Option<&(RunScript, Recording)>),
     ) -> Self {
-        let &BatchConfig { ref settings, jobs, limit, minimise: minimise_runs, looks } = config;
+        let &BatchConfig { ref settings, jobs, limit, minimise: minimise_runs, looks, rescues } =
+            config;
         let seed_count = seeds.end - seeds.start;
         let (started, waiting, stopped) =
             (Instant::now(), Mutex::new(seeds), AtomicBool::new(false));
@@ -175,8 +194,11 @@ impl SwarmBatch {
                         let next = waiting.lock().ok().and_then(|mut seeds| seeds.next());
                         let Some(seed) = next else { return };
                         let run = look_at(run(seed, settings), looks);
+                        let run = if rescues { try_rescues(run) } else { run };
                         let minimised = match run.verdict {
-                            Verdict::Passed | Verdict::Sentence { .. } => None,
+                            Verdict::Passed | Verdict::Sentence { .. } | Verdict::Rescue { .. } => {
+                                None
+                            }
                             _ => minimise(&run.script, &run.verdict, minimise_runs),
                         };
                         if sender.send(FinishedRun { run, minimised }).is_err() {
@@ -260,7 +282,7 @@ impl SwarmBatch {
     /// The exit code for the most severe failure.
     fn exit_code(&self, missing: &[String]) -> u8 {
         let any = |is: fn(&Verdict) -> bool| self.failed.iter().any(|(_, v)| is(v));
-        if any(|v| matches!(v, Verdict::Safety { .. })) {
+        if any(|v| matches!(v, Verdict::Safety { .. } | Verdict::Rescue { .. })) {
             SAFETY
         } else if any(|v| matches!(v, Verdict::Crash { .. })) {
             CRASH
@@ -302,6 +324,10 @@ pub fn main() -> ExitCode {
     let failed = batch.failed.len() + usize::from(!missing.is_empty());
     let (timed, ended) = (batch.coverage.timed_percent(), batch.coverage.ended());
     println!("{} claims of the page were compared with events", batch.coverage.claims());
+    let Rescues { all, in_changes, complete, lacking } = batch.coverage.rescues;
+    println!(
+        "{all} rescues: {in_changes} inside a change, {complete} with a complete range, {lacking} lacked a write"
+    );
     println!("{timed} % of {ended} operations had a time limit");
     println!("{} passed, {failed} failed", batch.passed);
     ExitCode::from(batch.exit_code(&missing))

@@ -6,6 +6,7 @@ use shardscope_sim::{Command, EventKind, Simulation};
 
 use super::fault::FaultKind;
 use super::modes::{MODES, Mode};
+use super::rescue::Rescues;
 
 /// The events that every full batch must reach.
 const EVENTS: [&str; 17] = [
@@ -39,6 +40,8 @@ pub struct Coverage {
     ended: u64,
     /// The number of the page's claims that were compared with events.
     claims: u64,
+    /// The rescues from its disks that were checked.
+    pub rescues: Rescues,
 }
 
 /// The stable name of a command.
@@ -100,6 +103,7 @@ impl Coverage {
         self.operations += other.operations;
         self.ended += other.ended;
         self.claims += other.claims;
+        self.rescues.add(other.rescues);
     }
 
     /// How many of the required events, faults and checks were reached, and how many there are.

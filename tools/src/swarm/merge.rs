@@ -1,6 +1,7 @@
 //! Merges shards, with a fault at one of the merge's steps. A merge is too short for faults at random times to hit it.
 
-use shardscope_sim::{Command, Descriptor, Key, ShardId};
+use shardscope_engine::cluster::SimulatedCluster as _;
+use shardscope_sim::{Command, Descriptor, Key, NodeId, ShardId};
 
 use super::run::{Runner, Trigger};
 use super::verdict::Verdict;
@@ -49,21 +50,45 @@ impl Runner {
         })
     }
 
-    /// Ends all faults, and crashes placement while a shard is frozen. Amid other faults, `T1` would rarely notice a
-    /// shard that stays frozen. Happens in half of the runs with merges whose faults would end now anyway.
+    /// Ends all faults, and starts a merge that placement or a leader leaves. Happens in the runs with merges whose faults
+    /// would end now anyway.
     pub(super) fn abandon_merge(&mut self) -> Option<Verdict> {
-        if !(self.plan.merges && self.plan.healed_first && self.rng.chance(1, 2)) {
+        if !(self.plan.merges && self.plan.healed_first) {
             return None;
         }
+        let leave =
+            if self.rng.chance(1, 2) { Self::crash_placement } else { Self::outlive_absorb };
         self.end_faults();
         self.advance(self.now_ns() + RECOVERY_NS).or_else(|| {
             let pair = self.draw_neighbours()?;
             self.submit(Command::Merge { shard: pair[0].shard, with: pair[1].shard });
             let frozen = Trigger { event: "shard_frozen", shard: Some(pair[1].shard) };
-            self.advance_to_trigger(self.now_ns() + RECOVERY_NS, Some(&frozen)).or_else(|| {
-                self.submit(Command::CrashPlacement);
-                self.submit(Command::Write { key: pair[1].range.start, value: 1 });
-                self.advance(self.now_ns() + ABANDONED_NS)
+            let found = self.advance_to_trigger(self.now_ns() + RECOVERY_NS, Some(&frozen));
+            found.or_else(|| leave(self, &pair))
+        })
+    }
+
+    /// Amid other faults, `T1` would rarely notice a shard that stays frozen.
+    fn crash_placement(&mut self, pair: &[Descriptor]) -> Option<Verdict> {
+        self.submit(Command::CrashPlacement);
+        self.submit(Command::Write { key: pair[1].range.start, value: 1 });
+        self.advance(self.now_ns() + ABANDONED_NS)
+    }
+
+    /// Only the left shard's leader gets the entry that absorbs the right shard. The others cancel the merge, and the right
+    /// shard moves away. That leader's disk then contradicts the history.
+    fn outlive_absorb(&mut self, pair: &[Descriptor]) -> Option<Verdict> {
+        let (left, right) = (&pair[0], pair[1].shard);
+        let leader = self.simulation.leader_of(left.shard)?;
+        let ordered = Trigger { event: "placement_step", shard: Some(left.shard) };
+        self.advance_to_trigger(self.now_ns() + STEP_NS, Some(&ordered)).or_else(|| {
+            self.submit(Command::Isolate { node: leader });
+            let cancelled = Trigger { event: "merge_cancelled", shard: None };
+            self.advance_to_trigger(self.now_ns() + ABANDONED_NS, Some(&cancelled)).or_else(|| {
+                let others = (1..=self.plan.options.nodes).map(NodeId);
+                let voters = others.filter(|node| left.member_on(*node).is_none()).collect();
+                self.submit(Command::Move { shard: right, voters, learners: Vec::new() });
+                self.advance(self.now_ns() + RECOVERY_NS)
             })
         })
     }

@@ -14,6 +14,7 @@
 //! drain                 runs in which nodes are taken out of service
 //! wrong_disks           runs with old, empty and damaged disks
 //! liveness, operator    what must still work after that
+//! rescue                what a backup from some of the disks would have
 //! verdict, coverage     the result of a run, and what it has reached
 //! script                repeats a run from its commands
 //! minimise              reduces a failing script
@@ -39,6 +40,7 @@ mod modes;
 mod operator;
 mod plan;
 mod race;
+mod rescue;
 mod rest;
 pub(crate) mod rng;
 mod run;
@@ -56,6 +58,7 @@ pub use fault::FaultKind;
 pub use guard::silence_panics_of_runs;
 pub use minimise::minimise;
 pub use plan::RunPlan;
+pub use rescue::Rescues;
 pub use run::{SwarmRun, run, run_seed};
 pub use script::RunScript;
 pub use settings::{RunMode, RunSettings};

@@ -31,6 +31,11 @@ pub enum Verdict {
         /// The time, and what is wrong.
         text: String,
     },
+    /// A backup from some of the disks would be wrong.
+    Rescue {
+        /// The time, the disks, and what is wrong.
+        text: String,
+    },
 }
 
 impl Verdict {
@@ -43,6 +48,7 @@ impl Verdict {
             (Self::Crash { text }, Self::Crash { text: other }) => words(text) == words(other),
             (Self::Passed, Self::Passed)
             | (Self::Liveness { .. }, Self::Liveness { .. })
+            | (Self::Rescue { .. }, Self::Rescue { .. })
             | (Self::Sentence { .. }, Self::Sentence { .. }) => true,
             _ => false,
         }
@@ -57,6 +63,7 @@ impl Verdict {
             Self::Liveness { .. } => "liveness".into(),
             Self::Crash { .. } => "crash".into(),
             Self::Sentence { .. } => "sentence".into(),
+            Self::Rescue { .. } => "rescue".into(),
         }
     }
 }
@@ -69,6 +76,7 @@ impl fmt::Display for Verdict {
             Self::Liveness { text } => write!(f, "liveness: {text}"),
             Self::Crash { text } => write!(f, "crash: {text}"),
             Self::Sentence { text } => write!(f, "the page: {text}"),
+            Self::Rescue { text } => write!(f, "rescue: {text}"),
         }
     }
 }

@@ -169,6 +169,7 @@ fn write_document(searches: &[PlantSearch], cli: &Cli) -> Result<(), String> {
         limit: None,
         minimise: 0,
         looks: 0,
+        rescues: false,
     };
     let (seeds, failures) = (cli.clean, AtomicUsize::new(0));
     let batch = SwarmBatch::run_all_modes(seeds, &config, |run, mode| {

@@ -98,13 +98,13 @@ fn fails_without_plant(failed: &SwarmRun, settings: &RunSettings) -> bool {
     fails
 }
 
-/// The modes in which to search for a bug, beginning with the one that detected it `before`. Properties `T4` to `T7`
-/// and `T9` have little to check unless nodes stay faulty, `T8` and `T10` unless faults end, and `S24` to `S26` unless
+/// The modes in which to search for a bug, beginning with the one that detected it `before`. Properties `T4` to `T7`,
+/// `T9` and `T11` have little to check unless nodes stay faulty, `T8` and `T10` unless faults end, and `S24` to `S26` unless
 /// shards merge.
 fn modes(plant: Plant, before: Option<RunMode>) -> Vec<RunMode> {
     let needs = |ids: &[&str]| plant.makes_false().iter().any(|id| ids.contains(id));
     let best = (
-        needs(&["T4", "T5", "T6", "T7", "T9"]),
+        needs(&["T4", "T5", "T6", "T7", "T9", "T11"]),
         needs(&["T8", "T10"]),
         needs(&["S24", "S25", "S26"]),
     );
@@ -134,7 +134,7 @@ impl Detection {
             tried = seed;
             let run = run(seed, settings);
             match run.verdict {
-                Verdict::Passed | Verdict::Sentence { .. } => {}
+                Verdict::Passed | Verdict::Sentence { .. } | Verdict::Rescue { .. } => {}
                 _ if fails_without_plant(&run, settings) => {}
                 Verdict::Crash { .. } => crashed = crashed.or(Some(run)),
                 Verdict::Safety { .. } | Verdict::Liveness { .. } => {

@@ -3,6 +3,7 @@
 use std::io;
 use std::process::{Command, Stdio};
 
+use shardscope_sim::{Options, Simulation};
 use tempfile::TempDir;
 
 /// A folder with one file, and the command that runs it.
@@ -79,19 +80,75 @@ fn the_summary_names_the_commands_that_were_not_carried_out() {
                 after 1 s merge shard_b shard_a";
     for (script, open) in [
         (done, None),
-        ("drain n1\ncrash_placement\nrestart_placement", Some("drain n1")),
-        ("split shard_a 101\nlose_placement\nrestart_placement", Some("split shard_a 101")),
-        ("crash n2\ntransfer_leader shard_a n2", Some("transfer_leader shard_a n2")),
-        ("crash n4\nmove shard_a n2 n3 n4", Some("move shard_a voters n2 n3 n4")),
+        ("drain n1\ncrash_placement\nrestart_placement", Some("drain n1: cancelled")),
+        (
+            "split shard_a 101\nlose_placement\nrestart_placement",
+            Some("split shard_a 101: unknown"),
+        ),
+        ("crash n2\ntransfer_leader shard_a n2", Some("transfer_leader shard_a n2: refused")),
+        ("crash n4\nmove shard_a n2 n3 n4", Some("move shard_a voters n2 n3 n4: replaced")),
+        ("crash n4\ncrash n5\ndrain n1", Some("drain n1: no result yet")),
     ] {
-        let (code, output, errors) =
-            run(format!("wait 3 s\n{script}\nwait 45 s").as_bytes(), &["--quiet"]);
+        let script = format!("wait 3 s\n{script}\nwait 45 s");
+        let (code, output, errors) = run(script.as_bytes(), &["--quiet"]);
         assert_eq!(code, Some(0), "{errors}");
-        let listed = output
-            .lines()
-            .filter_map(|it| it.strip_prefix("  not carried out: ")?.split_once(" s "));
-        assert!(listed.map(|it| it.1).eq(open), "{output}");
+        let listed = output.lines().filter_map(|it| it.strip_prefix("  at ")?.split_once(" s "));
+        assert!(listed.filter_map(|it| it.1.split(", because ").next()).eq(open), "{output}");
     }
+}
+
+#[test]
+fn a_line_whose_time_has_passed_runs_with_a_warning() {
+    let (code, output, errors) = run(b"wait 2 s\nat 1 s crash n1\nwait 1 s", &[]);
+    assert!(code == Some(0) && output.contains("ended at 3.0"), "{output}");
+    assert!(errors.contains("line 2 ran at 2.000000 s, because 1.000000 s had"), "{errors}");
+}
+
+#[test]
+fn oversized_input_is_refused_in_a_few_words() {
+    let mut recording = Simulation::new(&Options::default()).expect("valid").recording();
+    recording.end.time_ns = 1 << 63;
+    let routes =
+        "option clients = 8192\noption initial_shards = 1024\noption last_key = 9999\nload on";
+    for (text, reason) in [
+        ("x".repeat(40_000_000), "it has more than"),
+        ("x".repeat(2_000_000), "a script has at most 1 MB"),
+        ("x".repeat(900_000), "line 1: "),
+        (format!("option read_policy = {}", "a b ".repeat(200_000)), "line 1: "),
+        (recording.to_text(), "more than 100 days"),
+        (routes.into(), "line 1: clients must be at most 2048"),
+    ] {
+        let (code, _, errors) = run(text.as_bytes(), &[]);
+        assert!(code == Some(2) && errors.len() < 1_000, "{reason}: {} bytes", errors.len());
+        assert!(errors.contains(reason), "{errors}");
+    }
+}
+
+#[test]
+fn a_recording_that_claims_too_many_timers_differs() {
+    let mut recording = Simulation::new(&Options::default()).expect("valid").recording();
+    (recording.end.fired, recording.end.time_ns) = (1 << 62, 1_000_000_000);
+    assert_eq!(run(recording.to_text().as_bytes(), &["--quiet"]).0, Some(1));
+}
+
+#[test]
+fn control_characters_do_not_reach_the_terminal() {
+    for script in ["say \"a\u{1b}[2J\u{9b}b\"", "crash \u{1b}[2J"] {
+        let (_, output, errors) = run(script.as_bytes(), &[]);
+        let all = output + &errors;
+        assert!(all.contains("\\u001b") && !all.contains(['\u{1b}', '\u{9b}']), "{all:?}");
+    }
+}
+
+#[test]
+fn spaces_and_blank_lines_in_a_trace_are_no_difference() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    let trace = folder.path().join("trace").display().to_string();
+    run(b"wait 300 ms", &["--keep", &trace]);
+    let kept = std::fs::read_to_string(&trace).expect("it was written");
+    std::fs::write(&trace, kept.replace('\n', " \t\r\n\n")).expect("a writable folder");
+    let (code, output, _) = run(b"wait 300 ms", &["--quiet", "--compare", &trace]);
+    assert_eq!(code, Some(0), "{output}");
 }
 
 #[test]
@@ -99,7 +156,7 @@ fn placement_that_has_just_started_blames_no_node_falsely() {
     let undrained = b"wait 3 s\ndrain n1\nwait 5 s\nback_up\nundrain n1\nwait 2 s\nrestore_placement\nrestart_placement\n\
                       move shard_a n1 n2 n3\nwait 9 s";
     let (code, output, errors) = run(undrained, &["--quiet"]);
-    assert!(code == Some(0) && !output.contains("not carried out"), "{output}{errors}");
+    assert!(code == Some(0) && !output.contains("\n  at "), "{output}{errors}");
     let minority = b"wait 3 s\ncrash n3\ncrash n4\ncrash n5\ncrash_placement\nrestart_placement\nsplit shard_a 101";
     let errors = run(minority, &[]).2;
     assert!(errors.contains("no answer from n3, n4, n5"), "{errors}");

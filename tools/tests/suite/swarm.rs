@@ -7,7 +7,7 @@
 use std::time::Duration;
 
 use shardscope_sim::{Recording, Run, SeekTarget, StopConditions};
-use shardscope_tools::swarm::{BatchConfig, RunSettings, SwarmBatch, run_seed};
+use shardscope_tools::swarm::{BatchConfig, Rescues, RunSettings, SwarmBatch, run_seed};
 
 const LENGTH: Duration = Duration::from_secs(2);
 /// Every property must make at least this many comparisons in two hundred runs.
@@ -18,7 +18,8 @@ const CLAIMS_PER_LOOK_MIN: u64 = 30;
 /// Runs seeds in all modes, and asserts that they pass. That includes what the page would say about them.
 fn assert_passes(seeds: u64, seconds: u64) -> SwarmBatch {
     let settings = RunSettings::of(Duration::from_secs(seconds));
-    let config = BatchConfig { settings, jobs: 2, limit: None, minimise: 0, looks: 25 };
+    let config =
+        BatchConfig { settings, jobs: 2, limit: None, minimise: 0, looks: 25, rescues: false };
     let batch = SwarmBatch::run_all_modes(seeds, &config, |run, mode| {
         let (seed, verdict) = (run.seed, &run.verdict);
         println!("cargo xtask swarm --seeds {seed} --seconds {seconds} {mode}\n  {verdict}");
@@ -40,6 +41,20 @@ fn ten_runs_pass() {
 #[ignore = "long: runs with `cargo xtask test --ci`"]
 fn sixty_runs_pass() {
     assert_passes(60, 10);
+}
+
+/// Each run is stopped many times, mostly inside a change. A backup from any of its disks has every acknowledged write, or
+/// warns.
+#[test]
+#[ignore = "long: runs with `cargo xtask test --ci`"]
+fn rescues_lose_no_write_silently() {
+    let settings = RunSettings::of(Duration::from_secs(10));
+    let config =
+        BatchConfig { settings, jobs: 2, limit: None, minimise: 0, looks: 0, rescues: true };
+    let batch = SwarmBatch::run(1..13, &config, |_, _| ());
+    assert_eq!(batch.failed, []);
+    let Rescues { all, in_changes, complete, lacking } = batch.coverage.rescues;
+    assert!(in_changes * 2 > all && complete > 500 && lacking > 50, "{:?}", batch.coverage.rescues);
 }
 
 #[test]

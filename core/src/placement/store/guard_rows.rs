@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::{MergeIntent, PlacementRow as Row, PlacementRowKey as RowKey, Store};
+use super::{MergeIntent, Row, RowKey, Store, of_all_replicas, of_all_shards, with_row};
 use crate::disk::Batch;
 use crate::guard::{Drains, History, Ledger, Lineage, OpenMerge, Stamp, Target, newest_stamps};
-use crate::id::{NodeId, ReplicaId, ShardId};
+use crate::id::{NodeId, ShardId};
 use crate::placement::plan::Layout;
 use crate::raft::entry::Merge;
 use crate::traffic::Endpoint;
@@ -23,7 +23,7 @@ impl Store {
         Drains { requested: voters, released: learners }
     }
 
-    pub(crate) fn set_drains(&self, Drains { requested, released }: Drains) {
+    pub(crate) fn set_drains(&mut self, Drains { requested, released }: Drains) {
         self.set_layout(Drains::SHARD, Layout { voters: requested, learners: released });
     }
 
@@ -34,14 +34,13 @@ impl Store {
             _ => Ledger::default(),
         };
         let [shard_ids, replica_ids] =
-            [&self.shard_ids, &self.replica_ids].map(|ids| ids.reserved(&self.disk));
+            [RowKey::ShardIds, RowKey::ReplicaIds].map(|it| self.reserved(it));
         Ledger { shard_ids, replica_ids, targets: vec![self.drains().into()], ..stored }
     }
 
     /// The whole ledger. It leaves out the targets that are reached, because there can be thousands.
     pub(crate) fn ledger_with_plans(&self, is_changing: &dyn Fn(ShardId) -> bool) -> Ledger {
-        let layouts = RowKey::Layout(ShardId(0))..=RowKey::Layout(ShardId(u64::MAX));
-        let targets = self.rows(layouts, |row| {
+        let targets = self.rows(of_all_shards(RowKey::Layout), |row| {
             let (&RowKey::Layout(shard), Row::Layout(layout)) = row else { return None };
             let is_reached =
                 self.shard(shard).is_some_and(|known| layout.is_reached(&known.members));
@@ -66,21 +65,17 @@ impl Store {
     /// Gives the disk of a new cluster its first ledger.
     pub(crate) fn format_ledger(&self, keepers: BTreeSet<NodeId>) {
         let ledger = Ledger { next_keepers: keepers.clone(), keepers, ..self.ledger() };
-        let mut batch = Batch::default();
-        batch.put(
-            RowKey::Ledger,
-            Row::Ledger(Ledger { version: ledger.version.max((1, 0)), ..ledger }.into()),
-        );
-        self.disk.format(batch);
+        let ledger = Ledger { version: ledger.version.max((1, 0)), ..ledger };
+        self.disk.format(with_row(RowKey::Ledger, Row::Ledger(ledger.into())));
     }
 
     /// Continues after `found`, with a version that no earlier start has used.
-    pub(crate) fn begin_ledger(&self, found: Ledger) {
+    pub(crate) fn begin_ledger(&mut self, found: Ledger) {
         self.raise_ledger(Ledger { version: (found.version.0 + 1, 0), ..found });
     }
 
     /// Adds what another ledger knows, except its plans.
-    pub(crate) fn raise_ledger(&self, other: Ledger) {
+    pub(crate) fn raise_ledger(&mut self, other: Ledger) {
         let (mut ledger, mut batch) = (self.ledger(), Batch::default());
         // A node replaces its plans only for a higher version.
         let version = if other.version > ledger.version {
@@ -89,36 +84,34 @@ impl Store {
             ledger.version
         };
         ledger.absorb(Ledger { version, targets: Vec::new(), merges: Vec::new(), ..other });
-        for (ids, end) in
-            [(&self.shard_ids, ledger.shard_ids), (&self.replica_ids, ledger.replica_ids)]
-        {
-            if end > ids.reserved(&self.disk) {
-                ids.next.set(end);
-            }
-            batch.put(ids.reservation, Row::Ids(end));
+        if ledger.shard_ids > self.reserved(RowKey::ShardIds) {
+            self.next_shard = ledger.shard_ids;
         }
+        if ledger.replica_ids > self.reserved(RowKey::ReplicaIds) {
+            self.next_replica = ledger.replica_ids;
+        }
+        batch.put(RowKey::ShardIds, Row::Ids(ledger.shard_ids));
+        batch.put(RowKey::ReplicaIds, Row::Ids(ledger.replica_ids));
         batch.put(RowKey::Ledger, Row::Ledger(ledger.into()));
         self.disk.write(batch, None);
     }
 
     /// Writes a batch that changes placement's plans, and counts that in the ledger, if there is one.
-    pub(super) fn write_plans(&self, mut batch: Batch<RowKey, Row>) {
+    pub(super) fn write_plans(&mut self, mut batch: Batch<RowKey, Row>) {
         if let Some(Row::Ledger(mut ledger)) = self.disk.get(&RowKey::Ledger) {
             ledger.version.1 += 1;
             batch.put(RowKey::Ledger, Row::Ledger(ledger));
         }
-        self.disk.write_and_flush(batch);
+        self.commit(batch);
     }
 
     /// Drops the plans of an old disk, which may have been carried out and undone since, and takes those of `ledger`.
     pub(crate) fn replace_plans(&self, ledger: &Ledger) {
         let mut batch = Batch::default();
         for key in [RowKey::Layout, RowKey::Split, RowKey::Merge] {
-            batch.delete_range(key(ShardId(0))..=key(ShardId(u64::MAX)));
+            batch.delete_range(of_all_shards(key));
         }
-        batch.delete_range(
-            RowKey::LearnerOrder(ReplicaId(0))..=RowKey::LearnerOrder(ReplicaId(u64::MAX)),
-        );
+        batch.delete_range(of_all_replicas(RowKey::LearnerOrder));
         for Target { shard, voters, learners } in ledger.targets.iter().cloned() {
             batch.put(RowKey::Layout(shard), Row::Layout(Arc::new(Layout { voters, learners })));
         }
@@ -138,18 +131,14 @@ impl Store {
             _ => Vec::new(),
         };
         if announced.is_some_and(|lineage| lineage.record_in(&mut stamps)) {
-            let mut batch = Batch::default();
-            batch.put(RowKey::Stamps(node), Row::Stamps(stamps.clone()));
-            self.disk.write_and_flush(batch);
+            self.disk.write_and_flush(with_row(RowKey::Stamps(node), Row::Stamps(stamps.clone())));
         }
         newest_stamps(&stamps)
     }
 
     pub(crate) fn learn_history(&self, history: &History) {
         for (node, stamps) in self.history().news_in(history) {
-            let mut batch = Batch::default();
-            batch.put(RowKey::Stamps(node), Row::Stamps(stamps));
-            self.disk.write_and_flush(batch);
+            self.disk.write_and_flush(with_row(RowKey::Stamps(node), Row::Stamps(stamps)));
         }
     }
 

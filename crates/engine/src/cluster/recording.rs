@@ -10,7 +10,7 @@ use crate::command::Command;
 use crate::error::Error;
 use crate::moment::{Moment, SeekTarget};
 use crate::trace::Digest;
-use crate::typed_text::to_plain;
+use crate::typed_text::{shorten, to_plain};
 
 /// Maximum number of commands in a recording. People and the swarm give far fewer, and a recording of this
 /// size still loads at once.
@@ -21,6 +21,8 @@ pub(super) const CHECKPOINTS_MAX: usize = 32;
 const FIRST_DISTANCE: u64 = 512;
 /// Maximum size of a recording's text, in bytes: 16 MiB.
 pub(super) const TEXT_MAX: usize = 16 << 20;
+/// Maximum length of a run: a hundred days, which no script reaches.
+const DAYS_MAX: u64 = 100;
 
 /// A run as data.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -93,15 +95,6 @@ impl Checkpoints {
 
     pub(super) fn as_slice(&self) -> &[Checkpoint] {
         &self.taken
-    }
-}
-
-/// Shortens text from a file so that it fits into an error message.
-fn shorten(text: &str) -> String {
-    const CHARACTERS_MAX: usize = 200;
-    match text.char_indices().nth(CHARACTERS_MAX) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
     }
 }
 
@@ -180,6 +173,9 @@ impl<O: RunOptions> Recording<O> {
             return Err(Error::Recording(format!(
                 "it has more than {CHECKPOINTS_MAX} checkpoints"
             )));
+        }
+        if self.end.time_ns > DAYS_MAX * 24 * 3_600_000_000_000 {
+            return Err(Error::Recording(format!("it lasts for more than {DAYS_MAX} days")));
         }
         let times = self.commands.iter().map(|c| (c.fired, c.time_ns));
         let times: Vec<_> = times.chain([(self.end.fired, self.end.time_ns)]).collect();

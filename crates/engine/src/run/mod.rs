@@ -24,6 +24,7 @@ use crate::script::{NextStep, Script, ScriptRunner};
 pub struct Run<C> {
     simulation: C,
     script: Option<ScriptRunner>,
+    script_warning: Option<String>,
     /// The later commands of this branch, each with its index among all commands. Commands from
     /// scripts are left out: the script gives them again.
     scheduled: VecDeque<(usize, RecordedCommand)>,
@@ -125,6 +126,7 @@ impl<C: SimulatedCluster> Run<C> {
         Ok(Self {
             simulation: options.start()?,
             script: None,
+            script_warning: None,
             scheduled: VecDeque::new(),
             by_script: Vec::new(),
             scripts: Vec::new(),
@@ -259,7 +261,15 @@ impl<C: SimulatedCluster> Run<C> {
         }
     }
 
+    /// Names the first line of the last script that has run later than it says.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn script_warning(&self) -> Option<&str> {
+        self.script_warning.as_deref()
+    }
+
     fn start_script(&mut self, script: Script) {
+        self.script_warning = None;
         self.script = Some(ScriptRunner::new(script.clone(), &self.simulation));
         self.scripts.push(StartedScript { at: self.simulation.log().moment(), script });
     }
@@ -371,6 +381,9 @@ impl<C: SimulatedCluster> Run<C> {
             limit = limit.min(Time::from_nanos(time_ns));
         }
         let next = self.script.as_mut().map(|script| script.next_step(&self.simulation));
+        if matches!(next, Some(NextStep::Run(_))) && self.script_warning.is_none() {
+            self.script_warning = self.script.as_ref().and_then(ScriptRunner::warning);
+        }
         match next {
             None | Some(NextStep::WaitForEvent) => Ok(Some(limit)),
             Some(NextStep::WaitUntil(time)) => Ok(Some(limit.min(time))),

@@ -19,7 +19,7 @@ use serde_json::{Map, Value};
 use super::{Script, words};
 use crate::cluster::{Recording, RunOptions};
 use crate::error::{Error, ScriptError};
-use crate::typed_text::to_plain;
+use crate::typed_text::{shorten, to_plain};
 
 /// The keywords that begin an option line.
 const KEYWORDS: [&str; 2] = ["option", "options"];
@@ -55,6 +55,7 @@ impl<O: RunOptions> ScriptFile<O> {
     /// # Errors
     /// [`ScriptError`] names the first line with a mistake and says how to correct it.
     pub fn parse(text: &str) -> Result<Self, ScriptError> {
+        super::check_size(text)?;
         let text = super::quoted_text::with_plain_line_ends(text);
         let mut options: Vec<OptionLine> = Vec::new();
         let mut mistake = None;
@@ -64,7 +65,7 @@ impl<O: RunOptions> ScriptFile<O> {
             match split_option(raw).filter(|_| mistake.is_none()) {
                 Some(setting) => match parse_option::<O>(line, &setting, &options) {
                     Ok(option) => options.push(option),
-                    Err(reason) => mistake = Some(ScriptError { line, reason }),
+                    Err(reason) => mistake = Some(ScriptError { line, reason: shorten(&reason) }),
                 },
                 None => commands += raw,
             }
@@ -98,7 +99,7 @@ impl<O: RunOptions> ScriptFile<O> {
             // The reason names the option that is out of range first.
             let place = |option: &&OptionLine| reason.find(&option.name).unwrap_or(usize::MAX);
             let line = self.options.iter().min_by_key(place).map_or(1, |option| option.line);
-            ScriptError { line, reason }
+            ScriptError { line, reason: shorten(&reason) }
         })?;
         self.script.check_nodes(options.nodes())?;
         Ok(options)

@@ -51,9 +51,12 @@ use crate::error::{Error, ScriptError};
 use crate::event::EventKind;
 use crate::id::{NodeId, ShardId};
 use crate::traffic::{Endpoint, MessageKind};
+use crate::typed_text::shorten;
 
 /// Maximum number of lines in a script.
 const LINES_MAX: usize = 1_000;
+/// Maximum size of a script. The keys of 8,192 clients take a fifth of it.
+const BYTES_MAX: usize = 1 << 20;
 /// Longest wait in one line, one hour: a typing error must not make a run endless.
 const WAIT_MAX_NS: u64 = 3_600_000_000_000;
 
@@ -133,9 +136,10 @@ impl Script {
     /// # Errors
     /// [`ScriptError`] names the first line with a mistake and says how to correct it.
     pub fn parse(text: &str) -> Result<Self, ScriptError> {
+        check_size(text)?;
         let mut steps = Vec::new();
         for (line, raw) in (1..).zip(quoted_text::with_plain_line_ends(text).lines()) {
-            let error = |reason: String| ScriptError { line, reason };
+            let error = |reason: String| ScriptError { line, reason: shorten(&reason) };
             if line as usize > LINES_MAX {
                 return Err(error(format!("a script has at most {LINES_MAX} lines")));
             }
@@ -214,6 +218,16 @@ impl Script {
         simulation: &mut C,
         limit: Duration,
     ) -> Result<(), Error> {
+        self.run_with_warning(simulation, limit).map(drop)
+    }
+
+    /// Like [`run`](Self::run), but also returns a warning if a line has run later than it says.
+    #[doc(hidden)]
+    pub fn run_with_warning<C: SimulatedCluster>(
+        &self,
+        simulation: &mut C,
+        limit: Duration,
+    ) -> Result<Option<String>, Error> {
         self.run_skipping(simulation, limit, false, None)
     }
 
@@ -225,13 +239,13 @@ impl Script {
         limit: Duration,
         skips_repairs: bool,
         patience: Option<Duration>,
-    ) -> Result<(), Error> {
+    ) -> Result<Option<String>, Error> {
         self.check_nodes(simulation.options().nodes())?;
         let mut runner = ScriptRunner::new(self.clone(), simulation);
         let mut since = simulation.log().time();
         loop {
             match runner.next_step(simulation) {
-                NextStep::Finished => return Ok(()),
+                NextStep::Finished => return Ok(runner.warning()),
                 NextStep::WaitUntil(time) => {
                     simulation.advance_to(time);
                 }
@@ -265,6 +279,14 @@ impl Script {
             since = simulation.log().time();
         }
     }
+}
+
+fn check_size(text: &str) -> Result<(), ScriptError> {
+    if text.len() <= BYTES_MAX {
+        return Ok(());
+    }
+    let line = text.bytes().take(BYTES_MAX).fold(1, |line, byte| line + u32::from(byte == b'\n'));
+    Err(ScriptError { line, reason: "a script has at most 1 MB".into() })
 }
 
 /// A command as a line of a script. `message` describes the message that it is about.

@@ -43,6 +43,8 @@ pub(crate) struct ScriptRunner {
     exchanged: Vec<(NodeId, NodeId)>,
     /// The waits for events since the last command.
     waits: Vec<EventWait>,
+    /// The lines whose time had passed when their turn came, each with that time and the time at which it ran.
+    late: Vec<(u32, Time, Time)>,
 }
 
 /// What a script does next.
@@ -71,7 +73,19 @@ impl ScriptRunner {
             is_in_phase: false,
             exchanged: Vec::new(),
             waits: Vec::new(),
+            late: Vec::new(),
         }
+    }
+
+    /// Names the first line that has run late.
+    pub(crate) fn warning(&self) -> Option<String> {
+        let ((line, due, ran), others) = self.late.split_first()?;
+        let others = match others.len() {
+            0 => String::new(),
+            1 => "; one more line was late".into(),
+            count => format!("; {count} more lines were late"),
+        };
+        Some(format!("line {line} ran at {ran}, because {due} had already passed{others}"))
     }
 
     /// What the next step waits for, in words.
@@ -141,7 +155,8 @@ impl ScriptRunner {
         }
         let Some(step) = self.steps.front() else { return NextStep::Finished };
         let since = at_ns.map_or(self.since, Time::from_nanos);
-        let at = since + Duration::from_nanos(step.after_ns);
+        let due = since + Duration::from_nanos(step.after_ns);
+        let at = due.max(self.since);
         // After a delay, everything else that is due at the same instant runs first.
         let is_more_due =
             || at > self.since && simulation.log().next_due().is_some_and(|due| due <= at);
@@ -157,6 +172,7 @@ impl ScriptRunner {
             return waits;
         }
         let step = &self.steps[0];
+        self.late.extend((due < at).then_some((line, due, at)));
         if let Some(phase) = missing_phase(step, simulation) {
             let earlier = ScriptStep { command: Some(Command::Phase { phase }), ..step.clone() };
             // The step itself comes after the end of the earlier phase.

@@ -126,7 +126,7 @@ pub(super) fn nanoseconds(number: &str, scale: u64) -> Result<u64, String> {
 /// The candidate that was probably meant by `word`, if one is close enough.
 pub(super) fn closest<'a>(word: &str, candidates: &[&'a str]) -> Option<&'a str> {
     let distance = |candidate: &&&str| strsim::levenshtein(word, candidate);
-    let best = candidates.iter().min_by_key(distance)?;
+    let best = candidates.iter().filter(|it| word.len() <= it.len() * 4).min_by_key(distance)?;
     (distance(&best) <= word.len() / 3).then_some(*best)
 }
 

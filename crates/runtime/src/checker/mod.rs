@@ -118,7 +118,7 @@ pub enum Topic {
     ClientAnswered,
     /// Fact: the keys that can be served.
     ServableKeys,
-    /// Fact: the state of the whole cluster.
+    /// Facts: the state of the whole cluster, and an operator's commands.
     ClusterState,
     /// Fact: what is left of a destroyed replica.
     ReplicaRemains,
@@ -156,7 +156,9 @@ impl Topic {
             Fact::StateContents { .. } => Self::StateContents,
             Fact::Answered { .. } => Self::ClientAnswered,
             Fact::ServableKeys { .. } => Self::ServableKeys,
-            Fact::ClusterState(_) => Self::ClusterState,
+            Fact::ClusterState(_) | Fact::CommandGiven { .. } | Fact::CommandEnded { .. } => {
+                Self::ClusterState
+            }
             Fact::ReplicaRemains { .. } => Self::ReplicaRemains,
         }
     }

@@ -13,7 +13,7 @@ use crate::backup::file::{self, Coverage, Ranges, Writer};
 use crate::backup::folders;
 use crate::backup::online::{self, Progress};
 use crate::create::{ALL_KEYS, check_unused, create_with, empty_shards};
-use crate::host::stop_signal;
+use crate::host::interruption;
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -51,11 +51,14 @@ pub struct CreateArgs {
 
 impl BackupArgs {
     pub(super) async fn run(self, addresses: &Addresses) -> Result<(), Box<dyn Error>> {
+        if self.file.as_os_str() == "-" {
+            return Err("a backup cannot go to the standard output: name a file".into());
+        }
         let (mut writer, progress) = (Writer::create(&self.file)?, Progress::default());
         let is_online = self.from_folders.is_empty();
         let ranges = tokio::select! {
             biased;
-            Ok(()) = stop_signal() => return Err("interrupted: no backup was written".into()),
+            Ok(()) = interruption() => return Err("interrupted: no backup was written".into()),
             never = show(&progress), if is_online => match never {},
             ranges = async {
                 match is_online {
@@ -87,6 +90,13 @@ impl CreateArgs {
             return Err(format!("{voters} voters need {voters} nodes: add --voters {nodes}").into());
         }
         check_unused(&folder)?;
+        if voters > addresses.node_count() {
+            eprintln!(
+                "warning: the shards get {voters} voters, but --peers has no address for n{voters}: list all nodes when you \
+                 start the cluster, or create it with --voters {}",
+                addresses.node_count()
+            );
+        }
         let (shards, content) = match from {
             None => (empty_shards(shards, ALL_KEYS), String::new()),
             Some(path) => {
@@ -98,7 +108,7 @@ impl CreateArgs {
         };
         tokio::select! {
             biased;
-            Ok(()) = stop_signal() => return Err("interrupted: no cluster was created".into()),
+            Ok(()) = interruption() => return Err("interrupted: no cluster was created".into()),
             created = create_with(&folder, &shards, voters, nodes) => created?,
         }
         println!(

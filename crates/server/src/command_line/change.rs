@@ -11,14 +11,13 @@ use shardscope_core::placement::Layout;
 use shardscope_io::{eprintln, println};
 use tokio::time::{Instant, sleep, timeout};
 
+use super::ticket::Ticket;
 use super::{drain, parse};
 use crate::addresses::Addresses;
 use crate::admin::{self, AdminRequest, AdminResponse, ClusterStatus, RequestError};
 use crate::status::{Health, ShardHealth};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
-/// Placement learns the outcome of a change from a heartbeat, and perhaps only after an election.
-const REPORTED_WITHIN: Duration = Duration::from_secs(5);
 /// How long `--wait` waits for the shards of a complete change to elect leaders. It then succeeds either way.
 const SETTLED_WITHIN: Duration = Duration::from_secs(5);
 
@@ -138,7 +137,7 @@ pub(super) async fn run(
     Wait { wait }: Wait,
 ) -> Result<(), Box<dyn Error>> {
     let before = list(addresses).await?;
-    let response = admin::request(addresses, request.clone()).await?;
+    let (response, ticket) = Ticket::submit(addresses, request.clone()).await?;
     if let Some((shard, from, to)) =
         voter_counts(&request, &before).filter(|(_, from, to)| to < from)
     {
@@ -152,15 +151,15 @@ pub(super) async fn run(
     }
     match (wait, &request, response) {
         (Some(seconds), ..) => {
-            println!("{}", wait_for(addresses, &request, &before, seconds).await?);
+            println!("{}", wait_for(addresses, &request, ticket, &before, seconds).await?);
         }
         (_, _, AdminResponse::Started { child: Some(child) }) => {
-            println!("started to split off {child}: run `status` to see the progress");
+            println!("started to split off {child}: run `status` to see the result");
         }
-        (_, AdminRequest::Merge { shard, with }, _) => println!(
-            "started to merge {shard} and {with}: run `status` to see the progress; if both remain, placement's log says why"
-        ),
-        _ => println!("started: run `status` to see the progress"),
+        (_, AdminRequest::Merge { shard, with }, _) => {
+            println!("started to merge {shard} and {with}: run `status` to see the result");
+        }
+        _ => println!("started: run `status` to see the result"),
     }
     Ok(())
 }
@@ -202,6 +201,7 @@ fn voter_counts(request: &AdminRequest, status: &ClusterStatus) -> Option<(Shard
 async fn wait_for(
     addresses: &Addresses,
     request: &AdminRequest,
+    ticket: Ticket,
     before: &ClusterStatus,
     seconds: u32,
 ) -> Result<String, String> {
@@ -214,32 +214,27 @@ async fn wait_for(
         _ => None,
     };
     let shard = shard.unwrap_or_default();
-    let (started, mut last_busy) = (Instant::now(), Instant::now());
+    let started = Instant::now();
     loop {
-        let progress = admin::request(addresses, AdminRequest::Progress { shard }).await;
-        let state = match (progress, list(addresses).await) {
-            (Ok(AdminResponse::Progress { is_changing: false, failure }), Ok(status)) => {
-                if let Some(result) = result_of(request, &status) {
+        let state = match ticket.look(addresses).await {
+            Ok((status, result)) => {
+                let visible = result_of(request, &status);
+                if ticket.is_done(result.as_ref(), visible.is_some() && status.note.is_empty())? {
                     let left =
                         Duration::from_secs(seconds.into()).saturating_sub(started.elapsed());
                     _ = timeout(left.min(SETTLED_WITHIN), settle(addresses, request, shard)).await;
-                    return Ok(result);
+                    return Ok(
+                        visible.unwrap_or_else(|| format!("done, but {shard} has changed again"))
+                    );
                 }
-                let is_over = last_busy.elapsed() > REPORTED_WITHIN;
-                if let Some(why) =
-                    failure.or_else(|| is_over.then(|| "placement no longer works on it".into()))
-                {
-                    return Err(format!("the change was not completed: {why}"));
-                }
-                "placement has not heard of a result".into()
+                Some(status.note)
+                    .filter(|it| !it.is_empty())
+                    .unwrap_or_else(|| "placement has no result yet".into())
             }
-            (Err(error @ RequestError::Refused(..)), _) => {
+            Err(error @ RequestError::Refused(..)) => {
                 return Err(format!("the change has started, but waiting failed: {error}"));
             }
-            (_, status) => {
-                last_busy = Instant::now();
-                status.map_or_else(|_| "placement does not respond".into(), |status| status.note)
-            }
+            Err(_) => "placement does not respond".into(),
         };
         if started.elapsed().as_secs() >= seconds.into() {
             return Err(format!(
@@ -251,8 +246,13 @@ async fn wait_for(
 }
 
 /// Waits until the changed shards are writable, and their replicas on running nodes are healthy. Placement reports a
-/// change as complete earlier, as soon as one replica has applied it.
+/// change as done earlier, as soon as one replica has applied it.
 async fn settle(addresses: &Addresses, request: &AdminRequest, shard: ShardId) {
+    while let Ok(AdminResponse::Progress { is_changing: true, .. }) =
+        admin::request(addresses, AdminRequest::Progress { shard }).await
+    {
+        sleep(POLL_INTERVAL).await;
+    }
     let is_changed = |it: &&ShardHealth| {
         it.descriptor.shard == shard
             || matches!(*request, AdminRequest::Split { key } if it.descriptor.range.start == key)

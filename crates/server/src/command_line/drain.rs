@@ -7,6 +7,7 @@ use shardscope_core::id::NodeId;
 use shardscope_io::println;
 use tokio::time::{Instant, sleep};
 
+use super::ticket::Ticket;
 use crate::addresses::Addresses;
 use crate::admin::{AdminRequest, AdminResponse, request};
 
@@ -19,7 +20,7 @@ pub(super) async fn drain(
     node: NodeId,
     wait: Option<u32>,
 ) -> Result<(), Box<dyn Error>> {
-    request(addresses, AdminRequest::Drain { node }).await?;
+    let (_, ticket) = Ticket::submit(addresses, AdminRequest::Drain { node }).await?;
     let Some(seconds) = wait else {
         println!("started to drain {node}: run `status` to see the progress");
         return Ok(());
@@ -28,18 +29,19 @@ pub(super) async fn drain(
     loop {
         let progress = match request(addresses, AdminRequest::Nodes).await {
             Ok(AdminResponse::Nodes { drains, .. }) => {
-                let own = drains.into_iter().find(|it| it.node == node);
-                Some(own.ok_or_else(|| format!("placement no longer drains {node}"))?)
+                drains.into_iter().find(|it| it.node == node)
             }
             _ => None,
         };
+        if let Ok((_, result)) = ticket.look(addresses).await
+            && ticket.is_done(result.as_ref(), progress.is_some_and(|it| it.is_complete))?
+        {
+            println!("{node} is drained, and can be switched off");
+            return Ok(());
+        }
         let state =
-            progress.map_or_else(|| "placement does not respond".into(), |it| it.to_string());
+            progress.map_or_else(|| "placement reports no progress".into(), |it| it.to_string());
         match progress {
-            Some(it) if it.is_complete => {
-                println!("{state}");
-                return Ok(());
-            }
             Some(it) if it.replicas > 0 && it.replicas == it.without_spare => {}
             _ => last_busy = Instant::now(),
         }

@@ -7,7 +7,7 @@ use clap::Args;
 use serde_json::{Value, json};
 use shardscope_core::id::NodeId;
 use shardscope_core::key::{Descriptor, KeyRange, Member};
-use shardscope_core::placement::NodeState;
+use shardscope_core::placement::{NodeState, OperatorRequest, RequestRecord, RequestResult};
 use shardscope_io::{eprintln, println};
 
 use super::CommandResult;
@@ -19,6 +19,9 @@ use crate::status::{Health, ShardHealth};
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// While it waits, the command names one problem at this interval.
 const REPORT_INTERVAL: Duration = Duration::from_secs(5);
+
+/// How many commands the text lists.
+const COMMANDS_SHOWN: usize = 5;
 
 /// The arguments of `status`.
 #[derive(Args)]
@@ -88,6 +91,10 @@ fn to_json(health: &Health) -> Value {
         let drain = health.drains.iter().find(|it| it.node == *node);
         json!({ "node": node.0, "state": state, "inService": drain.is_none(), "drained": drain.is_some_and(|it| it.is_complete) })
     };
+    let command = |RequestRecord { request, result, .. }: &RequestRecord| {
+        let (result, reason) = result.as_ref().map(RequestResult::words).unzip();
+        json!({ "command": as_typed(request), "result": result, "reason": reason })
+    };
     let id = if let Identity::Cluster { id, .. } = health.identity {
         Some(format!("{id:016x}"))
     } else {
@@ -100,6 +107,7 @@ fn to_json(health: &Health) -> Value {
         "notResponding": health.not_responding.iter().map(|node| node.0).collect::<Vec<_>>(),
         "nodes": health.states.iter().map(node).collect::<Vec<_>>(),
         "placement": health.note,
+        "commands": health.commands.iter().map(command).collect::<Vec<_>>(),
         "problems": health.problems,
         "advice": health.advice,
     })
@@ -130,12 +138,35 @@ fn print(health: &Health) {
             None => println!("placement avoids {node}, which {state}"),
         }
     }
+    let newest = health.commands.iter().skip(health.commands.len().saturating_sub(COMMANDS_SHOWN));
+    for RequestRecord { request, result, .. } in newest {
+        println!("command `{}`: {}", as_typed(request), RequestResult::describe(result.as_ref()));
+    }
     println!("placement: {}", if health.note.is_empty() { "idle" } else { &health.note });
     for problem in &health.problems {
         println!("problem: {problem}");
     }
     if let Some(advice) = health.advice {
         println!("{advice}");
+    }
+}
+
+/// The command line that makes this request.
+fn as_typed(request: &OperatorRequest) -> String {
+    let list =
+        |nodes: &[NodeId]| nodes.iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
+    match request {
+        OperatorRequest::Split(shard, key) => format!("split {shard} {key}"),
+        OperatorRequest::Move(shard, to) if to.learners.is_empty() => {
+            format!("move {shard} {}", list(&to.voters))
+        }
+        OperatorRequest::Move(shard, to) => {
+            format!("move {shard} {} --learners {}", list(&to.voters), list(&to.learners))
+        }
+        OperatorRequest::Merge([one, other], _) => format!("merge {one} {other}"),
+        OperatorRequest::Transfer(shard, node) => format!("transfer {shard} {node}"),
+        OperatorRequest::Drain(node) => format!("drain {node}"),
+        OperatorRequest::Undrain(node) => format!("undrain {node}"),
     }
 }
 

@@ -23,7 +23,7 @@ use shardscope_core::runtime::Owner;
 use shardscope_core::traffic::Endpoint;
 use tokio::task::LocalSet;
 
-use crate::frame::supplement::{Details, Greeting};
+use crate::frame::supplement::{Details, Greeting, Records};
 use crate::frame::{Frame, VERSION};
 use crate::host::Host;
 use crate::store::{FORMAT, Store, Stored};
@@ -122,8 +122,11 @@ fn frames_change_only_with_a_new_number() {
         );
         Line::new("frame", &variants, &bytes)
     });
-    let frames: Vec<Line> =
-        frames.chain(supplements::<Greeting>()).chain(supplements::<Details>()).collect();
+    let frames: Vec<Line> = frames
+        .chain(supplements::<Greeting>())
+        .chain(supplements::<Details>())
+        .chain(supplements::<Records>())
+        .collect();
     compare("wire", &VERSION.to_string(), "`VERSION` in crates/server/src/frame/mod.rs", &frames);
 }
 
@@ -138,15 +141,16 @@ fn frames_of_version_2_are_understood() {
     }
 }
 
-/// Given frames that a program with format 4 to 9 has encoded: this version reads them, and sends that program the
+/// Given frames that a program with format 4 to 10 has encoded: this version reads them, and sends that program the
 /// same bytes and no other kind of frame.
 #[test]
-fn frames_of_versions_4_to_9_are_understood() {
-    (4..=9).for_each(understand_frames);
+fn frames_of_versions_4_to_10_are_understood() {
+    (4..=10).for_each(understand_frames);
 }
 
 fn understand_frames(version: u8) {
-    let known = read("wire", &version.to_string());
+    let mut known = read("wire", &version.to_string());
+    known.retain(|line| line.what.starts_with("frame"));
     for Line { what, bytes } in &known {
         let frame = Frame::from_bytes(bytes).unwrap_or_else(|error| panic!("{what}: {error}"));
         let sent = version_4::translate(version, &frame.to_bytes().expect("it is short"));

@@ -69,16 +69,16 @@ pub enum AdminResponse {
     /// Answers [`AdminRequest::AllocateSession`].
     Session(u64),
     /// Placement has started the change. Splits, merges and moves are durable: placement continues them after a
-    /// restart, although it may cancel a merge. A transfer is ordered once, and not stored.
+    /// restart, although it may cancel a merge. A transfer is ordered only once.
     Started {
         /// The shard that a split creates.
         child: Option<ShardId>,
     },
     /// Answers [`AdminRequest::Progress`].
     Progress {
-        /// Whether placement is splitting, merging or moving the shard.
+        /// Whether placement is splitting, merging or moving the shard, or transferring its leadership.
         is_changing: bool,
-        /// The last refusal or cancellation since the request.
+        /// Why the last request was not carried out.
         failure: Option<String>,
     },
     /// Answers [`AdminRequest::Nodes`].

@@ -32,9 +32,9 @@ use crate::secret::Challenge;
 #[doc(hidden)]
 pub use crate::deprecated::frame::*;
 
-/// The protocol version. A process also understands version 2 (`wire/version_2.rs`) and versions 4 to 9
+/// The protocol version. A process also understands version 2 (`wire/version_2.rs`) and versions 4 to 10
 /// (`wire/version_4.rs`), but no others.
-pub const VERSION: u8 = 10;
+pub const VERSION: u8 = 11;
 
 /// The oldest version whose frames are decoded like the current ones. Later versions only add variants.
 pub(crate) const VERSION_4: u8 = 4;

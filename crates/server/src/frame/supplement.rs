@@ -4,6 +4,10 @@
 use serde::{Deserialize, Serialize};
 pub(crate) use shardscope_core::guard::Greeting;
 use shardscope_core::id::ShardId;
+use shardscope_core::placement::RequestRecord;
+
+/// Follows placement's answer: the request that it has just accepted, or with its status all that it remembers.
+pub(crate) type Records = Vec<RequestRecord>;
 
 /// Follows an inspection.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

@@ -1,14 +1,11 @@
 //! Answers the administrative requests to placement.
 
-use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
-use shardscope_core::event::EventKind;
 use shardscope_core::id::{NodeId, ShardId};
 use shardscope_core::placement::{
-    Layout, OWNER, OperatorRequest, Placement, PlacementDisk, RequestRefusal,
+    Layout, OWNER, OperatorRequest, Placement, PlacementDisk, RequestRecord, RequestRefusal,
 };
 use tokio::sync::mpsc;
 use tokio::task::spawn_local;
@@ -17,8 +14,9 @@ use tokio::time::{Instant, sleep};
 use super::merge_gate::MergeGate;
 use super::sessions::Sessions;
 use crate::admin::{AdminError, AdminRequest, AdminResponse, ClusterStatus};
+use crate::frame::supplement::Records;
 use crate::host::RuntimeHandle;
-use crate::wire::{PendingRequest, TcpWire};
+use crate::wire::{AdminCall, TcpWire};
 
 /// How long a request waits until placement has heard from enough nodes. Its connection times out after five seconds.
 pub(super) const NODES_WAIT: Duration = Duration::from_secs(4);
@@ -33,79 +31,86 @@ pub(super) struct AdminHandler {
     pub(super) merge_gate: Rc<MergeGate>,
     pub(super) node_count: u16,
     pub(super) sessions: Sessions,
-    /// For each shard, the last refusal or cancellation since its last request.
-    pub(super) failures: RefCell<BTreeMap<ShardId, String>>,
 }
 
 impl AdminHandler {
-    pub(super) async fn run(self: Rc<Self>, mut requests: mpsc::Receiver<PendingRequest>) {
-        while let Some(PendingRequest { request, reply }) = requests.recv().await {
+    pub(super) async fn run(self: Rc<Self>, mut requests: mpsc::Receiver<AdminCall>) {
+        while let Some(AdminCall { request, reply }) = requests.recv().await {
             let handler = Rc::clone(&self);
             // Sending fails if the client has disconnected.
-            spawn_local(async move { drop(reply.send(handler.handle(request).await)) });
+            spawn_local(async move {
+                let (answer, records) = match handler.handle(request).await {
+                    Ok((response, records)) => (Ok(response), records),
+                    Err(error) => (Err(error), Records::new()),
+                };
+                drop(reply.send((answer, records)));
+            });
         }
     }
 
-    async fn handle(&self, request: AdminRequest) -> Result<AdminResponse, AdminError> {
-        if matches!(
-            request,
-            AdminRequest::Split { .. }
-                | AdminRequest::Move { .. }
-                | AdminRequest::Merge { .. }
-                | AdminRequest::Transfer { .. }
-                | AdminRequest::Drain { .. }
-                | AdminRequest::Undrain { .. }
-        ) {
-            self.wait_for(|| (!self.placement.is_recovering()).then_some(())).await?;
-        }
-        let child = match request {
-            AdminRequest::Progress { shard } => {
-                let (is_changing, failure) = (
-                    !self.placement.is_reconciled(shard),
-                    self.failures.borrow().get(&shard).cloned(),
-                );
-                return Ok(AdminResponse::Progress { is_changing, failure });
+    async fn handle(&self, request: AdminRequest) -> Result<(AdminResponse, Records), AdminError> {
+        let response = match request {
+            AdminRequest::Status => {
+                return Ok((
+                    AdminResponse::Status(self.status()),
+                    self.placement.requests().to_vec(),
+                ));
             }
-            AdminRequest::Status => return Ok(AdminResponse::Status(self.status())),
+            AdminRequest::Progress { shard } => self.progress(shard),
             AdminRequest::Nodes => {
                 let nodes = (1..=self.node_count).map(NodeId);
                 let states = nodes.map(|node| (node, self.placement.node_state(node))).collect();
-                return Ok(AdminResponse::Nodes { states, drains: self.placement.drains() });
-            }
-            AdminRequest::Drain { node } | AdminRequest::Undrain { node } => {
-                let is_drain = matches!(request, AdminRequest::Drain { .. });
-                self.submit(if is_drain {
-                    OperatorRequest::Drain(node)
-                } else {
-                    OperatorRequest::Undrain(node)
-                })?;
-                // Then it survives the loss of placement's folder. It has taken effect even without a majority.
-                drop(self.wait_for(|| self.placement.is_all_recorded().then_some(())).await);
-                None
+                AdminResponse::Nodes { states, drains: self.placement.drains() }
             }
             AdminRequest::AllocateSession => {
-                return self
-                    .wait_for(|| self.sessions.allocate(&self.placement, &self.wire))
-                    .await
-                    .map(AdminResponse::Session);
+                let allocate = || self.sessions.allocate(&self.placement, &self.wire);
+                AdminResponse::Session(self.wait_for(allocate).await?)
             }
+            change => return self.start(change).await,
+        };
+        Ok((response, Records::new()))
+    }
+
+    async fn start(&self, change: AdminRequest) -> Result<(AdminResponse, Records), AdminError> {
+        self.wait_for(|| (!self.placement.is_recovering()).then_some(())).await?;
+        let request = match change {
+            AdminRequest::Drain { node } => OperatorRequest::Drain(node),
+            AdminRequest::Undrain { node } => OperatorRequest::Undrain(node),
             AdminRequest::Split { key } => {
                 let mut shards = self.placement.shards().into_iter().map(|it| it.descriptor);
                 let holder =
                     shards.find(|it| it.range.contains(key)).ok_or(AdminError::NoSuchKey(key))?;
-                self.submit(OperatorRequest::Split(holder.shard, key))?
+                OperatorRequest::Split(holder.shard, key)
             }
             AdminRequest::Move { shard, voters, learners } => {
-                self.submit(OperatorRequest::Move(shard, Layout { voters, learners }))?
+                OperatorRequest::Move(shard, Layout { voters, learners })
             }
             AdminRequest::Merge { shard, with } => self.merge([shard, with]).await?,
-            AdminRequest::Transfer { shard, node } => {
-                self.submit(OperatorRequest::Transfer(shard, node))?
-            }
+            AdminRequest::Transfer { shard, node } => OperatorRequest::Transfer(shard, node),
+            _ => unreachable!("{change:?} changes nothing"),
         };
+        let mut submitted = Err(RequestRefusal::Starting);
+        self.handle.run_as(OWNER, || submitted = self.placement.submit(request.clone()));
+        let (ticket, child) = submitted.map_err(|refusal| self.explain(refusal))?;
+        if request.shards().is_empty() {
+            // Then a drain survives the loss of placement's folder. It has taken effect even without a majority.
+            drop(self.wait_for(|| self.placement.is_all_recorded().then_some(())).await);
+        }
         // An empty batch becomes durable after the change: an accepted request survives a crash.
         self.disk.write_durable(Default::default()).await;
-        Ok(AdminResponse::Started { child })
+        Ok((
+            AdminResponse::Started { child },
+            vec![RequestRecord { ticket, request, result: None }],
+        ))
+    }
+
+    fn progress(&self, shard: ShardId) -> AdminResponse {
+        let all = self.placement.requests();
+        let mut own = all.iter().filter(|it| it.request.shards().contains(&shard));
+        let is_changing =
+            !self.placement.is_reconciled(shard) || own.clone().any(|it| it.result.is_none());
+        let failure = own.next_back().and_then(|it| Some(it.result.as_ref()?.words().1?.into()));
+        AdminResponse::Progress { is_changing, failure }
     }
 
     fn status(&self) -> ClusterStatus {
@@ -133,60 +138,33 @@ impl AdminHandler {
         ))
     }
 
-    pub(super) fn note_failure(&self, event: &EventKind) {
-        let (shard, why) = match event {
-            EventKind::StepRefused { shard, why, .. } => (shard, why.to_string()),
-            EventKind::MergeCancelled { left, why, .. } => (left, why.to_string()),
-            EventKind::TransferDropped { shard, .. } => {
-                (shard, "the leader changed or did not answer".into())
-            }
-            _ => return,
-        };
-        self.failures.borrow_mut().insert(*shard, why);
-    }
-
-    async fn merge(&self, shards: [ShardId; 2]) -> Result<Option<ShardId>, AdminError> {
-        self.answer(self.placement.check(&OperatorRequest::Merge(shards, 0)))?;
+    async fn merge(&self, shards: [ShardId; 2]) -> Result<OperatorRequest, AdminError> {
+        self.placement.check(&OperatorRequest::Merge(shards, 0)).map_err(|it| self.explain(it))?;
         if let Some(node) = self.merge_gate.blocking_node(&self.placement) {
             return Err(AdminError::NotUpgraded(node));
         }
         let placement = self.placement.clone();
         let count = async move { placement.count_merged_keys(shards[0], shards[1]).await };
-        self.submit(OperatorRequest::Merge(shards, self.handle.complete(OWNER, count).await?))
+        Ok(OperatorRequest::Merge(shards, self.handle.complete(OWNER, count).await?))
     }
 
-    /// Starts a change, and forgets how the last one of its shards failed.
-    fn submit(&self, request: OperatorRequest) -> Result<Option<ShardId>, AdminError> {
-        let (shards, mut result) = (request.shards().to_vec(), Ok(None));
-        self.handle.run_as(OWNER, || result = self.placement.submit(request));
-        let child = self.answer(result)?;
-        self.failures.borrow_mut().retain(|shard, _| !shards.contains(shard));
-        Ok(child)
-    }
-
-    fn answer<T: Default>(&self, result: Result<T, RequestRefusal>) -> Result<T, AdminError> {
+    fn explain(&self, refusal: RequestRefusal) -> AdminError {
         use RequestRefusal as R;
-        result.or_else(|refusal| {
-            Err(match refusal {
-                // A client repeats its request if the reply is lost.
-                R::Unchanged(_) => return Ok(T::default()),
-                R::Starting => AdminError::Waiting(self.placement.note()),
-                R::NoSuchShard(shard) => AdminError::NoSuchShard(shard),
-                R::NoSuchNode(node) => AdminError::NoSuchNode(node, NodeId(self.node_count)),
-                R::SplitKey(shard, _, range) => AdminError::SplitAtStart { shard, range },
-                R::Busy(shard) => AdminError::Busy(shard),
-                R::Unavailable(shard) => AdminError::Unavailable(shard),
-                R::DuplicateNode(node) => AdminError::DuplicateNode(node),
-                R::NoQuorum(_, voters, silent) => {
-                    AdminError::NoQuorum { silent: silent.len(), voters }
-                }
-                R::NotAVoter(shard, node) => AdminError::NotAVoter { node, shard },
-                R::NotLive(shard, node) => AdminError::Waiting(format!(
-                    "not hearing from {node}, and only a live node can lead {shard}"
-                )),
-                R::Draining(node) => AdminError::Draining(node),
-                R::Merge(error) => error.into(),
-            })
-        })
+        match refusal {
+            R::Starting => AdminError::Waiting(self.placement.note()),
+            R::NoSuchShard(shard) => AdminError::NoSuchShard(shard),
+            R::NoSuchNode(node) => AdminError::NoSuchNode(node, NodeId(self.node_count)),
+            R::SplitKey(shard, _, range) => AdminError::SplitAtStart { shard, range },
+            R::Busy(shard) => AdminError::Busy(shard),
+            R::Unavailable(shard) => AdminError::Unavailable(shard),
+            R::DuplicateNode(node) => AdminError::DuplicateNode(node),
+            R::NoQuorum(_, voters, silent) => AdminError::NoQuorum { silent: silent.len(), voters },
+            R::NotAVoter(shard, node) => AdminError::NotAVoter { node, shard },
+            R::NotLive(shard, node) => AdminError::Waiting(format!(
+                "not hearing from {node}, and only a live node can lead {shard}"
+            )),
+            R::Draining(node) => AdminError::Draining(node),
+            R::Merge(error) => error.into(),
+        }
     }
 }

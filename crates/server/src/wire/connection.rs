@@ -20,7 +20,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, timeout, timeout_at};
 use tokio_util::codec::{FramedRead, FramedWrite, LengthDelimitedCodec};
 
-use super::PendingRequest;
+use super::AdminCall;
 use super::outbox::Outbox;
 use super::parts::{Arrivals, Departures};
 use super::{version_2, version_4};
@@ -28,6 +28,7 @@ use crate::addresses::HostPort;
 use crate::frame::admin::AdminRequest;
 use crate::frame::identity::Identity;
 use crate::frame::inspection::Inspection;
+use crate::frame::supplement::Records;
 use crate::frame::{
     FRAME_BYTES_MAX, Frame, FrameError, HANDSHAKE_FRAME_BYTES_MAX, VERSION, VERSION_4, codec,
 };
@@ -315,18 +316,27 @@ impl Connection {
     pub(super) async fn answer(
         mut self,
         request: AdminRequest,
-        placement: &mpsc::Sender<PendingRequest>,
+        placement: &mpsc::Sender<AdminCall>,
     ) -> CloseReason {
         let (reply, answer) = oneshot::channel();
         // Both channels close only when placement's process stops.
-        if placement.send(PendingRequest { request, reply }).await.is_err() {
+        if placement.send(AdminCall { request, reply }).await.is_err() {
             return CloseReason::ClosedByPeer;
         }
-        let Ok(answer) = answer.await else { return CloseReason::ClosedByPeer };
-        match self.send(&Frame::AdminResponse(answer)).await {
-            Ok(()) => CloseReason::Answered,
-            Err(reason) => reason,
+        let Ok((answer, records)) = answer.await else { return CloseReason::ClosedByPeer };
+        let mut sent = self.send(&Frame::AdminResponse(answer)).await;
+        if sent.is_ok() && self.version >= version_4::RESULTS_SINCE {
+            sent = self.send_supplement(&records).await;
         }
+        sent.err().unwrap_or(CloseReason::Answered)
+    }
+
+    /// Receives what follows placement's answer. An older placement keeps no records.
+    pub(crate) async fn receive_records(&mut self) -> Result<Records, CloseReason> {
+        if self.version < version_4::RESULTS_SINCE {
+            return Ok(Records::new());
+        }
+        Ok(self.receive_supplement().await?.unwrap_or_default())
     }
 }
 

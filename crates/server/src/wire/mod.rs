@@ -36,6 +36,7 @@ use crate::addresses::{Addresses, HostPort};
 use crate::blocking::run_blocking;
 use crate::frame::admin::{AdminError, AdminRequest, AdminResponse};
 use crate::frame::inspection::Inspection;
+use crate::frame::supplement::Records;
 pub use crate::frame::watch::SentTotals;
 use crate::frame::{Frame, VERSION};
 use crate::secret::{Secret, Side};
@@ -91,11 +92,10 @@ type AbandonCall = Rc<dyn Fn(CallId)>;
 type MessageObserver = Box<dyn Fn(&Envelope<Message>)>;
 
 /// A request that placement has received and not answered yet.
-pub struct PendingRequest {
-    /// The request.
-    pub request: AdminRequest,
-    /// Sends the answer to the client.
-    pub reply: oneshot::Sender<Result<AdminResponse, AdminError>>,
+pub(crate) struct AdminCall {
+    pub(crate) request: AdminRequest,
+    /// Sends the answer and its supplement to the client.
+    pub(crate) reply: oneshot::Sender<(Result<AdminResponse, AdminError>, Records)>,
 }
 
 /// What a process offers on incoming connections, besides exchanging messages.
@@ -108,7 +108,7 @@ pub(crate) struct Services {
     /// Whether the process accepts the connections of clients.
     pub(crate) serves_clients: Rc<dyn Fn() -> bool>,
     /// Receives administrative requests; `Some` only in placement's process.
-    pub(crate) admin: Option<mpsc::Sender<PendingRequest>>,
+    pub(crate) admin: Option<mpsc::Sender<AdminCall>>,
     /// `Some` if clients may cut the links of this process, and slow its disk.
     pub(crate) breakable: Option<Rc<Cell<Duration>>>,
 }

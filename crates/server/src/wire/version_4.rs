@@ -1,4 +1,4 @@
-//! Versions 4 to 9 of the protocol. Their frames are the current ones, with another version byte and without the newer
+//! Versions 4 to 10 of the protocol. Their frames are the current ones, with another version byte and without the newer
 //! variants.
 //!
 //! A cluster with mixed versions is less available in two ways. A sleeping shard can take an election timeout to wake
@@ -29,6 +29,8 @@ pub(super) const GUARDS_SINCE: u8 = 8;
 const DRAINS_SINCE: u8 = 9;
 /// The first version with supplements.
 pub(super) const SUPPLEMENTS_SINCE: u8 = 10;
+/// The first version in which the records of requests follow placement's answer.
+pub(super) const RESULTS_SINCE: u8 = 11;
 
 /// Whether `frame` is newer than `version`. The sender of such a message gets no reply.
 pub(super) fn lacks(version: u8, frame: &Frame) -> bool {

@@ -1,7 +1,9 @@
 //! The commands `backup` and `create --from`.
 
 use std::fs;
+use std::io::{BufRead, BufReader};
 use std::path::Path;
+use std::process::Stdio;
 
 use shardscope_server::node::NodeConfig;
 use shardscope_server::store::Store;
@@ -156,4 +158,59 @@ fn a_node_that_has_stored_nothing_does_not_block_the_backup_of_its_cluster() {
     );
     drop(Store::open(Path::new(&n3), "n3").expect("a writable folder"));
     back_up("a file without rows");
+}
+
+/// Under `nohup`, the backup continues.
+#[test]
+#[cfg(target_os = "linux")]
+fn a_closed_terminal_leaves_no_unfinished_backup() {
+    let cluster = Cluster::start();
+    cluster.put(1, 1);
+    for (wrapper, left) in
+        [(["env", "--default-signal=HUP"].as_slice(), [].as_slice()), (&["nohup"], &["backup"])]
+    {
+        let (folder, plain) = (Folder::new(), cluster.processes.command());
+        let names = || -> Vec<_> {
+            let entries = folder.path().read_dir().expect("it exists").flatten();
+            entries.map(|it| it.file_name()).collect()
+        };
+        (1..=3).for_each(|id| cluster.processes.freeze(node(id)).expect("it runs"));
+        let mut command = std::process::Command::new(wrapper[0]);
+        command.args(&wrapper[1..]).arg(plain.get_program()).args(plain.get_args());
+        command.envs(plain.get_envs().filter_map(|(name, value)| Some((name, value?))));
+        let mut backup = Running::start(
+            command
+                .arg("backup")
+                .arg(folder.path().join("backup"))
+                .stdout(Stdio::null())
+                .stderr(Stdio::piped()),
+        );
+        let mut errors = BufReader::new(backup.0.stderr.take().expect("it is piped")).lines();
+        assert!(errors.any(|line| line.is_ok_and(|it| it.starts_with("waiting for the cluster"))));
+        let hangup =
+            std::process::Command::new("kill").args(["-HUP", &backup.0.id().to_string()]).status();
+        assert!(hangup.is_ok_and(|it| it.success()));
+        (1..=3).for_each(|id| cluster.processes.resume(node(id)).expect("it runs"));
+        backup.0.wait().expect("it was started");
+        assert_eq!(names(), left);
+    }
+}
+
+#[test]
+fn mistaken_arguments_are_named() {
+    let folder = Folder::new();
+    let errors = |args: &[&str]| {
+        let mut command = std::process::Command::new(PROGRAM);
+        let output = command.current_dir(folder.path()).args(args).output().expect("it runs");
+        String::from_utf8_lossy(&output.stderr).into_owned()
+    };
+    for (args, text) in [
+        (&["backup", "-", "--from-folders", "."][..], "cannot go to the standard output"),
+        (&["create", "one", "--peers=127.0.0.1:1"], "warning: the shards get 3 voters"),
+        (&["create", "url", "--peers=http://127.0.0.1:1"], "expected a host and a port"),
+        (&["create", "zero", "--secret=/dev/zero"], "more than 1048576 bytes"),
+    ] {
+        assert!(errors(args).contains(text), "{args:?}: {}", errors(args));
+    }
+    assert_eq!(folder.path().read_dir().expect("it exists").count(), 1);
 }

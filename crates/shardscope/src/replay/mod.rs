@@ -2,7 +2,6 @@
 //! at each checkpoint. A script is run first, and then repeated in the same way.
 
 mod named_operations;
-mod open_commands;
 mod printer;
 mod report;
 
@@ -19,7 +18,7 @@ use shardscope_sim::{
 };
 
 use self::printer::Printer;
-use self::report::{RunReport, describe_run, print_end, print_observations};
+use self::report::{RunReport, describe_run, print_commands, print_end, print_observations};
 use crate::outputs::check_outputs;
 use crate::progress::with_progress;
 pub use crate::replay_study::REPORT_SEEDS;
@@ -172,7 +171,10 @@ fn read(path: &Path, seed: Option<u64>) -> Result<(Recording, Option<ReplayPlan>
     let mut options = file.options_from(&Options::default()).map_err(|e| e.to_string())?;
     options.seed = seed.unwrap_or(options.seed);
     let mut simulation = Simulation::new(&options).map_err(|e| e.to_string())?;
-    file.script.run(&mut simulation, WAIT_MAX).map_err(|e| e.to_string())?;
+    let warning = file.script.run_with_warning(&mut simulation, WAIT_MAX);
+    if let Some(warning) = warning.map_err(|e| e.to_string())? {
+        eprintln!("warning: {}: {warning}", path.display());
+    }
     Ok((simulation.recording(), Some(ReplayPlan::from_run(&simulation))))
 }
 
@@ -278,7 +280,7 @@ fn running() -> String {
 /// Replays the recording, and prints what happened. Returns true if the run is the same and has no violations.
 fn print_run(args: &ReplayArgs, recording: &Recording, kind: FileKind) -> Result<bool, String> {
     let mut replay = Run::from_recording(recording).map_err(|e| e.to_string())?;
-    let mut printer = Printer::new(args, recording, replay.simulation())?;
+    let mut printer = Printer::new(args, recording)?;
     let mut follow = || follow_recording(&mut printer, recording, &mut replay);
     let difference = if args.prints_events() { follow() } else { with_progress(running, follow) }?;
     let run = replay.simulation();
@@ -287,7 +289,7 @@ fn print_run(args: &ReplayArgs, recording: &Recording, kind: FileKind) -> Result
     let violations = run.violations();
     let is_good = difference.is_none() && violations.is_empty();
     if args.json {
-        let report = RunReport::new(kind, difference, run, printer.named, printer.open.lines());
+        let report = RunReport::new(kind, difference, run, printer.named);
         println!("{}", serde_json::to_string_pretty(&report).map_err(|e| e.to_string())?);
         return Ok(is_good);
     }
@@ -316,9 +318,7 @@ fn print_run(args: &ReplayArgs, recording: &Recording, kind: FileKind) -> Result
     }
     print_observations(run);
     print_end(run);
-    for line in printer.open.lines() {
-        println!("  not carried out: {line}");
-    }
+    print_commands(run);
     for line in printer.named.without_result() {
         println!("  no result before the run ended: {line}");
     }
@@ -432,8 +432,7 @@ mod tests {
         fs::write(&trace, lines.join("\n")).expect("a writable folder");
         assert!(!replay("--compare"));
         let args = args("--compare");
-        let mut printer =
-            Printer::new(&args, &simulation.recording(), &simulation).expect("a valid recording");
+        let mut printer = Printer::new(&args, &simulation.recording()).expect("a valid recording");
         let events: Vec<Event> = kept
             .lines()
             .map(|line| serde_json::from_str(line).expect("events are valid JSON"))

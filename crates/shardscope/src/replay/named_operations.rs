@@ -6,7 +6,7 @@ use shardscope_sim::{
     Answer, Change, ClientId, Command, Event, EventKind, Operation, Recording, WriteAnswer,
 };
 
-use super::open_commands::script_line;
+use super::report::script_line;
 
 /// The client that carries out commands, in their order.
 const CLIENT: ClientId = ClientId(1);

@@ -1,20 +1,23 @@
 //! Prints the events of a run while it is repeated, and compares them with those of a trace.
 
 use std::fs::File;
-use std::io::{BufRead, BufReader, BufWriter, Lines, Write};
+use std::io::{BufRead, BufReader, BufWriter, Read, Write};
 use std::path::Path;
 
 use shardscope_sim::{
-    Checkpoint, Command, Event, Moment, Recording, Run, SeekTarget, Simulation, StopConditions,
-    Time, TimedCommand,
+    Checkpoint, Command, Event, Moment, Recording, Run, SeekTarget, StopConditions, Time,
+    TimedCommand,
 };
 
 use super::ReplayArgs;
 use super::named_operations::{NamedOperations, describe};
-use super::open_commands::OpenCommands;
 
 /// How many timers fire between two reads of the trace, which keeps only the newest events.
 const POLL_INTERVAL: u64 = 64;
+/// No event of a trace is this long.
+const EVENT_BYTES_MAX: u64 = 16 << 20;
+/// How many characters of a trace a message quotes.
+const EXCERPT_MAX: usize = 1_000;
 
 pub(super) struct Printer<'a> {
     /// The number of the last printed event.
@@ -23,10 +26,9 @@ pub(super) struct Printer<'a> {
     commands: usize,
     nodes: u16,
     pub(super) named: NamedOperations,
-    pub(super) open: OpenCommands,
     args: &'a ReplayArgs,
     keep: Option<BufWriter<File>>,
-    compare: Option<Lines<BufReader<File>>>,
+    compare: Option<BufReader<File>>,
     /// The first event that differs from the file given with `--compare`.
     pub(super) difference: Option<String>,
 }
@@ -35,12 +37,31 @@ fn io_error<'a>(verb: &'a str, path: &'a Path) -> impl Fn(std::io::Error) -> Str
     move |e| format!("cannot {verb} {}: {e}", path.display())
 }
 
+/// The next line of a trace that is not blank, without the spaces that an editor may have added.
+fn next_event(trace: &mut BufReader<File>) -> Result<Option<String>, String> {
+    let (mut rest, mut line) = (trace.take(EVENT_BYTES_MAX), String::new());
+    loop {
+        line.clear();
+        let length =
+            rest.read_line(&mut line).map_err(|e| format!("cannot read the trace: {e}"))?;
+        match line.trim_start_matches('\u{feff}').trim() {
+            _ if rest.limit() == 0 => {
+                return Err("the file for --compare is no trace: write one with --keep".into());
+            }
+            "" if length == 0 => return Ok(None),
+            "" => {}
+            event => return Ok(Some(event.into())),
+        }
+    }
+}
+
+fn excerpt(line: &str) -> String {
+    let end = line.char_indices().nth(EXCERPT_MAX);
+    end.map_or_else(|| line.into(), |(end, _)| format!("{}…", &line[..end]))
+}
+
 impl<'a> Printer<'a> {
-    pub(super) fn new(
-        args: &'a ReplayArgs,
-        recording: &Recording,
-        start: &Simulation,
-    ) -> Result<Self, String> {
+    pub(super) fn new(args: &'a ReplayArgs, recording: &Recording) -> Result<Self, String> {
         let keep = args.keep.as_deref();
         let keep = keep.map(|path| File::create(path).map_err(io_error("write", path)));
         let compare = args.compare.as_deref();
@@ -50,10 +71,9 @@ impl<'a> Printer<'a> {
             commands: 0,
             nodes: recording.options.nodes,
             named: NamedOperations::of(recording),
-            open: OpenCommands::of(recording, start),
             args,
             keep: keep.transpose()?.map(BufWriter::new),
-            compare: compare.transpose()?.map(|file| BufReader::new(file).lines()),
+            compare: compare.transpose()?.map(BufReader::new),
             difference: None,
         })
     }
@@ -70,11 +90,11 @@ impl<'a> Printer<'a> {
         let Some(compare) = &mut self.compare else {
             return Ok(());
         };
-        let kept = compare.next().transpose().map_err(|e| e.to_string())?;
+        let kept = next_event(compare)?;
         if kept.as_ref() == Some(&line) || self.difference.is_some() {
             return Ok(());
         }
-        let was = kept.as_deref().unwrap_or("missing: the trace ends here");
+        let was = kept.map_or_else(|| "missing: the trace ends here".into(), |it| excerpt(&it));
         self.difference = Some(format!(
             "the run differs: event {} is the first that differs\n  trace:    {was}\n  this run: {line}\n            {}",
             event.seq, event.kind
@@ -87,10 +107,9 @@ impl<'a> Printer<'a> {
         if let Some(keep) = &mut self.keep {
             keep.flush().map_err(|e| e.to_string())?;
         }
-        let left = self.compare.as_mut().and_then(Iterator::next).transpose();
-        let left = left.map_err(|e| e.to_string())?;
+        let left = self.compare.as_mut().map(next_event).transpose()?.flatten();
         Ok(left.map(|line| {
-            format!("the run differs: it ends before this event of the trace\n  {line}")
+            format!("the run differs: it ends before this event of the trace\n  {}", excerpt(&line))
         }))
     }
 
@@ -104,7 +123,10 @@ impl<'a> Printer<'a> {
     ) -> Result<Vec<Event>, String> {
         let mut first = Vec::new();
         let mut fired = last.map_or(0, |last| last.fired);
-        while fired < checkpoint.fired {
+        // A run that differs may need much longer for as many timers.
+        while fired < checkpoint.fired
+            && replay.simulation().time().as_nanos() <= checkpoint.time_ns
+        {
             fired = (fired + POLL_INTERVAL).min(checkpoint.fired);
             self.print_captions(replay, fired, recording, &mut first)?;
             self.advance(replay, SeekTarget::Timers(fired), &mut first)?;
@@ -131,7 +153,8 @@ impl<'a> Printer<'a> {
                 let at = Moment { fired, time_ns, commands: self.commands, ..Moment::default() };
                 self.advance(replay, SeekTarget::Moment(at), first)?;
                 if self.args.prints_events() {
-                    let (time, text) = (Time::from_nanos(time_ns), text.replace("**", ""));
+                    let (time, text) =
+                        (Time::from_nanos(time_ns), text.replace("**", "").replace('\n', " "));
                     println!("{:>8} {time} │{} │ “{text}”", "", "  ".repeat(self.nodes.into()));
                 }
             }
@@ -159,7 +182,6 @@ impl<'a> Printer<'a> {
             self.seen = newest.seq;
             for event in events {
                 self.keep_and_compare(&event)?;
-                self.open.note(&event);
                 let is_listed = self.named.note(&event) || event.kind.is_major();
                 if self.args.prints_events() && (self.args.all || is_listed) {
                     println!("{}", self.format(&event));

@@ -7,7 +7,10 @@ use shardscope_runtime::time_text::{milliseconds, seconds, span};
 use shardscope_sim::view::{
     Handover, Interruption, InterruptionKind, OUTAGE_MIN_NS, Slowdown, View,
 };
-use shardscope_sim::{Event, EventKind, Report, Simulation, Violation};
+use shardscope_sim::{
+    Command, CommandResult, Event, EventKind, Report, RequestResult, Script, Simulation, Time,
+    Violation,
+};
 
 use super::FileKind;
 use super::named_operations::NamedOperations;
@@ -34,7 +37,9 @@ pub(super) struct RunReport {
     results: Vec<Event>,
     /// The operations that commands have asked for, and that had no result when the run ended.
     without_result: Vec<String>,
-    /// The operator's commands whose result never came about.
+    /// The splits, moves, merges, transfers and drains, with their results.
+    commands: Vec<CommandReport>,
+    /// Those of them that are not known to be done.
     not_carried_out: Vec<String>,
     /// Measured write outages.
     outages: Vec<Period>,
@@ -47,6 +52,28 @@ pub(super) struct RunReport {
     violations: Vec<Violation>,
     /// How many repeated violations were not kept.
     omitted_violations: u64,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct CommandReport {
+    time_ns: u64,
+    command: String,
+    /// `None` if it had none when the run ended.
+    result: Option<&'static str>,
+    reason: Option<String>,
+}
+
+impl From<CommandResult> for CommandReport {
+    fn from(CommandResult { time, command, result, .. }: CommandResult) -> Self {
+        let words = result.as_ref().map(RequestResult::words);
+        Self {
+            time_ns: time.as_nanos(),
+            command: Script::format_command(&command),
+            result: words.map(|(word, _)| word),
+            reason: words.and_then(|(_, reason)| reason).map(Into::into),
+        }
+    }
 }
 
 /// An interruption.
@@ -67,7 +94,6 @@ impl RunReport {
         difference: Option<String>,
         run: &Simulation,
         named: NamedOperations,
-        not_carried_out: Vec<String>,
     ) -> Self {
         let View { seed, digest, time_ns: end_ns, phase, .. } = run.view();
         let (all, history) = (run.interruptions(), run.history());
@@ -92,7 +118,10 @@ impl RunReport {
             operations: history.clients.counts,
             without_result: named.without_result(),
             results: named.results,
-            not_carried_out,
+            commands: run.command_results().into_iter().map(Into::into).collect(),
+            not_carried_out: not_done(run)
+                .map(|it| script_line(&(it.time.as_nanos(), it.command)))
+                .collect(),
             outages: periods(InterruptionKind::Outage),
             slowdowns: history.slowdowns(&all, run.time()),
             without_leader: periods(InterruptionKind::NoLeader),
@@ -181,4 +210,18 @@ pub(super) fn print_end(run: &Simulation) {
     if !view.placement_note.is_empty() {
         println!("  placement: {}", view.placement_note);
     }
+}
+
+fn not_done(run: &Simulation) -> impl Iterator<Item = CommandResult> {
+    run.command_results().into_iter().filter(|it| it.result != Some(RequestResult::Done))
+}
+
+/// Prints the commands to placement that are not known to be done.
+pub(super) fn print_commands(run: &Simulation) {
+    not_done(run).for_each(|it| println!("  at {} {it}", it.time));
+}
+
+/// A command and its time in nanoseconds, as a line of a script.
+pub(super) fn script_line((at_ns, command): &(u64, Command)) -> String {
+    format!("at {} {}", Time::from_nanos(*at_ns), Script::format_command(command))
 }

@@ -7,7 +7,7 @@ use crate::narrator::step::{Background, ElectionStep, Setback};
 use crate::phase::PhasePlan;
 use shardscope_core::event::{EntryKind, PlacementStep, Refusal};
 use shardscope_core::id::{NodeId, ShardId};
-use shardscope_core::placement::NodeState;
+use shardscope_core::placement::{NodeState, RequestResult};
 use shardscope_core::raft::types::Entry;
 
 pub(super) fn election(shard: ShardId, step: &ElectionStep) -> Sentence {
@@ -233,6 +233,14 @@ pub(super) fn setback(shard: ShardId, setback: &Setback) -> Sentence {
             format!("{node} has **not** taken over {shard}."),
             "A transfer needs a working leader, and a successor that reaches a majority.",
         ),
+        Setback::NotCarriedOut(result) => {
+            let (word, reason) = result.words();
+            let text = match result {
+                RequestResult::Unknown => "The result of the command is **unknown**.".into(),
+                _ => format!("The command was **{word}**."),
+            };
+            Sentence::new("not-carried-out", text, format!("The reason: {}.", reason.unwrap_or_default()))
+        }
         Setback::Stuck(note) => Sentence::new(
             "stuck",
             format!("The change of {shard} is **stuck** for now."),

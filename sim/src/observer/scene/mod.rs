@@ -54,6 +54,8 @@ pub struct SceneDetails {
     pub requests: Vec<PendingRequest>,
     /// Where the shards that placement is changing will end up.
     pub destinations: Vec<Destination>,
+    /// The newest commands to placement, each with its result, oldest first.
+    pub commands: Vec<String>,
     /// Throughput and latency in the last second.
     pub performance: Performance,
     /// The same before the last command that split or moved a shard, or changed its leader.
@@ -71,6 +73,8 @@ pub struct Destination {
     /// The nodes of its learners.
     learners: Vec<u16>,
 }
+
+const COMMANDS_SHOWN: usize = 5;
 
 /// With more shards, a replica is too small to show single keys.
 const SHARDS_WITH_KEYS_MAX: usize = 16;
@@ -101,6 +105,11 @@ impl SceneDetails {
                 .filter_map(|it| PendingRequest::of(it.id(), &it.activity()))
                 .collect(),
             destinations: destinations.collect(),
+            commands: cluster
+                .command_results(COMMANDS_SHOWN)
+                .iter()
+                .map(ToString::to_string)
+                .collect(),
             performance: history.load.performance(cluster.runtime.now()),
             performance_before: history.before_change,
             busy_ms: limited.map(Node::busy_times).map(|it| (ms(it.0), ms(it.1))).collect(),
