@@ -49,6 +49,17 @@ fn a_later_command_replaces_one_that_it_contradicts() {
 }
 
 #[test]
+fn the_later_of_two_transfers_decides_who_leads() {
+    for (ms, later) in [0, 3, 6, 9, 12, 15, 20, 30].into_iter().flat_map(|ms| [(ms, 1), (ms, 3)]) {
+        let script = format!(
+            "transfer_leader shard_a n2; after {ms} ms transfer_leader shard_a n{later}; wait 5 s"
+        );
+        let run = assert_results(&script, &["", "done"]);
+        assert_eq!(run.view().shards[0].leader, Some(later), "{script}");
+    }
+}
+
+#[test]
 fn a_repeated_command_ends_like_the_first() {
     assert_results("drain n1; drain n1; after 9 s drain n1; undrain n2; wait 2 s", &["done"; 4]);
     assert_results("move shard_a n3 n4 n5; move shard_a n3 n4 n5; wait 5 s", &["done"; 2]);

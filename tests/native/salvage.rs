@@ -1,16 +1,20 @@
-//! Rescues data from some of the disks, in two states that mislead. The swarm does that at random moments.
+//! Rescues data from some of the disks, in states that mislead. The swarm does that at random moments.
 
 use shardscope_core::guard::History;
-use shardscope_core::raft::salvage::salvage;
+use shardscope_core::raft::salvage::{StoppedNode, salvage};
 use shardscope_sim::{Key, Options, Simulation};
 
-use crate::run::run;
+use crate::run::{continue_with, run};
 
 /// The value of a key in a rescue from these nodes, and whether it comes without a warning.
 fn rescue(run: &Simulation, nodes: &[u16], key: u64) -> (Option<u64>, bool) {
     let mut disks = run.stopped_nodes();
     disks.retain(|it| nodes.contains(&it.node.0));
-    let mut ranges = salvage(&disks, &History::default()).into_iter();
+    value_in(&disks, key)
+}
+
+fn value_in(disks: &[StoppedNode], key: u64) -> (Option<u64>, bool) {
+    let mut ranges = salvage(disks, &History::default()).into_iter();
     let found = ranges.find(|it| it.range.contains(Key(key))).expect("a disk has the key");
     (found.pairs.get(&Key(key)).map(|it| it.value), found.is_complete)
 }
@@ -39,4 +43,15 @@ fn a_merge_that_was_never_committed_hides_no_write() {
     for (nodes, is_complete) in [(&[4, 5][..], true), (&[1, 4, 5], true), (&[1, 4], false)] {
         assert_eq!(rescue(&run, nodes, 150), (None, is_complete), "{nodes:?}");
     }
+}
+
+/// Nothing tells the rescue that the disks of n1 and n2 are copies from before the move.
+#[test]
+fn old_copies_of_a_majority_do_not_beat_a_later_write() {
+    let mut run = run(&Options::default(), "write 17 1; wait 1 s");
+    let mut disks = run.stopped_nodes();
+    disks.truncate(2);
+    continue_with(&mut run, "move shard_a n3 n4 n5; after 2 s write 17 2; wait 1 s");
+    disks.extend(run.stopped_nodes().pop());
+    assert_eq!(value_in(&disks, 17), (Some(2), false));
 }

@@ -52,7 +52,8 @@ export class Reporter {
     this.sent = view ?? this.sent;
     const warning = view ? run.scriptWarning() : '';
     const isNew = warning !== '' && warning !== this.warned;
-    const scriptError = player.scriptError || (isNew ? `The script continues, but ${warning}.` : '');
+    const scriptError =
+      player.scriptError || (isNew ? `The script continues, but ${warning}.` : '');
     player.scriptError = '';
     this.warned = warning || this.warned;
     return {

@@ -16,10 +16,10 @@ use litemap::LiteMap;
 
 use super::health::Evidence;
 use super::log_history::LogHistory;
-use super::plan::{self, Layout, NextAction, Obstacles, next_step};
+use super::plan::{self, NextAction, Obstacles, next_step};
 use super::state::State;
 use super::store::ReplicaLocation;
-use super::{OperatorRequest, Placement, RequestResult, quorum};
+use super::{Layout, OperatorRequest, Placement, RequestResult, quorum};
 use crate::event::{EventKind, PlacementStep, Refusal};
 use crate::id::{NodeId, ReplicaId, ShardId};
 use crate::key::{Descriptor, Epoch, Key, KeyRange, Member};
@@ -165,7 +165,10 @@ impl State {
             true => RequestResult::Cancelled(format!("{shard} was absorbed in a merge")),
             false => RequestResult::Done,
         };
-        let is_own = |it: &_| matches!(*it, OperatorRequest::Move(of, _) | OperatorRequest::Split(of, _) if of == shard);
+        let is_own = |it: &OperatorRequest| match *it {
+            OperatorRequest::Move(of, _) | OperatorRequest::Split(of, _) => of == shard,
+            _ => false,
+        };
         self.end_requests(is_own, &result);
         self.store.commit_requests();
         self.work.drivers.remove(&shard);
@@ -315,9 +318,7 @@ impl Driver {
             }
             NextAction::Wait(why) => self.wait(why),
             NextAction::Done if is_split_pending => ReconcileResult::Waiting,
-            NextAction::Done if is_changing => {
-                self.retry_after_stale(&report, report.descriptor.epoch)
-            }
+            NextAction::Done if is_changing => self.wait_for_commit(),
             NextAction::Done => ReconcileResult::Done,
         }
     }
@@ -351,17 +352,15 @@ impl Driver {
         if self.epoch_began.0 != report.descriptor.epoch || self.epoch_began.1 > report.last_log {
             self.epoch_began = (report.descriptor.epoch, report.last_log);
         }
-        let ordered = state.store.ordered_learners(self.shard);
+        let orders = state.store.ordered_learners(self.shard);
+        let mut ordered_on = orders.iter().map(|(_, order)| order.location.node);
         let is_ordered =
             state.work.drivers.get(&self.shard).is_some_and(|it| it.author == Author::Operator);
         Obstacles {
             unavailable: state.unavailable_nodes(report),
             overdue,
             lost_with_disk: state.lost_with_disk(&report.descriptor),
-            unneeded_learner: ordered
-                .iter()
-                .map(|it| it.1.location.node)
-                .find(|node| !layout.contains(*node)),
+            unneeded_learner: ordered_on.find(|node| !layout.contains(*node)),
             states: layout.nodes().map(|node| (node, state.node_state(node))).collect(),
             proof_of_life: (!is_ordered).then_some(self.epoch_began.1),
             old_log,
@@ -379,18 +378,16 @@ impl Driver {
         let now = self.placement.0.runtime.now();
         let is_transfer = matches!(step, PlacementStep::Transfer { .. });
         let shortest = if is_transfer { TRANSFER_RETRY_DELAY } else { STEP_RETRY_DELAY };
-        let delay = match &self.last_attempt {
-            Some(last) if (&last.step, last.state.0, last.state.1) != (step, state.0, state.1) => {
-                shortest
-            }
+        let is_repeated =
+            |it: &&Attempt| (&it.step, it.state.0, it.state.1) == (step, state.0, state.1);
+        let delay = match self.last_attempt.as_ref().filter(is_repeated) {
             // A slow node can come and go many times a second.
-            Some(last) if last.state != state => {
-                (last.delay * 2).min(RETRY_DELAY_MAX).max(shortest)
-            }
+            Some(last) if last.state != state => (last.delay * 2).min(RETRY_DELAY_MAX),
             Some(last) if now < last.next_at => return true,
             Some(last) => (last.delay * 2).min(STEP_RETRY_DELAY_MAX),
             None => shortest,
         };
+        let delay = delay.max(shortest);
         self.last_attempt =
             Some(Attempt { step: step.clone(), state, next_at: now + delay, delay });
         false
@@ -469,9 +466,14 @@ impl Driver {
     /// Handles the reply that an order for `epoch` is stale. If the shard has a newer epoch, the next pass
     /// follows at once. Otherwise the leader has a membership change in its log that is not committed yet.
     fn retry_after_stale(&self, now: &ShardReport, epoch: Epoch) -> ReconcileResult {
-        if now.descriptor.epoch != epoch {
-            return ReconcileResult::Advanced;
+        if now.descriptor.epoch == epoch {
+            self.wait_for_commit()
+        } else {
+            ReconcileResult::Advanced
         }
+    }
+
+    fn wait_for_commit(&self) -> ReconcileResult {
         self.wait(format!("{}: waits for the last membership change to be committed", self.shard))
     }
 

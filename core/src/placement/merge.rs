@@ -42,8 +42,7 @@
 
 use std::time::Duration;
 
-use futures::StreamExt;
-use futures::channel::mpsc::channel;
+use futures::future::join_all;
 
 use super::driver::Author;
 use super::health::Evidence;
@@ -51,7 +50,7 @@ use super::log_history::LogHistory;
 use super::plan::has_caught_up;
 use super::state::{STUCK_AFTER, State};
 use super::store::MergeIntent;
-use super::{Layout, MergeError, OWNER, OperatorRequest, Placement, RequestResult};
+use super::{Layout, MergeError, OperatorRequest, Placement, RequestResult};
 use crate::event::{EventKind, MergeFailure, MergeStep, PlacementStep};
 use crate::id::{NodeId, ShardId};
 use crate::key::{Descriptor, Member};
@@ -164,12 +163,10 @@ impl Placement {
         }
         // An absorb without a reply may have come before the fence.
         let failure = result.err().filter(|_| !self.is_absorbed(intent.right));
-        self.state().end_requests(
-            |it| matches!(it, OperatorRequest::Merge(shards, _) if shards.contains(&intent.left)),
-            &failure
-                .as_ref()
-                .map_or(RequestResult::Done, |why| RequestResult::Cancelled(why.to_string())),
-        );
+        let cancelled = failure.as_ref().map(|why| RequestResult::Cancelled(why.to_string()));
+        let is_own =
+            |it: &_| matches!(it, OperatorRequest::Merge(two, _) if two.contains(&intent.left));
+        self.state().end_requests(is_own, &cancelled.unwrap_or(RequestResult::Done));
         self.state().store.finish_merge(intent.left);
         self.wait_until_durable().await;
         self.state().forget_merge(intent, failure);
@@ -266,21 +263,11 @@ impl Placement {
     /// hold up others.
     async fn confirm_all(&self, known: &Descriptor, is_frozen: bool) -> Result<(), Vec<NodeId>> {
         let Descriptor { shard, epoch, ref members, .. } = *known;
-        let (failed, failures) = channel(0);
-        for node in members.iter().map(|member| member.node) {
-            let (placement, mut failed) = (self.clone(), failed.clone());
-            self.0.runtime.spawn(OWNER, async move {
-                let reply = placement
-                    .order(shard, node, PlacementOrder::Confirm { epoch, is_frozen })
-                    .await;
-                if !matches!(reply, Some(OrderReply::Confirmed(true))) {
-                    // Each sender has room for one message.
-                    drop(failed.try_send(node));
-                }
-            });
-        }
-        drop(failed);
-        let mut nodes: Vec<_> = failures.collect().await;
+        let order = PlacementOrder::Confirm { epoch, is_frozen };
+        let replies = join_all(members.iter().map(|it| self.order(shard, it.node, order.clone())));
+        let mut failed: Vec<_> = members.iter().zip(replies.await).collect();
+        failed.retain(|(_, reply)| !matches!(reply, Some(OrderReply::Confirmed(true))));
+        let mut nodes: Vec<_> = failed.iter().map(|(member, _)| member.node).collect();
         nodes.sort_unstable();
         if nodes.is_empty() { Ok(()) } else { Err(nodes) }
     }
@@ -314,12 +301,8 @@ impl Placement {
             [(MergeStep::Fence, left, left_epoch), (MergeStep::Thaw, right, right_epoch)]
         {
             // An absorbed shard is no longer in the store.
-            let is_due = || {
-                self.state()
-                    .store
-                    .shard(shard)
-                    .is_some_and(|now| now.epoch.version == before.version)
-            };
+            let version = || self.state().store.shard(shard).map(|now| now.epoch.version);
+            let is_due = || version() == Some(before.version);
             let mut delay = RETRY_DELAY;
             while is_due() {
                 if self.ask_leader(shard).await.is_some() && is_due() {

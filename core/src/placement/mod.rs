@@ -69,10 +69,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-pub use drain::DrainProgress;
+pub use crate::operator::{DrainProgress, Layout, MERGED_KEYS_MAX, MergeError};
 pub use health::NodeState;
-pub use mergeable::{MERGED_KEYS_MAX, MergeError};
-pub use plan::Layout;
 pub use policy::Policy;
 pub use store::PlacementDisk;
 #[doc(hidden)]
@@ -223,8 +221,8 @@ impl Placement {
         fn request_split(shard: ShardId, key: Key) -> ShardId;
         /// Sets the target layout of `shard`. The change starts once the layout is durable.
         fn set_layout(shard: ShardId, layout: Layout);
-        /// Orders a transfer of leadership to `member`, without retries. Orders nothing while the same transfer is being
-        /// ordered. Once it has succeeded, the balancer gives the old leader's node no leadership for 30 s, or until it
+        /// Orders a transfer of leadership to `member`, without retries. It replaces an earlier one that has not been
+        /// ordered yet. Once it has succeeded, the balancer gives the old leader's node no leadership for 30 s, or until it
         /// has restarted.
         fn transfer(shard: ShardId, member: Member);
         /// Requests a merge of two adjacent shards that have `keys` keys together. The one with the smaller keys remains,

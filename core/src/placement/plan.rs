@@ -8,55 +8,15 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use super::health::{Allowed, NodeState};
-use super::quorum;
+use super::{Layout, quorum};
 use crate::event::PlacementStep;
 use crate::id::{NodeId, ReplicaId};
 use crate::key::{Descriptor, Member};
 use crate::message::ShardReport;
 
-use serde::{Deserialize, Serialize};
-
 /// A learner that lacks at most this many entries has caught up. A learner that lacks more has also caught up if all of
 /// them are recent: under load, a distant replica always lacks the entries that are in flight.
 pub const LEARNER_LAG_MAX: u64 = shardscope_runtime::status::LEARNER_LAG_MAX;
-
-/// The target of a shard: the nodes of its voters and of its learners.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Layout {
-    /// The nodes of the voters. The first one gets the leadership if the leader has to move.
-    pub voters: Vec<NodeId>,
-    /// The nodes of the learners.
-    pub learners: Vec<NodeId>,
-}
-
-impl Layout {
-    /// The current layout of a shard.
-    pub fn of(descriptor: &Descriptor) -> Self {
-        let nodes = |voter| {
-            let those = descriptor.members.iter().filter(move |m| m.voter == voter);
-            those.map(|m| m.node).collect()
-        };
-        Self { voters: nodes(true), learners: nodes(false) }
-    }
-
-    /// Whether `members` are exactly on these nodes, in these roles.
-    pub(super) fn is_reached(&self, members: &[Member]) -> bool {
-        let is_wanted = |m: &Member| {
-            let nodes = if m.voter { &self.voters } else { &self.learners };
-            nodes.contains(&m.node)
-        };
-        members.len() == self.nodes().count() && members.iter().all(is_wanted)
-    }
-
-    pub(super) fn contains(&self, node: NodeId) -> bool {
-        self.nodes().any(|wanted| wanted == node)
-    }
-
-    /// All nodes, voters first.
-    pub(super) fn nodes(&self) -> impl Iterator<Item = NodeId> {
-        self.voters.iter().chain(&self.learners).copied()
-    }
-}
 
 /// What a driver does next.
 #[derive(Clone, Debug, PartialEq, Eq)]

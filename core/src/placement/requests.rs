@@ -25,12 +25,7 @@ impl State {
             OperatorRequest::Merge([one, other], keys) => {
                 self.request_merge(one, other, keys).expect("the request is checked");
             }
-            OperatorRequest::Transfer(shard, node) => {
-                self.spawn_transfer(
-                    shard,
-                    self.known(shard)?.member_on(node).expect("it is a voter"),
-                );
-            }
+            OperatorRequest::Transfer(shard, node) => self.spawn_transfer(shard, node, false),
             OperatorRequest::Drain(node) => self.set_draining(node, true),
             OperatorRequest::Undrain(node) => {
                 self.end_requests(|it| *it == request, &RequestResult::Done);

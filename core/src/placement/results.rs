@@ -27,7 +27,7 @@ impl State {
 
     /// Opens a request, unless the same one is open. Returns its ticket. The caller must change a plan or commit.
     pub(super) fn accept(&mut self, request: &OperatorRequest) -> u64 {
-        self.end_requests(|open| request.replaces(open), &RequestResult::overtaken());
+        self.end_requests(|open| request.replaces(open), &RequestResult::replaced_by(request));
         self.open_ticket(request).unwrap_or_else(|| {
             let mut all = Arc::unwrap_or_clone(self.store.requests());
             let results = all.iter().filter(|it| it.result.is_some()).count();
@@ -67,12 +67,10 @@ impl State {
 
     /// After a restart, starts the tasks that end the open requests, unless their plans have done that.
     pub(super) fn resume_requests(&mut self) {
-        for RequestRecord { ticket, request, .. } in self.open_requests() {
+        for RequestRecord { request, .. } in self.open_requests() {
             match request {
                 OperatorRequest::Move(shard, _) => self.ensure_driver(shard),
-                OperatorRequest::Transfer(shard, to) => {
-                    self.spawn(self.placement().watch_transfer(shard, None, to, ticket));
-                }
+                OperatorRequest::Transfer(shard, to) => self.spawn_transfer(shard, to, true),
                 _ => {}
             }
         }

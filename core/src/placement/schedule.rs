@@ -132,8 +132,8 @@ impl State {
             // The first voter gets the leadership if the leader has to move.
             target.voters.insert(0, to);
             self.set_target(shard, target, Author::Balancer);
-        } else if let Some(member) = known.member_on(to) {
-            self.spawn_transfer(shard, member);
+        } else {
+            self.spawn_transfer(shard, to, false);
         }
     }
 }

@@ -68,7 +68,7 @@ pub(super) struct Work {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Task {
     Sync(NodeId),
-    TransferTo(ReplicaId),
+    Transfer(ShardId),
     CheckStray(ReplicaId),
     Destroy(ReplicaId),
 }

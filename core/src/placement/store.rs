@@ -14,8 +14,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::RequestRecord;
-use super::plan::Layout;
+use super::{Layout, RequestRecord};
 use crate::disk::{Batch, Disk};
 use crate::guard::{Ledger, Stamp};
 use crate::id::{NodeId, ReplicaId, ShardId};

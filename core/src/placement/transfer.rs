@@ -1,11 +1,13 @@
 //! Orders a leadership transfer once, and finds out whether one that an operator has requested takes place.
+//!
+//! The transfers of a shard run one after the other. So a late one cannot undo the one that has replaced it.
 
 use std::time::Duration;
 
 use super::health::Evidence;
 use super::state::{State, Task};
 use super::{OperatorRequest, Placement, RequestResult};
-use crate::event::{EventKind, PlacementStep};
+use crate::event::{EventKind, PlacementStep, Refusal};
 use crate::id::{NodeId, ShardId};
 use crate::key::Member;
 use crate::message::{OrderReply, PlacementOrder};
@@ -18,83 +20,92 @@ impl State {
     pub(super) fn transfer(&mut self, shard: ShardId, to: Member) {
         self.accept(&OperatorRequest::Transfer(shard, to.node));
         self.store.commit_requests();
-        self.spawn_transfer(shard, to);
+        self.spawn_transfer(shard, to.node, false);
     }
 
-    pub(super) fn spawn_transfer(&mut self, shard: ShardId, to: Member) {
-        self.spawn_once(Task::TransferTo(to.replica), async move |placement| {
-            let request = OperatorRequest::Transfer(shard, to.node);
-            let open_ticket = || placement.state().open_ticket(&request);
-            loop {
-                match (open_ticket(), placement.order_transfer(shard, to).await, open_ticket()) {
-                    (.., None) => return,
-                    // This attempt began before the request.
-                    (before, _, now) if before != now => {}
-                    (_, Err(result), _) => return placement.state().finish(&request, &result),
-                    (_, Ok(from), Some(ticket)) => {
-                        let watch =
-                            placement.clone().watch_transfer(shard, Some(from), to.node, ticket);
-                        return placement.state().spawn(watch);
-                    }
+    /// The target and the ticket of the shard's open transfer.
+    fn open_transfer(&self, shard: ShardId) -> Option<(NodeId, Option<u64>)> {
+        self.open_requests().into_iter().find_map(|it| match it.request {
+            OperatorRequest::Transfer(of, to) if of == shard => Some((to, Some(it.ticket))),
+            _ => None,
+        })
+    }
+
+    /// After a restart, a transfer may be ordered already.
+    pub(super) fn spawn_transfer(&mut self, shard: ShardId, to: NodeId, mut is_ordered: bool) {
+        self.spawn_once(Task::Transfer(shard), async move |placement| {
+            let open = || placement.state().open_transfer(shard);
+            let mut next = open().or(Some((to, None)));
+            while let Some((to, _)) = next {
+                let result = match std::mem::take(&mut is_ordered) {
+                    true => placement.watch_transfer(shard, None, to).await,
+                    false => placement.order_transfer(shard, to).await,
+                };
+                if open() == next {
+                    placement.state().finish(&OperatorRequest::Transfer(shard, to), &result);
                 }
+                next = open().filter(|open| Some(*open) != next);
             }
         });
     }
 }
 
 impl Placement {
-    /// Returns the old leader if the transfer may have started, and otherwise the result.
-    async fn order_transfer(&self, shard: ShardId, to: Member) -> Result<NodeId, RequestResult> {
+    async fn order_transfer(&self, shard: ShardId, to: NodeId) -> RequestResult {
         let dropped = |reason| {
-            self.state().trace.record(EventKind::TransferDropped { shard, to: to.node });
+            self.state().trace.record(EventKind::TransferDropped { shard, to });
             RequestResult::Cancelled(reason)
         };
-        let leader = self.ask_leader(shard).await;
-        let (leader, _) =
-            leader.ok_or_else(|| dropped(format!("no leader of {shard} answered")))?;
-        if leader == to.node {
-            return Err(RequestResult::Done);
+        let Some((leader, report)) = self.ask_leader(shard).await else {
+            return dropped(format!("no leader of {shard} answered"));
+        };
+        if leader == to {
+            return RequestResult::Done;
         }
         self.wait_until_durable().await;
-        let step = PlacementStep::Transfer { to: to.node };
+        let step = PlacementStep::Transfer { to };
         self.state().record_step(shard, step.clone());
-        match self.order(shard, leader, PlacementOrder::Transfer { to: to.replica }).await {
-            Some(OrderReply::Refused(why)) => {
-                self.state().record(to.node, Evidence::Failed);
-                self.state().trace.record(EventKind::StepRefused { shard, step, why });
-                Err(RequestResult::Refused(why.to_string()))
+        let reply = match report.descriptor.member_on(to) {
+            Some(it) => {
+                self.order(shard, leader, PlacementOrder::Transfer { to: it.replica }).await
             }
-            Some(OrderReply::NotLeader(_)) => Err(dropped(format!("{leader} had stopped leading"))),
+            None => Some(OrderReply::Refused(Refusal::NotAMember)),
+        };
+        match reply {
+            Some(OrderReply::Refused(why)) => {
+                self.state().record(to, Evidence::Failed);
+                self.state().trace.record(EventKind::StepRefused { shard, step, why });
+                RequestResult::Refused(why.to_string())
+            }
+            Some(OrderReply::NotLeader(_)) => dropped("the leader changed meanwhile".into()),
+            // The balancer judges its transfers by the heartbeats.
+            _ if self.state().open_transfer(shard).is_none() => RequestResult::Unknown,
             // The transfer may have started even without a reply.
-            _ => Ok(leader),
+            _ => self.watch_transfer(shard, Some(leader), to).await,
         }
     }
 
-    /// Ends the request with this `ticket`, unless a later one replaces it.
-    pub(super) async fn watch_transfer(
-        self,
+    async fn watch_transfer(
+        &self,
         shard: ShardId,
         from: Option<NodeId>,
         to: NodeId,
-        ticket: u64,
-    ) {
-        let (runtime, request) = (&self.0.runtime, OperatorRequest::Transfer(shard, to));
+    ) -> RequestResult {
+        let runtime = &self.0.runtime;
         let (mut delay, deadline) = (POLL_DELAY, runtime.now() + OVERDUE_AFTER);
-        let result = loop {
+        let reason = loop {
             runtime.sleep(delay.min(deadline.since(runtime.now()))).await;
             delay *= 2;
-            let leader = self.ask_leader(shard).await.map(|(leader, _)| leader);
-            if let Some(from) = from.filter(|_| leader == Some(to)) {
-                self.state().record(from, Evidence::Relieved);
-            }
-            match leader {
-                _ if self.state().open_ticket(&request) != Some(ticket) => return,
-                Some(leader) if leader == to => break RequestResult::Done,
+            match self.ask_leader(shard).await {
+                Some((leader, _)) if leader == to => {
+                    from.into_iter().for_each(|it| self.state().record(it, Evidence::Relieved));
+                    return RequestResult::Done;
+                }
                 _ if runtime.now() < deadline => {}
-                Some(leader) => break RequestResult::Cancelled(format!("{leader} leads instead")),
-                None => break RequestResult::Cancelled(format!("no leader of {shard} answered")),
+                Some((leader, _)) => break format!("{leader} leads instead"),
+                None => break format!("placement cannot tell who leads {shard}"),
             }
         };
-        self.state().finish(&request, &result);
+        RequestResult::Cancelled(reason)
     }
 }

@@ -1,5 +1,6 @@
 //! What placement knows about the cluster at one instant, as plain data. Its automatic changes follow from this alone.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::Layout;
@@ -100,11 +101,8 @@ impl State {
             self.store.shards().into_iter().map(|it| self.view_shard(it)).collect();
         let (health, now, drains) = (&self.health, self.now(), self.store.drains());
         let (reported, named) = (health.nodes(), shards.iter().flat_map(ShardView::nodes));
-        let mut ids = [&named.collect::<Vec<_>>(), &reported, &drains.requested, &drains.released]
-            .map(Vec::as_slice)
-            .concat();
-        ids.sort_unstable();
-        ids.dedup();
+        let others = reported.iter().chain(&drains.requested).chain(&drains.released);
+        let ids: BTreeSet<_> = named.chain(others.copied()).collect();
         let view_node = |id| NodeView {
             id,
             state: self.node_state(id),

@@ -85,6 +85,8 @@ struct Candidate {
     data: Salvaged,
     /// The committed version of these keys, and the last applied index.
     age: (u64, u64),
+    /// An age that these keys have certainly reached.
+    committed: (u64, u64),
 }
 
 /// The data on these disks, in key order. They must share one `history`. Keys that no disk has are left out.
@@ -174,6 +176,7 @@ impl StoredReplica {
             found.extend(machine.state(|state| Candidate {
                 data: Salvaged { range: state.range, pairs: state.data.clone(), is_complete: true },
                 age: (state.epoch.version, machine.applied_index()),
+                committed: (0, 0),
             }));
         } else if is_sure || is_newest {
             versions.add_candidates(&machine, found);
@@ -195,6 +198,7 @@ impl StoredReplica {
 /// The committed versions of a replica's keys.
 struct Versions {
     own: u64,
+    index: u64,
     /// The keys from here on come from a merge that may not be committed.
     own_end: Key,
     /// The version at which those were frozen.
@@ -205,20 +209,21 @@ impl Versions {
     fn of(machine: &StateMachine) -> Self {
         let own = machine.state(|state| (state.epoch.version, state.range.end));
         let (own, own_end) = own.unwrap_or((0, Key(0)));
-        Self { own, own_end, absorbed: 0 }
+        Self { own, index: machine.applied_index(), own_end, absorbed: 0 }
     }
 
     /// Adds the applied state, which may lack writes.
     fn add_candidates(&self, machine: &StateMachine, found: &mut Vec<Candidate>) {
         let Some((range, pairs)) = machine.state(|it| (it.range, it.data.clone())) else { return };
         let border = self.own_end.min(range.end);
-        for (range, age) in [
-            (KeyRange { end: border, ..range }, (self.own, machine.applied_index())),
+        for (range, version, [committed, applied]) in [
+            (KeyRange { end: border, ..range }, self.own, [self.index, machine.applied_index()]),
             // Later than the frozen shard, and earlier than a thawed one.
-            (KeyRange { start: border, ..range }, (self.absorbed, u64::MAX)),
+            (KeyRange { start: border, ..range }, self.absorbed, [0, u64::MAX]),
         ] {
+            let (age, committed) = ((version, applied), (version, committed));
             let data = Salvaged { range, pairs: pairs.clone(), is_complete: false };
-            found.extend((range.start < range.end).then_some(Candidate { data, age }));
+            found.extend((range.start < range.end).then_some(Candidate { data, age, committed }));
         }
     }
 }
@@ -230,10 +235,13 @@ fn choose(candidates: &[Candidate]) -> Vec<Salvaged> {
     let mut chosen: Vec<(KeyRange, &Candidate)> = Vec::new();
     for range in borders.windows(2).map(|pair| KeyRange { start: pair[0], end: pair[1] }) {
         let holders = candidates.iter().filter(|it| it.data.range.contains(range.start));
-        let best = holders.max_by_key(|it| (it.data.is_complete, it.age));
+        // A state that lacks a committed entry only seems complete: its disks are old copies.
+        let committed = holders.clone().map(|it| it.committed).max();
+        let best =
+            holders.max_by_key(|it| (it.data.is_complete && Some(it.age) >= committed, it.age));
         match (best, chosen.last_mut()) {
             (Some(best), Some((keys, before))) if std::ptr::eq(best, *before) => {
-                keys.end = range.end
+                keys.end = range.end;
             }
             (best, _) => chosen.extend(best.map(|best| (range, best))),
         }

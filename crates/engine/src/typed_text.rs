@@ -25,7 +25,7 @@ pub fn plain(c: char) -> Option<char> {
     }
 }
 
-/// Shortens an error message that may quote a file. Its end often says what to do, so it loses its middle.
+/// Shortens an error message that may quote a file to one line. Its end often says what to do, so it loses its middle.
 pub fn shorten(message: &str) -> String {
     const WORD_MAX: usize = 80;
     const MESSAGE_MAX: usize = 800;
@@ -37,7 +37,7 @@ pub fn shorten(message: &str) -> String {
         _ => text.to_owned(),
     };
     let words: String = message.split_inclusive(' ').map(|word| cut(word, WORD_MAX)).collect();
-    cut(&words, MESSAGE_MAX)
+    cut(&words, MESSAGE_MAX).replace('\n', " ")
 }
 
 #[cfg(test)]

@@ -11,10 +11,12 @@ use std::process::exit;
 pub const OUTPUT_CLOSED: i32 = 141;
 
 /// Escapes what a terminal would take for a command. JSON stays valid, because it has the same escapes.
-fn harmless(text: Arguments<'_>) -> String {
+#[must_use]
+pub fn harmless(text: &str) -> String {
     let mut plain = String::new();
-    for c in text.to_string().chars() {
-        match c.is_control() && !matches!(c, '\n' | '\t') {
+    for c in text.chars() {
+        let reverses = matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+        match reverses || c.is_control() && !matches!(c, '\n' | '\t') {
             true => plain += &format!("\\u{:04x}", u32::from(c)),
             false => plain.push(c),
         }
@@ -24,7 +26,7 @@ fn harmless(text: Arguments<'_>) -> String {
 
 /// Prints to stdout. Exits the process if stdout is closed or cannot be written.
 pub fn print_or_exit(text: Arguments<'_>) {
-    let Err(error) = io::stdout().write_all(harmless(text).as_bytes()) else { return };
+    let Err(error) = io::stdout().write_all(harmless(&text.to_string()).as_bytes()) else { return };
     if error.kind() == ErrorKind::BrokenPipe {
         exit(OUTPUT_CLOSED);
     }
@@ -34,12 +36,12 @@ pub fn print_or_exit(text: Arguments<'_>) {
 
 /// Prints to stdout, and ignores errors.
 pub fn print_if_read(text: Arguments<'_>) {
-    drop(io::stdout().write_all(harmless(text).as_bytes()));
+    drop(io::stdout().write_all(harmless(&text.to_string()).as_bytes()));
 }
 
 /// Prints to stderr, and ignores errors.
 pub fn print_error(text: Arguments<'_>) {
-    drop(io::stderr().write_all(harmless(text).as_bytes()));
+    drop(io::stderr().write_all(harmless(&text.to_string()).as_bytes()));
 }
 
 /// Prints to stdout. Exits the process if stdout is closed.

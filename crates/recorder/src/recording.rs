@@ -90,8 +90,12 @@ impl Recording {
         // This process may record into the file.
         crate::writer::flush();
         let limit = *SIZES.end() as u64 + 1;
-        let mut bytes = Vec::new();
-        std::fs::File::open(path)?.take(limit).read_to_end(&mut bytes)?;
+        let (file, mut bytes) = (std::fs::File::open(path)?, Vec::new());
+        // Another file may be endless. The last byte of the magic number is the format.
+        (&file).take(7).read_to_end(&mut bytes)?;
+        if bytes == MAGIC.to_le_bytes()[..7] {
+            file.take(limit).read_to_end(&mut bytes)?;
+        }
         Self::from_bytes(&bytes).map_err(|text| io::Error::new(io::ErrorKind::InvalidData, text))
     }
 

@@ -100,7 +100,7 @@ impl Cluster {
         let (number, mut postponed) =
             (self.open_request(&request, command), self.operator.postponed.borrow_mut());
         for overtaken in postponed.extract_if(.., |it| request.replaces(&it.request)) {
-            self.end_request(overtaken.number, RequestResult::overtaken());
+            self.end_request(overtaken.number, RequestResult::replaced_by(&request));
         }
         match result {
             Ok((ticket, child)) => {

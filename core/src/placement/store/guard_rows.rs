@@ -7,7 +7,7 @@ use super::{MergeIntent, Row, RowKey, Store, of_all_replicas, of_all_shards, wit
 use crate::disk::Batch;
 use crate::guard::{Drains, History, Ledger, Lineage, OpenMerge, Stamp, Target, newest_stamps};
 use crate::id::{NodeId, ShardId};
-use crate::placement::plan::Layout;
+use crate::operator::Layout;
 use crate::raft::entry::Merge;
 use crate::traffic::Endpoint;
 

@@ -97,6 +97,12 @@ impl CreateArgs {
                 addresses.node_count()
             );
         }
+        let all: Vec<_> = addresses.all().collect();
+        for (at, (process, address)) in all.iter().enumerate() {
+            if let Some((other, _)) = all[..at].iter().find(|it| it.1 == *address) {
+                eprintln!("warning: {other} and {process} have the same address, {address}");
+            }
+        }
         let (shards, content) = match from {
             None => (empty_shards(shards, ALL_KEYS), String::new()),
             Some(path) => {

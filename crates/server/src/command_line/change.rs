@@ -229,7 +229,7 @@ async fn wait_for(
                 }
                 Some(status.note)
                     .filter(|it| !it.is_empty())
-                    .unwrap_or_else(|| "placement has no result yet".into())
+                    .unwrap_or_else(|| "it has not shown any effect".into())
             }
             Err(error @ RequestError::Refused(..)) => {
                 return Err(format!("the change has started, but waiting failed: {error}"));
@@ -248,8 +248,10 @@ async fn wait_for(
 /// Waits until the changed shards are writable, and their replicas on running nodes are healthy. Placement reports a
 /// change as done earlier, as soon as one replica has applied it.
 async fn settle(addresses: &Addresses, request: &AdminRequest, shard: ShardId) {
-    while let Ok(AdminResponse::Progress { is_changing: true, .. }) =
-        admin::request(addresses, AdminRequest::Progress { shard }).await
+    // Until then, placement would refuse the next split or merge.
+    while !matches!(request, AdminRequest::Transfer { .. })
+        && let Ok(AdminResponse::Progress { is_changing: true, .. }) =
+            admin::request(addresses, AdminRequest::Progress { shard }).await
     {
         sleep(POLL_INTERVAL).await;
     }

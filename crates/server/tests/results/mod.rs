@@ -2,18 +2,18 @@
 
 use shardscope_core::traffic::Endpoint;
 
-use crate::cluster::{Cluster, node};
+use crate::cluster::{Cluster, Status, node};
 
 #[test]
 fn a_transfer_to_a_frozen_node_is_not_called_a_handover() {
     let cluster = Cluster::start();
-    let leader = cluster.wait_until("it is healthy", |it| it.is_healthy()).leader("shard_a");
+    let leader = cluster.wait_until("it is healthy", Status::is_healthy).leader("shard_a");
     let target = if leader == Some(node(2)) { 3 } else { 2 };
     cluster.processes.freeze(node(target)).expect("it runs");
     // If placement has already missed the node's heartbeats, it accepts no command.
     let error = cluster.refusal(&["transfer", "a", &target.to_string(), "--wait"]);
     cluster.processes.resume(node(target)).expect("it runs");
-    let status = cluster.wait_until("it is healthy", |it| it.is_healthy());
+    let status = cluster.wait_until("it is healthy", Status::is_healthy);
     let listed = status.says(&format!("command `transfer shard_a n{target}`: refused, because"));
     assert_eq!(listed, error.contains("it was refused, because"), "{error}");
     assert!(listed || error.contains("not hearing from"), "{error}");

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use clap::Args;
 use shardscope_engine::cluster::RunOptions as _;
-use shardscope_io::read_text;
+use shardscope_io::{harmless, read_text};
 use shardscope_sim::{
     Checkpoint, ComparedEvent, Difference, Event, Options, Recording, ReplayPlan, Report, Run,
     RunOutcome, RunSummary, ScriptFile, Simulation, Time, VERSION,
@@ -234,7 +234,7 @@ fn print_study(args: &ReplayArgs, study: &ReplayStudy) -> Result<(), String> {
 /// user.
 pub(crate) fn write_report(report: &Report, path: &Path) -> Result<String, String> {
     let is_page = path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("html"));
-    let text = if is_page { report.to_html() } else { report.to_markdown() };
+    let text = if is_page { report.to_html() } else { harmless(&report.to_markdown()) };
     std::fs::write(path, text).map_err(|e| format!("cannot write {}: {e}", path.display()))?;
     Ok(format!("The report is in {}.", path.display()))
 }
@@ -258,7 +258,10 @@ fn run(args: &ReplayArgs) -> Result<bool, String> {
         eprintln!("note: --times counts only with --likely, --decided, --what-if or --report");
     }
     let other = match (&args.beside, args.seed.filter(|_| kind == FileKind::Recording)) {
-        (Some(other), _) => Some(with_progress(running, || summary(&read(other, None)?.0))?),
+        (Some(other), _) => {
+            let summary = with_progress(running, || summary(&read(other, None)?.0));
+            Some(summary.map_err(|reason| format!("--beside {}: {reason}", other.display()))?)
+        }
         (None, Some(_)) if args.json => {
             return Err("--json cannot compare a recording with another seed".into());
         }

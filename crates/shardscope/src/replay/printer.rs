@@ -45,12 +45,10 @@ fn next_event(trace: &mut BufReader<File>) -> Result<Option<String>, String> {
         let length =
             rest.read_line(&mut line).map_err(|e| format!("cannot read the trace: {e}"))?;
         match line.trim_start_matches('\u{feff}').trim() {
-            _ if rest.limit() == 0 => {
-                return Err("the file for --compare is no trace: write one with --keep".into());
-            }
-            "" if length == 0 => return Ok(None),
-            "" => {}
-            event => return Ok(Some(event.into())),
+            "" if length == 0 && rest.limit() > 0 => return Ok(None),
+            "" if rest.limit() > 0 => {}
+            event if event.starts_with('{') && rest.limit() > 0 => return Ok(Some(event.into())),
+            _ => return Err("the file for --compare is not a trace: write one with --keep".into()),
         }
     }
 }
