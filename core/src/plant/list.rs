@@ -272,7 +272,7 @@ plants! {
     HealthyReplicaFenced, "healthy-replica-fenced",
         "A restarted node reports an intact replica as damaged.", ["S28"];
     GrowingMoveDropped, "growing-move-dropped",
-        "Placement accepts a move to more voters, and does not store it.", ["T4"];
+        "Placement accepts a move to more voters, and does not store it.", ["T4", "T11"];
     ResultForgotten, "result-forgotten",
         "Placement keeps no result for a command that a leader has refused.", ["T11"];
 }
