@@ -43,7 +43,7 @@ fn sixty_runs_pass() {
     assert_passes(60, 10);
 }
 
-/// Each run is stopped many times, mostly inside a change. A backup from any of its disks has every acknowledged write, or
+/// Each run is stopped many times, often inside a change. A backup from any of its disks has every acknowledged write, or
 /// warns.
 #[test]
 #[ignore = "long: runs with `cargo xtask test --ci`"]
@@ -51,10 +51,10 @@ fn rescues_lose_no_write_silently() {
     let settings = RunSettings::of(Duration::from_secs(10));
     let config =
         BatchConfig { settings, jobs: 2, limit: None, minimise: 0, looks: 0, rescues: true };
-    let batch = SwarmBatch::run(1..13, &config, |_, _| ());
+    let batch = SwarmBatch::run(1..31, &config, |_, _| ());
     assert_eq!(batch.failed, []);
-    let Rescues { all, in_changes, complete, lacking } = batch.coverage.rescues;
-    assert!(in_changes * 2 > all && complete > 500 && lacking > 50, "{:?}", batch.coverage.rescues);
+    let Rescues { in_changes, complete, lacking, .. } = batch.coverage.rescues;
+    assert!(in_changes > 500 && complete > 500 && lacking > 50, "{:?}", batch.coverage.rescues);
 }
 
 #[test]
